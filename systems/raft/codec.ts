@@ -1,17 +1,20 @@
 /**
  * The binary encoding of Raft messages. With sizes in bytes, a message is the CRC-32 of the rest (4), the version (1),
- * the cluster (4), the kind (1), from (2), to (2), the term (6), and the fields of that kind.
+ * the cluster (4), the kind (1), from (2), to (2), the term (6), and the fields of that kind. The identity of a
+ * replica's group (10) may follow.
  */
 import type { Codec } from "../../sim/host.ts";
 import { crc32 } from "../kit/checksum.ts";
 import { BLOB32, U16, U32, U48 } from "../kit/fixed-shapes.ts";
 import { sealedCodec, withVersion } from "../kit/sealed.ts";
-import { checked, FLAG, listOf, type Shape, struct, union } from "../kit/shape.ts";
+import { checked, FLAG, listOf, type Shape, union } from "../kit/shape.ts";
+import { GROUP_ID } from "./group-id.ts";
 import type { Entry, Envelope, Message } from "./message.ts";
 
 const VERSION = 2;
 /** Size of the header that precedes each message: the checksum, the version and the cluster id. */
 const ENVELOPE_BYTES = 9;
+const GROUP_BYTES = 10;
 export const ENTRY_HEADER_BYTES = 20;
 const CONFIGURATION_FLAG = 0x8000_0000;
 
@@ -65,11 +68,25 @@ const MESSAGE = union<Message>({
   "repair-chunk": CHUNK,
 });
 
+const FIELDS: Shape<Envelope> = {
+  size: ({ cluster, message, group }) => U32.size(cluster) + MESSAGE.size(message) + (group ? GROUP_BYTES : 0),
+  write: (writer, { cluster, message, group }) => {
+    writer.u32(cluster);
+    MESSAGE.write(writer, message);
+    if (group !== undefined) GROUP_ID.write(writer, group);
+  },
+  read: (reader) => {
+    const cluster = reader.u32();
+    const message = MESSAGE.read(reader);
+    return reader.remaining === 0 ? { cluster, message } : { cluster, message, group: GROUP_ID.read(reader) };
+  },
+};
+
 /**
  * The encoding of a message with its cluster id. Decoding rejects an append whose entries do not follow `prevIndex`
  * consecutively.
  */
-const ENVELOPE = checked(struct<Envelope>({ cluster: U32, message: MESSAGE }), ({ message }, reader) => {
+const ENVELOPE = checked(FIELDS, ({ message }, reader) => {
   if (message.kind !== "append") return;
   let previous = message.prevIndex;
   for (const { index } of message.entries) {
@@ -81,5 +98,5 @@ const ENVELOPE = checked(struct<Envelope>({ cluster: U32, message: MESSAGE }), (
 export const raftCodec: Codec<Envelope> = {
   ...sealedCodec(withVersion(VERSION, ENVELOPE), ({ message }) => message.kind),
   // Use a constant for the header's size, because the simulator calls this for every message.
-  sizeOf: ({ message }) => ENVELOPE_BYTES + MESSAGE.size(message),
+  sizeOf: ({ message, group }) => ENVELOPE_BYTES + MESSAGE.size(message) + (group ? GROUP_BYTES : 0),
 };

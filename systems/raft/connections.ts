@@ -10,8 +10,8 @@ import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts"
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import { raftCodec } from "./codec.ts";
-import type { Message, NodeId } from "./message.ts";
-import { receive, type Transport, type TransportInit } from "./transport.ts";
+import type { Envelope, NodeId } from "./message.ts";
+import { envelopeOf, receive, type Transport, type TransportInit } from "./transport.ts";
 
 const CONNECT_TIMEOUT_US = 200_000;
 const RECONNECT_US_MIN = 10_000;
@@ -43,7 +43,7 @@ export function connectionTransport(init: TransportInit): Transport {
   return {
     // Connect on demand, even to a node that is not in this node's configuration. Its request needs a reply, because it
     // may know of a newer configuration.
-    send: (message, via = message.to) => peerOf(via)?.send(message),
+    send: (message, via = message.to, group) => peerOf(via)?.send(envelopeOf(init.cluster, message, group)),
     isBlocked: (to) => peers.get(to)?.isBlocked === true,
     setPeers: (ids) => {
       for (const [id, peer] of peers) {
@@ -98,9 +98,9 @@ class Peer {
     return !this.#isWritable;
   }
 
-  send(message: Message): void {
+  send(envelope: Envelope): void {
     if (this.#connection === null || !this.#isWritable) return;
-    this.#isWritable = this.#connection.write(streamFrame(raftCodec.encode({ cluster: this.#init.cluster, message })));
+    this.#isWritable = this.#connection.write(streamFrame(raftCodec.encode(envelope)));
   }
 
   connect(): void {

@@ -7,6 +7,7 @@
  * reference, and logs share entries.
  */
 import type { Chunks } from "./chunks.ts";
+import type { GroupId } from "./group-id.ts";
 
 /** The id of a member of a Raft group. Ids start at 1, and 0 means no member. */
 export type NodeId = number;
@@ -159,9 +160,9 @@ export type RepairChunk = SnapshotPart & { readonly kind: "repair-chunk" };
 
 /**
  * A Raft message with the id of its cluster. Receivers drop messages of other clusters, which may use the same
- * addresses.
+ * addresses. A replica also sends the identity of its group, if that has one.
  */
-export type Envelope = { readonly cluster: number; readonly message: Message };
+export type Envelope = { readonly cluster: number; readonly message: Message; readonly group?: GroupId };
 
 export type Message =
   | VoteMessage

@@ -130,6 +130,8 @@ export class RaftNode {
   #takenIndex: number;
   /** The applied index at the last call of `requestSnapshot`. A snapshot is due until one reaches this index. */
   #requestedIndex = 0;
+  /** The index up to which each snapshot compacts the log, even if the options would keep those entries. */
+  #compactionMin = 0;
   /** The total size of the applied entries (`Applier.bytes`) when the latest snapshot was taken. */
   #snapshotBytes = 0;
   /** No snapshot is taken before this time. It is 0 until a snapshot has to be postponed. */
@@ -308,6 +310,16 @@ export class RaftNode {
       this.#requestedIndex = this.#applier.index;
       return { kind: "snapshot-request", index: this.#requestedIndex };
     });
+  }
+
+  /**
+   * Removes the first entry from the log, after a snapshot, unless that is done or under way. A follower with an empty
+   * log then gets its state from a snapshot.
+   */
+  compactFirstEntry(): void {
+    if (this.#core.log.baseIndex > 0 || this.#snapshotIndex < this.#requestedIndex) return;
+    this.#compactionMin = 1;
+    this.requestSnapshot();
   }
 
   /**
@@ -734,7 +746,7 @@ export class RaftNode {
   #compactionPoint(index: number): number {
     const { snapshotKeepEntries, snapshotKeepBytes } = this.#options;
     const { log } = this.#core;
-    const lowest = Math.max(log.baseIndex, index - snapshotKeepEntries);
+    const lowest = Math.max(log.baseIndex, this.#compactionMin, index - snapshotKeepEntries);
     if (snapshotKeepBytes === undefined)
       return this.#isLogLarge()
         ? Math.max(lowest, index - Math.floor((index - this.#snapshotIndex) * KEPT_SHARE))

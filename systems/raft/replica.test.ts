@@ -87,14 +87,16 @@ test.each([new Map(), { at: new Date(0) }, [Number.NaN], [undefined], { big: 1n 
 
 test("a state that cannot be stored postpones snapshots, also after a restart, until it is repaired", () =>
   withGroup({ snapshotThresholdEntries: 2 }, async ({ control, on }) => {
+    const taken = (): number => control.world.properties.marks.get("raft.snapshot-taken") ?? 0;
     for (const line of ["NaN", "a", "b"]) await on("n1", (log) => log.submit(line));
+    const atFounding = taken();
     for (const name of MEMBERS) control.kill(name);
     for (const name of MEMBERS) control.boot(name);
     await control.run(control.nowUs + 2_000_000);
     expect(await on("n2", (log) => log.submit("clear"))).toBe(3);
-    expect(control.world.properties.marks.has("raft.snapshot-taken")).toBe(false);
+    expect(taken()).toBe(atFounding);
     await control.run(control.nowUs + 11_000_000);
-    expect(control.world.properties.marks.get("raft.snapshot-taken")).toBe(3);
+    expect(taken()).toBe(atFounding + 3);
   }));
 
 test("a follower waits for no heartbeat, and forwards each large command once", () =>

@@ -7,6 +7,7 @@ import { demand, withFolders } from "../kit/demands.ts";
 import { untilHostEnds } from "../kit/host-end.ts";
 import { demandTransport } from "./replica/addresses.ts";
 import { type CallOptions, optionsOf } from "./replica/call-options.ts";
+import type { ReplicaBackup } from "./replica/backup.ts";
 import { copyOfResult, ReplicaError } from "./replica/calls.ts";
 import type { ReplicaMember } from "./replica/group.ts";
 import { healthOf, type ReplicaHealth } from "./replica/health.ts";
@@ -53,6 +54,14 @@ export type Replica<State, Command, Result> = {
    * @throws {ReplicaError} With the code "unavailable" if this member is not serving calls.
    */
   readLocal<T>(query: (state: State) => T): T;
+  /**
+   * Takes a backup that has every command that was acknowledged before this call. The member blocks while it encodes
+   * the state, as for a snapshot, so call it on a follower if the state is large.
+   *
+   * @throws {ReplicaError} As `read` does.
+   * @throws {TypeError} If the state is not JSON data at the moment, and there is no `stateCodec`.
+   */
+  backup(): Promise<ReplicaBackup>;
   /** Returns this member's current role, leader, term and applied index. */
   status(): ReplicaStatus;
   /**
@@ -163,6 +172,7 @@ export async function startReplica<State, Command, Result>(
       if (member.problem !== null) throw new ReplicaError("unavailable", member.problem);
       return copyOfResult(query(machine.state), true);
     },
+    backup: () => reading(() => member.backup()),
     status: () => member.status(),
     health: () => healthOf(member, host.clock.monotonicUs()),
     subscribe: (listener) => notices.subscribe(listener),

@@ -6,6 +6,7 @@
  */
 import type { Address, Host } from "../../sim/host.ts";
 import { raftCodec } from "./codec.ts";
+import type { GroupId } from "./group-id.ts";
 import type { Envelope, Message, NodeId } from "./message.ts";
 
 export type Member = { readonly id: NodeId; readonly address: Address };
@@ -13,9 +14,9 @@ export type Member = { readonly id: NodeId; readonly address: Address };
 export type Transport = {
   /**
    * Sends a message to the address of the member `via`, by default `message.to`. If that member is unknown or
-   * unreachable, the message is dropped without an error.
+   * unreachable, the message is dropped without an error. `group` is sent along, and passed to the receiver's handler.
    */
-  send(message: Message, via?: NodeId): void;
+  send(message: Message, via?: NodeId, group?: GroupId): void;
   /** Returns true if a message for this member would be dropped now, because its connection is down or full. */
   isBlocked?(to: NodeId): boolean;
   /** Sets the peers to keep connections to, and closes the connections to others. `ids` excludes this node. */
@@ -34,12 +35,16 @@ export type TransportInit = {
    * Called for each received message. It is a synchronous handler, so it must not settle a promise that is being
    * awaited.
    */
-  readonly onMessage: (message: Message) => void;
+  readonly onMessage: (message: Message, group?: GroupId) => void;
 };
+
+export function envelopeOf(cluster: number, message: Message, group: GroupId | undefined): Envelope {
+  return group === undefined ? { cluster, message } : { cluster, message, group };
+}
 
 /** Passes a received message to `onMessage`, unless it belongs to another cluster. */
 export function receive({ host, cluster, onMessage }: TransportInit, envelope: Envelope): void {
-  if (envelope.cluster === cluster) onMessage(envelope.message);
+  if (envelope.cluster === cluster) onMessage(envelope.message, envelope.group);
   else host.mark("raft.foreign-message");
 }
 
@@ -53,9 +58,9 @@ export function datagramTransport(init: TransportInit): Transport {
     sync: true,
   });
   return {
-    send: (message, via = message.to) => {
+    send: (message, via = message.to, group) => {
       const address = addressOf(via);
-      if (address !== undefined) socket.send(address, { cluster, message });
+      if (address !== undefined) socket.send(address, envelopeOf(cluster, message, group));
     },
     setPeers: () => undefined,
     close: () => socket.close(),

@@ -55,6 +55,10 @@ export type MemberView = {
   readonly node: RaftNode | null;
   /** The reason why the replica accepts no calls, or null if it does. If this is null, `node` is not. */
   readonly problem: string | null;
+  /** False until the member has its group's first state. Commands and reads wait for that. */
+  readonly isReady: boolean;
+  /** True if the group may still have members of release 0.10.0, so that nothing new may be written to its log. */
+  readonly isLegacy: boolean;
 };
 
 /**
@@ -235,7 +239,7 @@ export class Calls {
     const { data, query } = call;
     if (data !== null && node.appliedTerm > call.term) call.term = 0;
     const { term, leader } = node;
-    if (leader === 0) return;
+    if (leader === 0 || !this.#member.isReady) return;
     if (data === null) {
       if (call.term !== 0) return;
       call.term = term;

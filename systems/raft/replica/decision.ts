@@ -4,6 +4,7 @@
  */
 import { type Configuration, configurationOf, isJoint, isQuorum } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
+import type { Sighting } from "./group-record.ts";
 import { MEMBERS_MAX } from "./options.ts";
 import type { Report } from "./port.ts";
 import { nextRoster, presentSeats, type Roster, type Seat } from "./roster.ts";
@@ -13,11 +14,13 @@ export type Request = { readonly kind: "add" | "remove" | "replace"; readonly na
 export type Situation = {
   readonly roster: Roster;
   readonly configuration: Configuration;
+  /** How a leader has last seen each founder, in the order of their ids. It is empty if the group has no record. */
+  readonly founders: readonly Sighting[];
   /**
    * The hosts' replies to status queries that were sent after this version of the roster was applied, by host name.
-   * "old" means that the host runs release 0.9.0.
+   * "old" means that the host runs release 0.9.0, and "foreign" that its disk belongs to another group.
    */
-  readonly reports: ReadonlyMap<string, Report | "old">;
+  readonly reports: ReadonlyMap<string, Report | "old" | "foreign">;
   /** True once every running host has had enough time to reply to the status query. */
   readonly isSurveyOver: boolean;
   /** The roster's `nextId` at the time when the call first saw its change in progress, or 0 before that. */
@@ -51,7 +54,7 @@ function decideRemoval({ name }: Request, situation: Situation, seats: readonly 
   if (others.every(({ isLeaving }) => isLeaving)) return refuse(`${name} is the last voter. Add another member first.`);
   const silent = others.filter((seat) => {
     const report = reports.get(seat.name);
-    return report !== "old" && report?.id !== seat.id;
+    return report === "foreign" || (report !== "old" && report?.id !== seat.id);
   });
   if (!isQuorum(configurationOf(others.map(({ id }) => id)), (id) => !silent.some((seat) => seat.id === id)))
     return wait(`The group would have no quorum without ${name}, because ${namesOf(silent)} did not respond.`);
@@ -69,6 +72,8 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
   if (kind === "replace" && seat === undefined) return refuse(`${name} is not a member. Use addMember.`);
   const report = reports.get(name);
   const howToJoin = "Start it with an empty folder and the option join.";
+  if (report === "foreign")
+    return refuse(`${name} has the disk of another group, which no call erases. Move that folder away. ${howToJoin}`);
   if (report === "old") return refuse(`${name} runs an earlier version. ${howToJoin}`);
   // Wait if there is no report yet, or if it has an id that is newer than this member's roster, which may be about to
   // catch up.
@@ -90,18 +95,21 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
 
 /**
  * Checks that all members are upgraded before the first membership change, which writes formats that release 0.9.0
- * cannot read. Only the host that the call names may be down. Returns null if the change may proceed.
+ * cannot read. Only the host that the call names may be down, and founders that have been seen with `canChange`.
+ * Returns null if the change may proceed.
  */
-function checkUpgraded({ name }: Request, { roster, reports, isSurveyOver }: Situation): Decision | null {
+function checkUpgraded({ name }: Request, { roster, founders, reports, isSurveyOver }: Situation): Decision | null {
   const rule = "Before the first change, every member must run this version with canChange";
   const unfit = roster.seats.filter((seat) => {
     const report = reports.get(seat.name);
-    return report === "old" || (report?.canChange === false && seat.name !== name);
+    return report === "old" || (report !== "foreign" && report?.canChange === false && seat.name !== name);
   });
   if (unfit.length > 0) return refuse(`${rule}. Upgrade and restart ${namesOf(unfit)}.`);
   // In a group of two, both members are needed to commit, so the named member must be up and must report.
   const mayBeDown = isSurveyOver && roster.seats.length > 2;
-  const silent = roster.seats.filter((seat) => !reports.has(seat.name) && !(mayBeDown && seat.name === name));
+  const isExcused = (seat: Seat): boolean =>
+    mayBeDown && (seat.name === name || founders[seat.id - 1] === "changeable");
+  const silent = roster.seats.filter((seat) => !reports.has(seat.name) && !isExcused(seat));
   return silent.length > 0 ? wait(`${rule}, but ${namesOf(silent)} did not respond.`) : null;
 }
 

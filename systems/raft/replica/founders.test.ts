@@ -1,12 +1,15 @@
 /** Which lists of members a folder accepts. */
 import { expect, test } from "vitest";
-import { type Hosts, THREE, withHosts } from "./hosts.fixture.ts";
+import { type Hosts, startInOldFormat, THREE, withHosts } from "./hosts.fixture.ts";
 
 const WRONG = [[["n1"]], [["n1", "n2"]], [[...THREE, "n4"]], [["n2", "n1", "n3"]], [["n1", "n3", "n2"]]];
 
-/** A folder of 0.9.0 differs only in that it lacks this file. */
-async function makeOld(hosts: Hosts): Promise<void> {
-  for (const name of THREE)
+/** Founds a group with a total of 100 on n1 and n3. A folder of 0.9.0 lacks only the file `founders` of 0.10.0. */
+async function foundOld(hosts: Hosts): Promise<void> {
+  await hosts.start(["n1", "n3"], { members: THREE, start: startInOldFormat }, true);
+  await hosts.add("n3", 100);
+  await hosts.add("n1", 0);
+  for (const name of ["n1", "n3"])
     await hosts.on(name, (_, { disk }) => disk.unlink("/raft/founders").then(() => disk.syncDir("/raft")));
 }
 
@@ -34,19 +37,14 @@ test.each([
   ...[0, 1, 3].map((i) => [WRONG[i]![0]!, 10_000] as const),
 ])("a folder of 0.9.0 refuses %j with a snapshot after %i entries", (members, snapshotThresholdEntries) =>
   withHosts({ raft: { snapshotThresholdEntries } }, async (hosts) => {
-    await hosts.start(THREE, { members: THREE }, true);
-    await hosts.add("n3", 100);
-    await hosts.add("n1", 0);
-    await makeOld(hosts);
+    await foundOld(hosts);
     await expectRefusal(hosts, members);
   }),
 );
 
 test("a folder of 0.9.0 records only a list that has worked", () =>
   withHosts({}, async (hosts) => {
-    await hosts.start(THREE, { members: THREE }, true);
-    await hosts.add("n1", 100);
-    await makeOld(hosts);
+    await foundOld(hosts);
     for (const name of THREE) hosts.control.kill(name);
     await hosts.start(["n1"], { members: [...THREE, "n4", "n5"] });
     await hosts.start(THREE, { members: THREE });

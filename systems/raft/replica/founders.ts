@@ -4,24 +4,36 @@
  * A founder is an initial member of the group. Its id is its position in `options.members`, and until its first
  * snapshot it takes its voters from that list. With another list it would count another quorum, and split the group.
  * The file `founders` therefore records the list, before the identity is written. That file's list is empty for a
- * member that joined later.
+ * member that joined later. Version 2 of the file also has the group's identity, or the founder's ballot until that is
+ * agreed. Release 0.10.0 reads only version 1, and so stays out of a group that has an identity.
  *
  * A host may get a new name in its old position, unless the group has `canChange`, whose calls identify members by
  * name.
  */
+import { CHECKSUM_BYTES } from "../../kit/checksum.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
-import { type DiskHost, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
+import { type DiskHost, listFolder, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
 import { seal, unseal, VersionError, withVersion } from "../../kit/sealed.ts";
-import { listOf, TEXT } from "../../kit/shape.ts";
+import { listOf, nullable, struct, TEXT } from "../../kit/shape.ts";
+import { FROM_INITIAL, GROUP_ID, type GroupId } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
-import { UntrustedDiskError } from "../recovery.ts";
+import { segmentOf, UntrustedDiskError } from "../recovery.ts";
 import { decodeImage } from "../snapshot-image.ts";
 import { readOwner, verifyStorage } from "../storage.ts";
+import { BALLOT, type Ballot } from "./hello.ts";
 
-export type Identity = {
-  readonly id: NodeId;
+/** The contents of the file `founders`. A folder of release 0.10.0 has neither `group` nor `ballot`. */
+export type FoundersFile = {
   /** The host names of the initial members, in the order of their ids. Empty for a member that joined later. */
   readonly founders: readonly string[];
+  /** The identity of the group, or null if it has none yet. */
+  readonly group: GroupId | null;
+  /** The member's part in the agreement on the group's identity, or null if that is over. */
+  readonly ballot: Ballot | null;
+};
+
+export type Identity = FoundersFile & {
+  readonly id: NodeId;
   /**
    * False if the list of founders is not on disk yet, as in a folder of release 0.9.0. It is then recorded only after
    * the group has worked with it, so that a wrong list can still be corrected.
@@ -39,13 +51,21 @@ export type Start = {
   /** True if the group is being created, so that an empty folder may be formatted as an initial member. */
   readonly isFirst: boolean;
   readonly canChange: boolean;
+  /** The origin of a group that these options would found (group-id.ts). */
+  readonly origin: number;
+  /** Called before an empty folder is formatted. It may throw to prevent that. */
+  readonly onFounding: () => void;
 };
 
 /** Thrown if the folder is intact, but does not match the replica's options. The message names the remedy. */
 export class MismatchError extends Error {}
 
 const FILE_NAME = "founders";
-const FOUNDERS = withVersion(1, listOf(TEXT));
+const OLD_FOUNDERS = withVersion(1, listOf(TEXT));
+const FOUNDERS = withVersion(
+  2,
+  struct<FoundersFile>({ founders: listOf(TEXT), group: nullable(GROUP_ID), ballot: nullable(BALLOT) }),
+);
 const REMEDY = "Restore that list and keep the disk. To change the group, use canChange and addMember or removeMember.";
 
 /**
@@ -55,13 +75,15 @@ const REMEDY = "Restore that list and keep the disk. To change the group, use ca
 export async function identify(host: DiskHost, start: Start): Promise<Identity> {
   const { name, folder, members } = start;
   const id = await readOwner(host, folder);
-  if (id === null) {
-    if (members === null || !start.isFirst) throw new UntrustedDiskError("Its disk holds no member of the group.");
-    await recordFounders(host, folder, members);
-    return { id: members.indexOf(name) + 1, founders: members, isRecorded: true, isNew: true };
-  }
-  const founders = await readFounders(host, folder);
-  if (founders !== null && (members === null || founders.length === 0)) return { id, founders, isRecorded: true };
+  if (id === null) return await beginFounding(host, start);
+  const file = await readFounders(host, folder);
+  const { founders = null, group = null, ballot = null } = file ?? {};
+  if (start.origin !== FROM_INITIAL && start.origin !== (group ?? ballot)?.origin)
+    throw new MismatchError(
+      "options.restore needs an empty folder, but this one belongs to a group that was not restored from that backup. " +
+        "Move the folder away to restore, or remove the option to keep its group.",
+    );
+  if (file !== null && (members === null || file.founders.length === 0)) return { ...file, id, isRecorded: true };
   if (members === null)
     throw new MismatchError("Its disk was written by an earlier version. Start it once with its list of members.");
   if (members[id - 1] !== name) {
@@ -73,13 +95,56 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
     await checkCount(host, start, id, members.length);
     // Record the list later, unless it has only one member. That member commits at once by itself, and must not return
     // to a larger group afterwards.
-    if (members.length > 1) return { id, founders: members, isRecorded: false };
+    if (members.length > 1) return { id, founders: members, group, ballot, isRecorded: false };
   } else if (!isSameGroup(members, founders, start)) {
     const lists = `${JSON.stringify(members)}, but the group was founded by ${JSON.stringify(founders)}`;
     throw new MismatchError(`options.members is ${lists}. ${REMEDY}`);
   }
-  if (members.some((member, i) => member !== founders?.[i])) await recordFounders(host, folder, members);
-  return { id, founders: members, isRecorded: true };
+  const identity = { id, founders: members, group, ballot, isRecorded: true };
+  if (members.some((member, i) => member !== founders?.[i])) await recordFounders(host, folder, identity);
+  return identity;
+}
+
+/** Prepares a folder that holds no member for a new founder. */
+async function beginFounding(host: DiskHost, start: Start): Promise<Identity> {
+  const { name, folder, members, origin } = start;
+  const begun = (await readIntactFounders(host, folder))?.ballot ?? null;
+  // A restore that a crash has interrupted continues without `isClusterFirst`. Its member has never taken part.
+  const isInterrupted = begun !== null && begun.origin !== FROM_INITIAL;
+  if (members !== null && isInterrupted && origin === FROM_INITIAL)
+    throw new MismatchError("A restore into its folder was interrupted. Start it with the same option restore again.");
+  if (members === null || !(start.isFirst || (isInterrupted && begun.origin === origin)))
+    throw new UntrustedDiskError(
+      origin === FROM_INITIAL
+        ? "Its disk holds no member of the group."
+        : "Its disk holds no member of the group, and options.restore founds one only with isClusterFirst.",
+    );
+  start.onFounding();
+  const fresh = { origin, count: members.length, promised: 0, accepted: 0, nonce: 0 };
+  const ballot = begun?.origin === origin && begun.count === members.length ? begun : fresh;
+  const file = { founders: members, group: null, ballot };
+  await recordFounders(host, folder, file);
+  return { ...file, id: members.indexOf(name) + 1, isRecorded: true, isNew: true };
+}
+
+/**
+ * Returns the identity of the group that a folder belongs to, even if its log is damaged. Returns null for a member of a
+ * group without an identity, and undefined if the folder belongs to no group, or is too damaged to tell.
+ */
+export async function readGroup(host: DiskHost, folder: string): Promise<GroupId | null | undefined> {
+  const file = await readIntactFounders(host, folder);
+  if (file === undefined || file?.ballot != null) return undefined;
+  if (file?.group != null) return file.group;
+  const names = (await listFolder(host.disk, folder)) ?? [];
+  return names.some((name) => segmentOf(name) !== null) ? null : undefined;
+}
+
+/** Like `readFounders`, but returns undefined if the file is damaged. */
+function readIntactFounders(host: DiskHost, folder: string): Promise<FoundersFile | null | undefined> {
+  return readFounders(host, folder).catch((error: unknown) => {
+    if (error instanceof UntrustedDiskError || error instanceof MismatchError) return undefined;
+    throw error;
+  });
 }
 
 function isSameGroup(members: readonly string[], founders: readonly string[], { canChange }: Start): boolean {
@@ -88,14 +153,20 @@ function isSameGroup(members: readonly string[], founders: readonly string[], { 
   return members.length === founders.length && members.every(isInPlace);
 }
 
-export async function recordFounders(host: DiskHost, folder: string, founders: readonly string[]): Promise<void> {
+export async function recordFounders(host: DiskHost, folder: string, file: FoundersFile): Promise<void> {
   await makeFolder(host, folder);
-  await replaceFile(host, { folder, name: FILE_NAME }, seal(FOUNDERS, founders));
+  const isOld = file.group === null && file.ballot === null;
+  await replaceFile(
+    host,
+    { folder, name: FILE_NAME },
+    isOld ? seal(OLD_FOUNDERS, file.founders) : seal(FOUNDERS, file),
+  );
 }
 
-async function readFounders(host: DiskHost, folder: string): Promise<readonly string[] | null> {
+async function readFounders(host: DiskHost, folder: string): Promise<FoundersFile | null> {
   const bytes = await readFile(host, `${folder}/${FILE_NAME}`);
   try {
+    if (bytes?.[CHECKSUM_BYTES] === 1) return { founders: unseal(OLD_FOUNDERS, bytes), group: null, ballot: null };
     return bytes && unseal(FOUNDERS, bytes);
   } catch (error) {
     if (error instanceof VersionError) throw new MismatchError("Its disk was written by a newer version of Seedbed.");

@@ -7,12 +7,15 @@ import type { Host } from "../../../sim/host.ts";
 import type { LimitedLog } from "../../kit/limited-log.ts";
 import type { MembershipChange } from "../changes.ts";
 import { type Configuration, isVoter } from "../configuration.ts";
+import { drawNonce, type GroupId } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
 import type { RaftNode } from "../node.ts";
 import { addressProblem } from "./addresses.ts";
+import type { Affiliation } from "./affiliation.ts";
 import type { MemberView } from "./calls.ts";
 import type { Machine } from "./machine.ts";
 import type { Settings } from "./options.ts";
+import type { Polls } from "./polls.ts";
 import { type Greeting, type Note, Port, type PortOwner, type Report } from "./port.ts";
 import type { Requests } from "./requests.ts";
 import { hasLeft, type Roster, stepsTowards } from "./roster.ts";
@@ -28,7 +31,9 @@ export type ReplicaMember = {
 export type GroupMember = MemberView & {
   readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster">;
   readonly log: LimitedLog;
-  readonly requests: Pick<Requests, "onReport" | "onOldMember">;
+  readonly requests: Pick<Requests, "onReport" | "onOldMember" | "onForeignHost">;
+  readonly affiliation: Affiliation;
+  readonly polls: Pick<Polls, "onHello">;
   /**
    * False until the list of founders is stored in the folder. Without that list, the folder could not be reopened after
    * a membership change.
@@ -50,10 +55,11 @@ export type RosterRecord = { readonly roster: Roster; readonly configuration: Co
 type Review = { readonly roster: Roster; readonly applied: Configuration; readonly isComplete: boolean };
 
 /** The `survey` number of a query that belongs to no membership call, because the member asks about its own id. */
-const NO_SURVEY = 0;
+export const NO_SURVEY = 0;
 
 export class Group implements PortOwner {
   readonly port: Port;
+  readonly affiliation: Affiliation;
   isRemoved = false;
   readonly #host: Host;
   readonly #settings: Settings;
@@ -63,11 +69,6 @@ export class Group implements PortOwner {
    */
   readonly #greeted: Map<NodeId, string> = new Map();
   #waiting: { readonly ticket: number; readonly onId: (id: NodeId) => void } | null = null;
-  /**
-   * The other founders that have not yet confirmed that this member's id is unused. Null once any host has shown that
-   * it may be in use.
-   */
-  #unconfirmed: Set<string> | null = new Set();
   #review: Review | null = null;
   #isStepDue = false;
   /** The time at which this member last knew a leader, or last asked its peers whether it has been removed. */
@@ -77,6 +78,7 @@ export class Group implements PortOwner {
     this.#host = host;
     this.#settings = settings;
     this.#member = member;
+    this.affiliation = member.affiliation;
     this.#removalCheckedUs = host.clock.monotonicUs();
     this.port = new Port(host, settings, this);
   }
@@ -105,29 +107,8 @@ export class Group implements PortOwner {
    * handler.
    */
   awaitId(onId: (id: NodeId) => void): void {
-    const { random } = this.#host;
-    this.#waiting = { ticket: random.uint32() * 0x1_0000 + random.between(1, 0xffff), onId };
+    this.#waiting = { ticket: drawNonce(this.#host.random), onId };
     this.port.open(() => undefined);
-  }
-
-  /**
-   * Asks the other founders whether this founder's id was used before, because `isClusterFirst` may have been set by
-   * mistake after a disk was lost. Call it after formatting the disk, while the port is muted. Resolves with true if a
-   * running member remembers the id, and otherwise unmutes the port.
-   */
-  async isIdUsed(node: RaftNode, founders: readonly string[]): Promise<boolean> {
-    const { name, clock, timers } = this.#host;
-    const { heartbeatUs, electionTimeoutUsMax } = this.#settings.raft;
-    const deadlineUs = clock.monotonicUs() + electionTimeoutUsMax;
-    this.#unconfirmed = new Set(founders.filter((founder) => founder !== name));
-    // A sole founder has no peer to ask, so it waits for a greeting from an existing group until it elects itself.
-    for (; node.term === 0 && this.#member.problem === null; await timers.sleep(heartbeatUs)) {
-      if (this.#unconfirmed === null) return true;
-      if (clock.monotonicUs() >= deadlineUs || (this.#unconfirmed.size === 0 && founders.length > 1)) break;
-      this.ask(this.#unconfirmed, NO_SURVEY);
-    }
-    this.port.isMuted = false;
-    return false;
   }
 
   greetingFor(to: NodeId): Greeting | null {
@@ -137,29 +118,46 @@ export class Group implements PortOwner {
     return { kind: "greeting", name: this.#host.name, id, to, ticket };
   }
 
-  onNote(note: Note): void {
+  onNote(note: Note, group: GroupId | null): void {
+    const { affiliation, polls, requests } = this.#member;
+    affiliation.founding?.onNote(note, group);
+    // The report of a waiting host has no identity if its disk has none, and any group may read it.
+    const isOffer = note.kind === "report" && note.id === 0 && group === null;
+    if (note.kind === "hello") {
+      affiliation.onHello(note);
+      polls.onHello(note);
+      if (affiliation.isForeign(note)) requests.onForeignHost(note.name);
+    } else if (affiliation.admits(group) || isOffer) this.#onOwnNote(note, group);
+    else if (note.kind === "question") this.#replyToStranger(note, group);
+    this.#member.onChange();
+  }
+
+  /** Replies to a question from outside this member's group. A report would offer the disk to that group. */
+  #replyToStranger(question: Extract<Note, { kind: "question" }>, group: GroupId | null): void {
+    if (this.affiliation.founding === null) this.affiliation.sendHello(question, true);
+    // A founder of release 0.10.0 waits for this report before it takes part.
+    else if (group === null && question.survey === NO_SURVEY)
+      this.port.sendNote(question.name, this.reportFor(question));
+  }
+
+  #onOwnNote(note: Exclude<Note, { kind: "hello" }>, group: GroupId | null): void {
     const { id, roster } = this.#member.machine;
     if (note.kind === "question") {
-      // Reply to a membership call only when this member is ready for changes. The first change waits for every
-      // founder's report, so no founder is still muted when greetings begin.
-      const isReady = this.#member.isRecorded && !this.port.isMuted;
-      if (isReady || note.survey === NO_SURVEY) this.port.sendNote(note.name, this.reportFor(note));
+      // Reply to a membership call only when this member is ready for changes.
+      if (this.#member.isRecorded || note.survey === NO_SURVEY) this.port.sendNote(note.name, this.reportFor(note));
     } else if (note.kind === "report") {
       this.#member.requests.onReport(note);
-      if (note.isIdUsed) this.#unconfirmed = null;
-      this.#unconfirmed?.delete(note.name);
       // Believe a report of this member's removal only from a known host. A host that a call wants to add may belong to
       // another group, whose ids mean nothing here.
       if (id !== 0 && note.removed === id && this.#knownHosts(roster).has(note.name)) this.isRemoved = true;
     } else {
       this.#greeted.set(note.id, note.name);
-      this.#unconfirmed = null;
       if (note.ticket === this.#waiting?.ticket) {
+        this.affiliation.join(group);
         this.#waiting.onId(note.to);
         this.#waiting = null;
       }
     }
-    this.#member.onChange();
   }
 
   onOldMember(id: NodeId): void {

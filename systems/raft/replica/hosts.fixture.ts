@@ -3,6 +3,8 @@ import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { type JoinOptions, type Replica, type ReplicaOptions, startReplica } from "../index.ts";
+import { openStorage } from "../storage.ts";
+import { recordFounders } from "./founders.ts";
 
 type State = { total: number };
 export type Counter = Replica<State, number, number>;
@@ -16,6 +18,19 @@ export const COUNTER = {
   port: 7000,
   initial: (): State => ({ total: 0 }),
   apply: (state: State, amount: number): number => (state.total += amount),
+};
+
+/**
+ * Starts a founder with a new folder in the format of release 0.10.0. Its group stays in that format until all members
+ * are up at the same time.
+ */
+export const startInOldFormat: typeof startReplica = async (host, options) => {
+  const { members } = options as { members: readonly string[] };
+  await recordFounders(host, "/raft", { founders: members, group: null, ballot: null });
+  const nodeId = members.indexOf(host.name) + 1;
+  const { storage } = await openStorage({ host, directory: "/raft", nodeId, segmentBytes: 1, isClusterFirst: true });
+  await storage.close();
+  return startReplica(host, options);
 };
 
 export class Hosts {

@@ -3,8 +3,8 @@
  * membership.
  *
  * A command entry is JSON. A roster entry begins with its format's version byte instead, on which a member of release
- * 0.9.0 stops before it calls `apply`. From the first membership change on, a snapshot has `MAGIC` and the roster
- * before the user's bytes.
+ * 0.9.0 stops before it calls `apply`. Until a group of release 0.10.0 is upgraded, a snapshot has only the user's
+ * bytes, preceded by `MAGIC` and the roster from the first membership change on. envelope.ts has the later formats.
  */
 import { ByteReader, concatenate } from "../../kit/bytes.ts";
 import { copyOfBytes, demand } from "../../kit/demands.ts";
@@ -16,6 +16,8 @@ import { jsonState, type StateCodec, toJson } from "../replica-json.ts";
 import { type StateMachine, UnstorableStateError } from "../state-machine.ts";
 import type { CallOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
+import { applyPartEntry, ENVELOPE_VERSION, hasMagic, loadParts, MAGIC, type Part, unwrap, wrap } from "./envelope.ts";
+import { GroupRecord, RESTORED_RECORD } from "./group-record.ts";
 import type { ReplicaOptions } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
@@ -27,7 +29,6 @@ type RosterEntry = { readonly from: NodeId; readonly number: number; readonly ro
 const OPENING_BRACE = 0x7b;
 const ROSTER_ENTRY = withVersion(1, struct<RosterEntry>({ from: U16, number: U48, roster: ROSTER }));
 const STORED_ROSTER = withVersion(1, ROSTER);
-const MAGIC = Uint8Array.from("\0seedbed/raft roster\0", (character) => character.charCodeAt(0));
 
 export class Machine<State, Command> implements StateMachine {
   state: State;
@@ -35,6 +36,16 @@ export class Machine<State, Command> implements StateMachine {
   /** This member's Raft id, which belongs to its disk. It is 0 while the member has none. */
   id: NodeId = 0;
   readonly watchers: Watchers = new Watchers();
+  readonly record: GroupRecord = new GroupRecord((bytes) => this.#takeFirstState(bytes));
+  /** The parts of the library's replicated state that belong to the user's data, and so are also kept in backups. */
+  readonly parts: Part[] = [];
+  readonly #rosterPart: Part = {
+    name: "roster",
+    save: () => (this.roster.version === 0 ? null : encode(STORED_ROSTER, this.roster)),
+    load: (bytes) => {
+      if (bytes !== null) this.roster = decode(STORED_ROSTER, bytes);
+    },
+  };
   readonly #definition: Definition<State, Command>;
   readonly #codec: StateCodec<State>;
   readonly #calls: Calls;
@@ -46,12 +57,31 @@ export class Machine<State, Command> implements StateMachine {
     this.#definition = definition;
     this.#codec = definition.stateCodec ?? jsonState();
     this.#calls = calls;
+    this.state = this.#initialState();
+  }
+
+  /** True once the group has left the format of release 0.10.0. In a new group, that is before its first command. */
+  get isCurrent(): boolean {
+    return this.record.isCurrent;
+  }
+
+  /** Forgets a restored state, after the folder that held it has been erased. */
+  reset(): void {
+    loadParts(this.#allParts(), []);
+    this.state = this.#initialState();
+  }
+
+  #allParts(): readonly Part[] {
+    return [this.record, this.#rosterPart, ...this.parts];
+  }
+
+  #initialState(): State {
+    const definition = this.#definition;
     const first = definition.initial();
     demand(typeof first === "object", "the result of options.initial", "an object that apply can change", first);
     // Encode and decode the initial state, so that a state that cannot be stored fails at the first boot and not at the
     // first snapshot. The default is plain JSON, in which an object that `initial` uses twice becomes two objects.
-    this.state =
-      definition.stateCodec === undefined ? JSON.parse(toJson(first)) : this.#codec.decode(this.#encode(first));
+    return definition.stateCodec === undefined ? JSON.parse(toJson(first)) : this.#codec.decode(this.#encode(first));
   }
 
   submit<Result>(command: Command, options: CallOptions): Promise<Result> {
@@ -68,6 +98,7 @@ export class Machine<State, Command> implements StateMachine {
 
   apply(entry: Entry): number {
     const { data } = entry;
+    if (data[0] === ENVELOPE_VERSION) return applyPartEntry(this.#allParts(), entry);
     if (data[0] !== OPENING_BRACE) return this.#applyRoster(decode(ROSTER_ENTRY, data));
     const { from, number, command } = JSON.parse(this.#decoder.decode(data));
     const outcome = this.#execute(command);
@@ -96,10 +127,8 @@ export class Machine<State, Command> implements StateMachine {
 
   snapshot(): readonly Uint8Array[] {
     try {
-      const bytes = this.#encode(this.state);
-      // Check that the user's codec can decode its own output. A snapshot replaces the log, so an unreadable snapshot
-      // would make every later boot fail.
-      this.#definition.stateCodec?.decode(bytes.slice());
+      const bytes = this.encodeState();
+      if (this.isCurrent || this.record.pieces.length > 0) return wrap(this.#allParts(), bytes);
       const isPlain = this.roster.version === 0 && !hasMagic(bytes);
       return isPlain ? [bytes] : [MAGIC, encode(STORED_ROSTER, this.roster), bytes];
     } catch (error) {
@@ -107,9 +136,33 @@ export class Machine<State, Command> implements StateMachine {
     }
   }
 
+  /** Returns the first snapshot of a group that is restored from the current state. */
+  backup(): readonly Uint8Array[] {
+    return wrap([RESTORED_RECORD, ...this.parts], this.encodeState());
+  }
+
+  /** Serializes the user's state. Throws if that is impossible. */
+  encodeState(): Uint8Array {
+    const bytes = this.#encode(this.state);
+    // Check that the user's codec can decode its own output. A snapshot replaces the log, so an unreadable snapshot
+    // would make every later boot fail.
+    this.#definition.stateCodec?.decode(bytes.slice());
+    return bytes;
+  }
+
+  /** Replaces the result of this member's `initial` with the group's first state. */
+  #takeFirstState(bytes: Uint8Array): void {
+    const own = this.#encode(this.state);
+    if (own.length !== bytes.length || own.some((byte, i) => byte !== bytes[i])) this.watchers.skip();
+    this.state = this.#codec.decode(bytes);
+  }
+
   restore(chunks: readonly Uint8Array[]): void {
     let bytes = concatenate(chunks);
-    if (hasMagic(bytes)) {
+    const envelope = hasMagic(bytes) && bytes[MAGIC.length] === ENVELOPE_VERSION ? unwrap(bytes) : null;
+    loadParts(this.#allParts(), envelope?.sections ?? []);
+    if (envelope !== null) bytes = envelope.state;
+    else if (hasMagic(bytes)) {
       const reader = new ByteReader(bytes.subarray(MAGIC.length));
       const roster = STORED_ROSTER.read(reader);
       if (roster.version > 0) this.roster = roster;
@@ -123,8 +176,4 @@ export class Machine<State, Command> implements StateMachine {
   #encode(state: State): Uint8Array {
     return copyOfBytes("the result of stateCodec.encode", this.#codec.encode(state));
   }
-}
-
-function hasMagic(bytes: Uint8Array): boolean {
-  return MAGIC.every((byte, i) => bytes[i] === byte);
 }

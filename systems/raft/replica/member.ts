@@ -8,17 +8,23 @@ import { type DiskHost, orExit } from "../../kit/files.ts";
 import { LimitedLog } from "../../kit/limited-log.ts";
 import { AbandonedError } from "../boot.ts";
 import { isVoter } from "../configuration.ts";
+import { drawNonce, FROM_INITIAL, FROM_UPGRADE, type GroupId, textOfGroup } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
 import { type RaftNode, reportRefusal, startRaftNode } from "../node.ts";
 import { UntrustedDiskError } from "../recovery.ts";
 import { discardStorage } from "../storage.ts";
+import { Affiliation } from "./affiliation.ts";
+import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls } from "./calls.ts";
 import { EventLog } from "./event-log.ts";
-import { type Identity, identify, MismatchError, recordFounders } from "./founders.ts";
-import { Group, type GroupMember } from "./group.ts";
+import { type Identity, identify, MismatchError, readGroup, recordFounders } from "./founders.ts";
+import { Founding } from "./founding.ts";
+import { Group, type GroupMember, NO_SURVEY } from "./group.ts";
+import type { Facts } from "./hello.ts";
 import { Machine } from "./machine.ts";
 import { Notices, type ReplicaStatus } from "./notices.ts";
 import type { ReplicaOptions, Settings } from "./options.ts";
+import { Polls } from "./polls.ts";
 import { type Requester, Requests } from "./requests.ts";
 import { firstRoster } from "./roster.ts";
 
@@ -34,6 +40,8 @@ const STOP_TICKS = 5;
 export class Member<State, Command> implements GroupMember, Requester {
   readonly calls: Calls;
   readonly machine: Machine<State, Command>;
+  readonly affiliation: Affiliation;
+  readonly polls: Polls;
   readonly group: Group;
   readonly requests: Requests;
   readonly notices: Notices;
@@ -50,6 +58,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   #events: EventLog | null = null;
   /** Cancels the notification of the listeners at the end of the host. Undefined if none is registered. */
   #cancelFinalNotice: (() => void) | undefined;
+  /** The host names of the founders, as the folder records them. */
+  #founders: readonly string[] = [];
   #stopped: Promise<void> | null = null;
   #isClosed = false;
 
@@ -60,6 +70,8 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.log = new LimitedLog(host);
     this.calls = new Calls(host, settings, this);
     this.machine = new Machine(options, this.calls);
+    this.affiliation = new Affiliation(host, settings, this);
+    this.polls = new Polls(host, settings, this);
     this.group = new Group(host, settings, this);
     this.requests = new Requests(host, settings, this);
     this.notices = new Notices(host, () => this.status());
@@ -74,8 +86,33 @@ export class Member<State, Command> implements GroupMember, Requester {
   get problem(): string | null {
     if (this.#stopped !== null) return STOPPED;
     if (this.#host.lifetime?.hasEnded === true) return HOST_ENDED;
+    if (this.affiliation.refusal !== null) return this.affiliation.refusal;
     if (this.node === null) return this.#absence.problem;
     return this.group.isRemoved ? REMOVED : null;
+  }
+
+  get isReady(): boolean {
+    const { founding, group } = this.affiliation;
+    return founding === null && (this.machine.isCurrent || group === null || group.origin === FROM_UPGRADE);
+  }
+
+  get isLegacy(): boolean {
+    return this.affiliation.founding === null && this.affiliation.group === null;
+  }
+
+  get facts(): Facts | null {
+    return this.isRecorded ? { canChange: this.#settings.canChange } : null;
+  }
+
+  /** Takes a backup of the state that a linearizable read sees. */
+  async backup(): Promise<ReplicaBackup> {
+    let backup: ReplicaBackup;
+    // The query returns nothing, because its result would be copied.
+    await this.calls.read(() => {
+      const { applied: index, appliedTerm: term } = this.node!;
+      backup = { bytes: encodeBackup(this.machine.backup()), group: this.status().group, term, index };
+    });
+    return backup!;
   }
 
   status(): ReplicaStatus {
@@ -83,12 +120,20 @@ export class Member<State, Command> implements GroupMember, Requester {
     const role = this.#role();
     const isActive = node !== null && role !== "removed" && role !== "stopped";
     const leader = (isActive ? group.nameOf(node.leader) : null) ?? null;
-    return { role, leader, term: node?.term ?? 0, applied: node?.applied ?? 0, problem: this.problem };
+    return {
+      role,
+      leader,
+      term: node?.term ?? 0,
+      applied: node?.applied ?? 0,
+      problem: this.problem,
+      group: textOfGroup(this.affiliation.group),
+    };
   }
 
   #role(): ReplicaStatus["role"] {
     const { node } = this;
     if (this.#stopped !== null || this.#host.lifetime?.hasEnded === true) return "stopped";
+    if (this.affiliation.refusal !== null) return "refused";
     if (node === null) return this.#absence.role;
     if (this.group.isRemoved) return "removed";
     if (node.isLeader) return "leader";
@@ -96,7 +141,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   readonly onChange = (): void => {
-    if (this.node !== null) this.group.follow(this.node);
+    if (this.node !== null) this.#follow(this.node);
+    if (this.affiliation.refusal !== null) this.calls.abandonAll(this.affiliation.refusal);
     if (this.group.isRemoved) this.calls.abandonAll(REMOVED);
     this.#events?.update();
     this.notices.update();
@@ -112,30 +158,75 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.notices.deliver();
   }
 
+  #follow(node: RaftNode): void {
+    const { upgradedTo } = this.machine.record;
+    if (upgradedTo !== null && this.isLegacy) {
+      this.affiliation.group = upgradedTo;
+      this.#host.timers.after(0, () => this.#inBackground(() => this.#completeUpgrade(node, upgradedTo)));
+    }
+    this.group.follow(node);
+    this.affiliation.follow(node);
+    this.polls.follow(node);
+  }
+
+  /**
+   * Stores the identity of an upgraded group, and requests the snapshot that replaces `initial` as the source of this
+   * member's state.
+   */
+  async #completeUpgrade(node: RaftNode, group: GroupId): Promise<void> {
+    this.#host.log(`All members are upgraded, and the group has the identity ${textOfGroup(group)}.`);
+    node.compactFirstEntry();
+    if (this.isRecorded) await this.#record(group);
+  }
+
+  #record(group: GroupId | null): Promise<void> {
+    return recordFounders(this.#storageHost, this.#settings.folder, { founders: this.#founders, group, ballot: null });
+  }
+
   async start(): Promise<void> {
     const host = this.#host;
-    const { members, folder, canChange } = this.#settings;
+    const { members, folder, canChange, restore } = this.#settings;
     const isFirst = host.boot.isClusterFirst && !this.calls.usage.hasStopped;
+    const origin = restore?.origin ?? FROM_INITIAL;
+    const onFounding = (): void => this.#checkRestore();
     let identity: Identity;
     try {
-      identity = await orExit(host, () => identify(host, { name: host.name, folder, members, isFirst, canChange }));
+      identity = await orExit(host, () =>
+        identify(host, { name: host.name, folder, members, isFirst, canChange, origin, onFounding }),
+      );
     } catch (error) {
-      if (error instanceof UntrustedDiskError && canChange) return this.#wait(error.message);
+      if (error instanceof UntrustedDiskError && canChange) {
+        const group = await orExit(host, () => readGroup(host, folder));
+        return this.#wait(error.message, group);
+      }
       if (!(error instanceof UntrustedDiskError || error instanceof MismatchError)) throw error;
       const reason = error instanceof MismatchError ? error.message : `${error.message} ${HOW_TO_JOIN}`;
       reportRefusal(host, reason);
       return this.#stayOut(reason);
     }
-    const isInDoubt = canChange && identity.isNew === true;
-    this.group.port.isMuted = isInDoubt;
     await this.#boot(identity);
-    if (isInDoubt) this.#inBackground(() => this.#withdrawIfIdUsed(identity.founders));
-    if (!this.isRecorded) this.#inBackground(() => this.#recordOnceProven(identity.founders));
+    if (!this.isRecorded) this.#inBackground(() => this.#recordOnceProven());
   }
 
-  async #boot({ id, founders, isRecorded, isNew = false }: Identity): Promise<void> {
-    const { raft, folder, port, canChange } = this.#settings;
-    const listens = this.group.port.isMuted && founders.length === 1;
+  /** Throws RangeError if this program cannot read the state in the backup. Every boot would fail on that state. */
+  #checkRestore(): void {
+    const { restore } = this.#settings;
+    try {
+      if (restore !== null) this.machine.restore([restore.state]);
+    } catch (cause) {
+      throw new RangeError(`The state in options.restore cannot be decoded: ${String(cause)}`, { cause });
+    }
+  }
+
+  async #boot({ id, founders, group, ballot, isRecorded, isNew = false }: Identity): Promise<void> {
+    const { raft, folder, port, canChange, restore } = this.#settings;
+    const { affiliation } = this;
+    const listens = ballot !== null && canChange && founders.length === 1;
+    this.#founders = founders;
+    affiliation.group = group;
+    if (ballot !== null && founders.length === 1 && !listens) {
+      affiliation.group = { origin: ballot.origin, nonce: drawNonce(this.#host.random) };
+    } else if (ballot !== null) affiliation.founding = new Founding(this.#host, this.#settings, founders, ballot);
     this.machine.id = id;
     this.machine.roster = firstRoster(founders);
     this.isRecorded = isRecorded;
@@ -146,14 +237,22 @@ export class Member<State, Command> implements GroupMember, Requester {
       options: listens ? { firstElectionUs: raft.electionTimeoutUsMax, ...raft } : raft,
       directory: folder,
       isNew,
+      ...(isNew && ballot !== null && restore !== null && { firstState: [restore.state] }),
+      ...(ballot !== null && affiliation.founding === null && { onOpened: () => this.#record(affiliation.group) }),
       stateMachine: this.machine,
       storageHost: this.#storageHost,
       usedReads: this.calls.usage.reads,
       transport: (onMessage) => this.group.port.open(onMessage),
       onSettled: this.onChange,
-      onRefused: (reason) => (canChange ? this.#wait(reason) : this.#stayOut(`${reason} ${HOW_TO_JOIN}`)),
+      onRefused: (reason) =>
+        canChange ? this.#wait(reason, ballot === null ? group : undefined) : this.#stayOut(`${reason} ${HOW_TO_JOIN}`),
     });
     if (this.node !== null) this.#events = new EventLog(this.#host, this.#settings, this, this.node);
+    const { node } = this;
+    const { founding } = affiliation;
+    if (node !== null && founding !== null) this.#inBackground(() => this.#found(node, founding));
+    // A crash may have prevented the snapshot that follows the upgrade.
+    if (group?.origin === FROM_UPGRADE) node?.compactFirstEntry();
     this.onChange();
   }
 
@@ -163,13 +262,16 @@ export class Member<State, Command> implements GroupMember, Requester {
 
   /**
    * Waits to be added to the group. The folder stays unchanged until an operator's call has assigned this process a new
-   * member id.
+   * member id. Only the group to which the folder belongs may do so, or any group if `group` is undefined.
    */
-  #wait(reason: string): void {
+  #wait(reason: string, group: GroupId | null | undefined): void {
     const { name, timers } = this.#host;
     const remedy = `Call addMember("${name}") on a member, or replaceMember("${name}") if the group has that name.`;
     this.#absence = { role: "waiting", problem: `This member waits to join its group. ${reason} ${remedy}` };
     this.#host.log(this.#absence.problem, undefined, "warn");
+    this.affiliation.founding = null;
+    this.affiliation.group = group ?? null;
+    this.affiliation.isFree = group === undefined;
     this.machine.id = 0;
     this.machine.roster = firstRoster([]);
     this.isRecorded = true;
@@ -184,25 +286,46 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.#host.mark("raft.joined");
     this.group.port.close();
     await discardStorage(this.#storageHost, folder);
-    await recordFounders(this.#storageHost, folder, []);
-    await this.#boot({ id, founders: [], isRecorded: true, isNew: true });
+    const file = { founders: [], group: this.affiliation.group, ballot: null };
+    await recordFounders(this.#storageHost, folder, file);
+    await this.#boot({ ...file, id, isRecorded: true, isNew: true });
+  }
+
+  /** Finds the identity of a new founder's group, and stores it before the node may exchange messages. */
+  async #found(node: RaftNode, founding: Founding): Promise<void> {
+    const { affiliation, group } = this;
+    const founders = this.#founders;
+    const result = await founding.run({
+      store: (ballot) => recordFounders(this.#storageHost, this.#settings.folder, { founders, group: null, ballot }),
+      announce: (names) => {
+        for (const name of names) affiliation.sendHello({ name, id: founders.indexOf(name) + 1 }, false);
+        group.ask(names, NO_SURVEY);
+      },
+      isLeader: () => node.isLeader,
+      isStopped: () => this.#isClosed,
+    });
+    if (result === undefined) return;
+    if (result === "used") return await this.#withdraw(node);
+    await this.#record(result);
+    affiliation.founding = null;
+    affiliation.join(result);
+    group.port.release();
+    this.onChange();
   }
 
   /**
-   * If a new founder's id turns out to be in use, erases the folder and waits to be added again. Nothing is lost,
-   * because the node has neither received a Raft message nor started a term.
+   * Erases the folder of a new founder whose id is in use, and waits to be added again. Nothing is lost, because the
+   * node has exchanged no Raft message and applied no command.
    */
-  async #withdrawIfIdUsed(founders: readonly string[]): Promise<void> {
-    const { node } = this;
-    if (node === null || !(await this.group.isIdUsed(node, founders))) return;
+  async #withdraw(node: RaftNode): Promise<void> {
     const reason = "Its disk is new, although isClusterFirst is set and the group has known an earlier one.";
     this.node = null;
     this.#stayOut(reason);
     this.calls.abandonAll(this.#absence.problem);
     await node.close();
     await discardStorage(this.#storageHost, this.#settings.folder);
-    this.group.port.isMuted = false;
-    this.#wait(reason);
+    this.machine.reset();
+    this.#wait(reason, undefined);
     this.onChange();
   }
 
@@ -210,10 +333,10 @@ export class Member<State, Command> implements GroupMember, Requester {
    * Records the list of founders once a linearizable read has succeeded, which shows that the group works with that
    * list.
    */
-  async #recordOnceProven(founders: readonly string[]): Promise<void> {
+  async #recordOnceProven(): Promise<void> {
     while (this.problem === null && !this.isRecorded) {
       if (!(await this.calls.read(() => true).catch(() => false))) continue;
-      await recordFounders(this.#storageHost, this.#settings.folder, founders);
+      await this.#record(this.affiliation.group);
       this.isRecorded = true;
     }
   }

@@ -24,6 +24,11 @@ export type ReplicaStatus = {
   readonly applied: number;
   /** The reason why this member serves no calls, with the remedy, or null if it is serving. */
   readonly problem: string | null;
+  /**
+   * The identity of this member's group, which is the same on all its members. It is null while the member is founding
+   * a group or has an empty disk, and in a group of release 0.10.0 until all members are upgraded.
+   */
+  readonly group: string | null;
 };
 
 type Subscription = { readonly listener: (status: ReplicaStatus) => unknown; readonly pending: ReplicaStatus[] };
@@ -98,5 +103,7 @@ export function logListenerError(host: Host, error: unknown): void {
 }
 
 function isAlike(a: ReplicaStatus, b: ReplicaStatus): boolean {
-  return a.role === b.role && a.leader === b.leader && a.term === b.term && a.problem === b.problem;
+  return (
+    a.role === b.role && a.leader === b.leader && a.term === b.term && a.problem === b.problem && a.group === b.group
+  );
 }

@@ -4,6 +4,7 @@ import { demand, demandLike, isPort, withOverrides } from "../../kit/demands.ts"
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import { checkRaftOptions, fittedToTransport, OPTIONAL_NAMES, RAFT_DEFAULTS, type RaftOptions } from "../options.ts";
 import { jsonState, type StateCodec } from "../replica-json.ts";
+import { decodeBackup, type Restore } from "./backup.ts";
 
 /** The options of `startReplica`. */
 export type ReplicaOptions<State, Command, Result> = {
@@ -19,7 +20,16 @@ export type ReplicaOptions<State, Command, Result> = {
   readonly canChange?: boolean;
   /** The port for traffic between the members. It is the same on every member. */
   readonly port: number;
-  /** Returns the initial state: an object or array of JSON data, unless `stateCodec` is given. */
+  /**
+   * The bytes of a backup, from which a new group takes its first state instead of `initial`. Give every founder the
+   * same backup, an empty folder and `isClusterFirst`. Later boots may keep this option. A member stays out if its
+   * folder belongs to a group that was not restored from this backup.
+   */
+  readonly restore?: Uint8Array;
+  /**
+   * Returns the initial state: an object or array of JSON data, unless `stateCodec` is given. A new group stores its
+   * first leader's result, and all members start from that.
+   */
   readonly initial: () => State;
   /**
    * Applies a command by changing the state in place, and returns a result. It must be synchronous and deterministic,
@@ -62,7 +72,10 @@ export type ReplicaOptions<State, Command, Result> = {
  * };
  * ```
  */
-export type JoinOptions<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & {
+export type JoinOptions<State, Command, Result> = Omit<
+  ReplicaOptions<State, Command, Result>,
+  "members" | "restore"
+> & {
   /**
    * The host names of some current members. A host with an empty disk waits until it is added by a group that contains
    * one of them. Later boots may keep this option.
@@ -95,6 +108,8 @@ export type Settings = {
   readonly folder: string;
   readonly timeoutUs: number;
   readonly raft: RaftOptions;
+  /** The contents of `options.restore`, or null without that option. */
+  readonly restore: Restore | null;
 };
 
 /**
@@ -110,13 +125,16 @@ export function settingsOf<State, Command, Result>(
   given: ReplicaOptions<State, Command, Result> | JoinOptions<State, Command, Result>,
 ): Settings {
   demand(Object(given) === given, "options", "an object", given);
-  const options: typeof given & { readonly members?: readonly string[]; readonly join?: readonly string[] } = given;
+  const options: typeof given &
+    Partial<Pick<ReplicaOptions<State, Command, Result>, "members" | "restore">> & {
+      readonly join?: readonly string[];
+    } = given;
   const isJoining = options.join !== undefined;
   demandLike("options", options, { [isJoining ? "join" : "members"]: [""], initial: Function, apply: Function });
   const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
   const overridden = withOverrides(REPLICA_DEFAULTS, options.raft);
   demandLike("options", { stateCodec, raft: overridden }, { stateCodec: jsonState(), raft: REPLICA_DEFAULTS });
-  const names = "members join canChange port initial apply stateCodec timeoutUs folder raft";
+  const names = "members join canChange port restore initial apply stateCodec timeoutUs folder raft";
   warnOfUnknown(host, "Raft", options, { names });
   warnOfUnknown(host, "options.raft", overridden, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
   const raft = fittedToTransport(overridden);
@@ -137,10 +155,13 @@ export function settingsOf<State, Command, Result>(
   demand(typeof canChange === "boolean", "options.canChange", "a boolean", canChange);
   if (isJoining) {
     demand(options.members === undefined, "options.members", "none together with join", options.members);
+    if (options.restore !== undefined)
+      throw new RangeError("options.restore founds a group, so it needs members, not join.");
     demand(canChange, "options.canChange", "true together with join", canChange);
   }
   if (canChange) checkChangeable(isJoining ? "options.join" : "options.members", contacts, raft);
-  return { members: isJoining ? null : contacts, contacts, canChange, port, folder, timeoutUs, raft };
+  const restore = options.restore === undefined ? null : decodeBackup(options.restore);
+  return { members: isJoining ? null : contacts, contacts, canChange, port, folder, timeoutUs, raft, restore };
 }
 
 function checkChangeable(what: string, names: readonly string[], raft: RaftOptions): void {

@@ -1,6 +1,7 @@
 /**
  * A replica's network port. It addresses hosts by name, and carries Raft's messages as well as notes, which are the
- * messages of the membership protocol.
+ * messages of the membership protocol. All of them except hellos carry the identity of the sender's group, if it has
+ * one, and Raft messages of other groups are dropped here.
  *
  * Members of release 0.9.0 drop a connection that carries a message of an unknown kind. A note is therefore sent as a
  * forwarded command for node 0, which they ignore. They do reply to a read request with the context 0, which no real
@@ -12,8 +13,11 @@ import { U16, U32, U48 } from "../../kit/fixed-shapes.ts";
 import { withVersion } from "../../kit/sealed.ts";
 import { decode, encode, FLAG, listOf, TEXT, union } from "../../kit/shape.ts";
 import { connectionTransport } from "../connections.ts";
+import { FROM_UPGRADE, type GroupId } from "../group-id.ts";
 import type { Message, NodeId } from "../message.ts";
 import { datagramTransport, type Transport } from "../transport.ts";
+import type { Affiliation } from "./affiliation.ts";
+import { HELLO_FIELDS, type Hello } from "./hello.ts";
 import type { Settings } from "./options.ts";
 
 /** The host name and member id of a note's sender. The id is 0 while the sender waits to be added. */
@@ -45,9 +49,10 @@ export type Report = Sender & {
   readonly isIdUsed: boolean;
 };
 
-export type Note = Greeting | Report | (Sender & { readonly kind: "question"; readonly survey: number });
+export type Note = Greeting | Report | Hello | (Sender & { readonly kind: "question"; readonly survey: number });
 
 export type PortOwner = {
+  readonly affiliation: Pick<Affiliation, "group" | "founding" | "admits">;
   nameOf(id: NodeId): string | undefined;
   /**
    * Returns the greeting that introduces this member to the member `id`. Returns null if the group has never changed,
@@ -55,7 +60,7 @@ export type PortOwner = {
    */
   greetingFor(id: NodeId): Greeting | null;
   /** Called for each received membership message. Like `onOldMember`, it is called from a synchronous handler. */
-  onNote(note: Note): void;
+  onNote(note: Note, group: GroupId | null): void;
   onOldMember(id: NodeId): void;
   /** Called before the port first sends or connects to the host `name`. */
   onNewRoute(name: string): void;
@@ -76,14 +81,13 @@ const NOTE = withVersion(
       removed: U16,
       isIdUsed: FLAG,
     },
+    hello: HELLO_FIELDS,
   }),
 );
 /** Delay after which connections to hosts outside the group are closed. */
 const PRUNE_DELAY_US = 5_000_000;
 
 export class Port {
-  /** While this is true, Raft messages are dropped in both directions, and only membership messages (notes) pass. */
-  isMuted = false;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #owner: PortOwner;
@@ -95,6 +99,8 @@ export class Port {
   /** Like `#heardUs`, but without requests for votes, which a member also sends if it receives nothing. */
   readonly #contactUs: Map<NodeId, number> = new Map();
   readonly #greetedUs: Map<NodeId, number> = new Map();
+  /** The latest request for a vote between each pair of members, which waits for the end of a founding. */
+  readonly #held: Map<string, () => void> = new Map();
   #transport: Transport | null = null;
   #peers: readonly NodeId[] | null = null;
   #pruning: Timer | null = null;
@@ -117,7 +123,7 @@ export class Port {
       cluster: raft.cluster,
       port,
       addressOf: (route): Address => ({ host: this.#routes[route]!, port }),
-      onMessage: (message) => this.#receive(message, onMessage),
+      onMessage: (message, group) => this.#receive(message, group ?? null, onMessage),
     });
     this.#transport = transport;
     return {
@@ -131,7 +137,20 @@ export class Port {
     };
   }
 
+  /**
+   * Passes on the requests for votes that were made during the founding, so that the first election need not time out.
+   */
+  release(): void {
+    for (const resume of [...this.#held.values()]) resume();
+    this.#held.clear();
+  }
+
+  #hold({ kind, from, to }: Message, resume: () => void): void {
+    if (kind === "vote" || kind === "pre-vote") this.#held.set(`${from} ${to}`, resume);
+  }
+
   close(): void {
+    this.#held.clear();
     this.#pruning?.cancel();
     this.#transport?.close();
     this.#pruning = null;
@@ -153,7 +172,8 @@ export class Port {
   }
 
   sendNote(name: string, note: Note): void {
-    this.#sendTo(name, { kind: "forward", from: 0, to: 0, term: 0, context: 0, data: encode(NOTE, note) });
+    const group = note.kind === "hello" ? null : this.#owner.affiliation.group;
+    this.#sendTo(name, { kind: "forward", from: 0, to: 0, term: 0, context: 0, data: encode(NOTE, note) }, group);
   }
 
   /** Sends a probe to which only a member of release 0.9.0 replies. Such a reply causes a call of `onOldMember`. */
@@ -161,17 +181,25 @@ export class Port {
     this.#sendTo(name, { kind: "read-index", from, to, term: 0, context: 0 });
   }
 
-  #receive(message: Message, onMessage: (message: Message) => void): void {
-    if (message.kind === "forward" && message.to === 0) this.#receiveNote(message.data);
+  #receive(message: Message, group: GroupId | null, onMessage: (message: Message) => void): void {
+    const { affiliation } = this.#owner;
+    if (message.kind === "forward" && message.to === 0) this.#receiveNote(message.data, group);
+    else if (affiliation.founding !== null) this.#receiveInFounding(message, group, onMessage);
+    else if (!affiliation.admits(group)) this.#host.mark("raft.foreign-message");
     else if (message.kind === "read-index-reply" && message.context === 0) this.#owner.onOldMember(message.from);
     else if (message.kind === "read-index" && message.context === 0) this.#host.mark("raft.version-probed");
     else if (this.#isFromUnknownMember(message)) this.#host.mark("raft.foreign-message");
-    else if (!this.isMuted) {
+    else {
       const nowUs = this.#host.clock.monotonicUs();
       this.#heardUs.set(message.from, nowUs);
       if (message.kind !== "vote" && message.kind !== "pre-vote") this.#contactUs.set(message.from, nowUs);
       onMessage(message);
     }
+  }
+
+  #receiveInFounding(message: Message, group: GroupId | null, onMessage: (message: Message) => void): void {
+    if (group === null) this.#owner.affiliation.founding?.onOldMessage(message);
+    this.#hold(message, () => this.#receive(message, group, onMessage));
   }
 
   /**
@@ -182,9 +210,9 @@ export class Port {
     return this.#owner.nameOf(from) === undefined;
   }
 
-  #receiveNote(bytes: Uint8Array): void {
+  #receiveNote(bytes: Uint8Array, group: GroupId | null): void {
     try {
-      this.#owner.onNote(decode(NOTE, bytes));
+      this.#owner.onNote(decode(NOTE, bytes), group);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#host.mark("raft.foreign-message");
@@ -194,7 +222,14 @@ export class Port {
   #send(message: Message): void {
     const { to } = message;
     const name = this.#owner.nameOf(to);
-    if (name === undefined || this.isMuted) return;
+    if (name === undefined) return;
+    const { group, founding } = this.#owner.affiliation;
+    if (founding !== null) {
+      this.#holdOutgoing(message);
+      return;
+    }
+    // The log of an upgraded group lacks the first state, so the receiver must wait for a snapshot instead.
+    if (group?.origin === FROM_UPGRADE && message.kind === "append" && message.prevIndex === 0) return;
     // Send a greeting first if the receiver has been silent, because it may not know this member's name or its own id.
     const greeting = this.isHeard(to) || this.#isRecent(this.#greetedUs.get(to)) ? null : this.#owner.greetingFor(to);
     if (greeting !== null) {
@@ -204,9 +239,13 @@ export class Port {
     this.#sendTo(name, message);
   }
 
-  #sendTo(name: string, message: Message): void {
+  #holdOutgoing(message: Message): void {
+    this.#hold(message, () => this.#send(message));
+  }
+
+  #sendTo(name: string, message: Message, group: GroupId | null = this.#owner.affiliation.group): void {
     if (this.#transport === null || name === this.#host.name) return;
-    this.#transport.send(message, this.#routeTo(name));
+    this.#transport.send(message, this.#routeTo(name), group ?? undefined);
     if (this.#peers?.includes(message.to) === false)
       this.#pruning ??= this.#host.timers.after(PRUNE_DELAY_US, this.#prune);
   }

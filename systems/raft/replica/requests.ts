@@ -14,7 +14,7 @@ import { presentSeats, type Roster } from "./roster.ts";
 
 export type Requester = MemberView & {
   readonly calls: Calls;
-  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "submitRoster">;
+  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "record" | "submitRoster">;
   readonly group: {
     readonly port: Port;
     readonly isRemoved: boolean;
@@ -28,7 +28,7 @@ type Survey = {
   readonly number: number;
   readonly roster: Roster;
   readonly startUs: number;
-  readonly reports: Map<string, Report | "old">;
+  readonly reports: Map<string, Report | "old" | "foreign">;
 };
 
 const REQUESTS_MAX = 64;
@@ -52,6 +52,10 @@ export class Requests {
 
   onOldMember(name: string): void {
     for (const { reports } of this.#surveys) reports.set(name, "old");
+  }
+
+  onForeignHost(name: string): void {
+    for (const { reports } of this.#surveys) reports.set(name, "foreign");
   }
 
   /** Adds, removes or replaces a member. Resolves once this member has applied the whole change. */
@@ -99,7 +103,8 @@ export class Requests {
         const { roster, reports, startUs } = survey;
         const configuration = node!.appliedConfiguration;
         const isSurveyOver = clock.monotonicUs() - startUs >= surveyUs;
-        const decision = decide(request, { roster, configuration, reports, isSurveyOver, begunAt });
+        const { founders } = machine.record;
+        const decision = decide(request, { roster, configuration, founders, reports, isSurveyOver, begunAt });
         if (decision.kind === "done") return;
         if (decision.kind === "refuse") throw failure("refused", decision.reason);
         if (decision.kind === "under-way") begunAt ||= roster.nextId;
@@ -119,7 +124,8 @@ export class Requests {
         }
         const seats = presentSeats(roster, configuration);
         group.ask(new Set([request.name, ...seats.map(({ name }) => name)]), survey.number);
-        if (roster.version === 0) for (const seat of seats) group.port.probeVersion(machine.id, seat);
+        if (roster.version === 0 && this.#member.isLegacy)
+          for (const seat of seats) group.port.probeVersion(machine.id, seat);
       }
     } finally {
       this.#surveys.delete(survey);

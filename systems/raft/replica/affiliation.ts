@@ -1,0 +1,160 @@
+/**
+ * Keeps a replica apart from other groups. It holds the identity of the replica's disk, decides whose messages may pass,
+ * exchanges hellos, and detects that the disk is left over from an earlier group.
+ */
+import type { Host } from "../../../sim/host.ts";
+import { isQuorum } from "../configuration.ts";
+import { type GroupId, isRelated, textOfGroup } from "../group-id.ts";
+import type { NodeId } from "../message.ts";
+import type { RaftNode } from "../node.ts";
+import type { Founding } from "./founding.ts";
+import type { Facts, Hello } from "./hello.ts";
+import type { Machine } from "./machine.ts";
+import type { Settings } from "./options.ts";
+import type { Port } from "./port.ts";
+
+export type Affiliate = {
+  readonly node: RaftNode | null;
+  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "record">;
+  readonly group: { readonly port: Port; nameOf(id: NodeId): string | undefined };
+  readonly facts: Facts | null;
+};
+
+const REMEDY =
+  "Keep the folder if its data is needed: backUpFolder reads it. To join the other group, move the folder away, " +
+  "start with the option join, and call addMember or replaceMember.";
+
+export class Affiliation {
+  /** The identity of this replica's disk. It is null on a disk of release 0.10.0, on an empty disk, and in a founding. */
+  group: GroupId | null = null;
+  /** The founding that this replica takes part in, or null if its group is known. No Raft message passes meanwhile. */
+  founding: Founding | null = null;
+  /** True if the replica waits to be added, and its disk belongs to no group, so that any group may take it. */
+  isFree = false;
+  /** The reason why this disk is refused, or null. A refusal ends as soon as the disk's own group is back. */
+  refusal: string | null = null;
+  readonly #host: Host;
+  readonly #settings: Settings;
+  readonly #member: Affiliate;
+  /** The latest hello of each host of another group, since this member last knew a leader. */
+  readonly #strangers: Map<string, Hello> = new Map();
+  /** The last warning that was logged about each host. */
+  readonly #warnings: Map<string, string> = new Map();
+  /** The time at which this member, without a leader, next sends hellos. It is null while a leader is known. */
+  #helloDueUs: number | null = null;
+
+  constructor(host: Host, settings: Settings, member: Affiliate) {
+    this.#host = host;
+    this.#settings = settings;
+    this.#member = member;
+  }
+
+  /** Returns true if a message with this identity may come from this replica's group. */
+  admits(group: GroupId | null): boolean {
+    return this.founding === null && (this.isFree || isRelated(this.group, group));
+  }
+
+  /** Returns true if the sender of the hello has a disk that belongs to another group. */
+  isForeign({ id, group, ballot }: Hello): boolean {
+    return ballot === null && (id !== 0 || group !== null) && this.founding === null && !this.admits(group);
+  }
+
+  /** Sends a hello to the host `name`, which has or claims the member id `id`. */
+  sendHello({ name, id }: { readonly name: string; readonly id: NodeId }, isReply: boolean, poll: number = 0): void {
+    const { node, machine, group, facts } = this.#member;
+    group.port.sendNote(name, {
+      kind: "hello",
+      name: this.#host.name,
+      id: machine.id,
+      group: this.group,
+      ballot: this.founding?.ballot ?? null,
+      hasLeader: node !== null && node.leader !== 0,
+      place: this.#placeOf(name, id),
+      isReply,
+      poll,
+      facts,
+    });
+  }
+
+  #placeOf(name: string, id: NodeId): Hello["place"] {
+    const { node, machine, group } = this.#member;
+    const seat = machine.roster.seats.find((each) => each.id === id);
+    if (node === null || this.founding !== null || (seat !== undefined && seat.name !== name)) return "none";
+    const sighting = machine.record.founders[id - 1];
+    if (group.port.hasEverHeard(id) || (sighting ?? "unseen") !== "unseen") return "used";
+    if (sighting === "unseen" || (seat !== undefined && machine.roster.version === 0)) return "free";
+    return machine.roster.version > 0 ? "used" : "none";
+  }
+
+  onHello(hello: Hello): void {
+    const { founding } = this;
+    // Founders send their ballots to each other anyway, so they need no replies.
+    if (!hello.isReply && (founding === null || hello.ballot === null)) this.sendHello(hello, true, hello.poll);
+    const origin = (hello.ballot ?? hello.group)?.origin;
+    if (founding !== null && origin !== undefined && origin !== founding.ballot.origin)
+      this.#warn(hello.name, "has another first state. Give all founders the same option restore, or none.");
+    else if (founding !== null && hello.place === "used")
+      this.#warn(
+        hello.name,
+        "has known an earlier disk of this host. Only a majority of new disks founds a new group.",
+      );
+    else if (this.isForeign(hello))
+      this.#warn(hello.name, `has the disk of another group (${nameOf(hello.group)}, not ${nameOf(this.group)}).`);
+    if (this.isForeign(hello)) this.#strangers.set(hello.name, hello);
+    else this.#strangers.delete(hello.name);
+    this.#review();
+  }
+
+  /** Called after each input of the Raft node. A member that has long had no leader asks its peers for their group. */
+  follow(node: RaftNode): void {
+    if (node.leader !== 0) {
+      if (this.#strangers.size > 0) this.#strangers.clear();
+      this.#helloDueUs = null;
+      this.refusal = null;
+      return;
+    }
+    const nowUs = this.#host.clock.monotonicUs();
+    const { electionTimeoutUsMin } = this.#settings.raft;
+    this.#helloDueUs ??= nowUs + electionTimeoutUsMin;
+    if (nowUs < this.#helloDueUs || this.founding !== null) return;
+    this.#helloDueUs = nowUs + electionTimeoutUsMin;
+    for (const seat of this.#member.machine.roster.seats) this.sendHello(seat, false);
+  }
+
+  /** Makes this replica a member of the group that has assigned it an id. */
+  join(group: GroupId | null): void {
+    this.group = group;
+    this.isFree = false;
+    this.refusal = null;
+    this.#strangers.clear();
+  }
+
+  /**
+   * Refuses this disk if hosts of another group, which has a leader, leave its own group no quorum. A member that can
+   * still work is therefore never refused. A damaged disk knows no quorum, and is refused if such a group expects it.
+   */
+  #review(): void {
+    const { node, group } = this.#member;
+    const strangers = [...this.#strangers.values()];
+    const led = strangers.find(({ hasLeader, place }) => hasLeader && (node !== null || place !== "none"));
+    const mayBeOwn = (id: NodeId): boolean => !this.#strangers.has(group.nameOf(id) ?? "");
+    if (led === undefined || (node !== null && (node.leader !== 0 || isQuorum(node.configuration, mayBeOwn)))) {
+      this.refusal = null;
+    } else if (this.refusal === null) {
+      const groups = `Its disk belongs to another group (${nameOf(this.group)}) than ${led.name} (${nameOf(led.group)}).`;
+      this.refusal = `This member stays out of the cluster. ${groups} ${REMEDY}`;
+      this.#host.mark("raft.foreign-disk-refused");
+      if (this.#warnings.get(this.#host.name) !== this.refusal) this.#host.log(this.refusal, undefined, "error");
+      this.#warnings.set(this.#host.name, this.refusal);
+    }
+  }
+
+  #warn(name: string, text: string): void {
+    if (this.#warnings.get(name) !== text) this.#host.log(`${name} ${text}`, undefined, "warn");
+    this.#warnings.set(name, text);
+  }
+}
+
+function nameOf(group: GroupId | null): string {
+  return textOfGroup(group) ?? "a group of release 0.10.0 or earlier";
+}

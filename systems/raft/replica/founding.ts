@@ -1,0 +1,197 @@
+/**
+ * Finds the identity of a new founder's group, before the founder exchanges any Raft message. A majority of new founders
+ * agrees on a random identity with single-decree Paxos (Lamport, "Paxos Made Simple"). A founder that starts later takes
+ * the identity of a group that has kept its place free.
+ *
+ * Paxos needs no message types of its own here. Each founder repeatedly sends its durable ballot to the others, and that
+ * serves as its prepare request, promise, proposal and acceptance.
+ */
+import type { Host } from "../../../sim/host.ts";
+import { drawNonce, FROM_INITIAL, FROM_UPGRADE, type GroupId } from "../group-id.ts";
+import type { Message } from "../message.ts";
+import type { RaftOptions } from "../options.ts";
+import type { Ballot, Hello } from "./hello.ts";
+import type { Settings } from "./options.ts";
+import type { Note } from "./port.ts";
+
+/**
+ * The result of a founding: the group's identity, null for a group of release 0.10.0, or "used" if a running group has
+ * known another disk under this founder's id.
+ */
+export type Founded = GroupId | null | "used";
+
+export type FoundingSteps = {
+  /** Makes a ballot durable. */
+  store(ballot: Ballot): Promise<void>;
+  /** Sends the current ballot to these hosts, and asks them whether this founder's id is in use. */
+  announce(names: readonly string[]): void;
+  isLeader(): boolean;
+  isStopped(): boolean;
+};
+
+/** A ballot number is a round times this constant, plus the id of the founder that has started the ballot. */
+const ROUND = 0x1_0000;
+
+export class Founding {
+  ballot: Ballot;
+  readonly #host: Host;
+  readonly #raft: RaftOptions;
+  readonly #canChange: boolean;
+  readonly #founders: readonly string[];
+  readonly #id: number;
+  readonly #startUs: number;
+  /** The latest hello of each host, with the time of its arrival. */
+  readonly #heard: Map<string, { readonly hello: Hello; readonly atUs: number }> = new Map();
+  /** The time of the latest sign of a group without an identity that has a leader or is just being founded. */
+  #oldGroupUs = -Infinity;
+  /** True if a greeting or a report has shown that a group with this origin has used this founder's id. */
+  #isUsed = false;
+  /** The time from which this founder may start a ballot of its own. */
+  #retryUs = 0;
+  #attempts = 0;
+  #wake: (() => void) | null = null;
+
+  constructor(host: Host, { raft, canChange }: Settings, founders: readonly string[], ballot: Ballot) {
+    this.#host = host;
+    this.#raft = raft;
+    this.#canChange = canChange;
+    this.#founders = founders;
+    this.#id = founders.indexOf(host.name) + 1;
+    this.#startUs = host.clock.monotonicUs();
+    this.ballot = ballot;
+  }
+
+  /** Takes a note, and the identity that came with it. Like `onOldMessage`, it is called from a synchronous handler. */
+  onNote(note: Note, group: GroupId | null): void {
+    if (note.kind === "hello") {
+      this.#heard.set(note.name, { hello: note, atUs: this.#host.clock.monotonicUs() });
+      this.#wake?.();
+    } else if (note.kind === "greeting" || (note.kind === "report" && note.isIdUsed))
+      this.#isUsed ||= this.#hasOrigin(group);
+  }
+
+  /** Takes a Raft message that has no identity. A candidate with a log does not count: it may be a lone survivor. */
+  onOldMessage(message: Message): void {
+    const isFounding = (message.kind === "vote" || message.kind === "pre-vote") && message.lastIndex === 0;
+    if (message.to === this.#id && (message.kind === "heartbeat" || isFounding))
+      this.#oldGroupUs = this.#host.clock.monotonicUs();
+  }
+
+  /** Resolves with the result of the founding, or with undefined if the replica is stopped first. */
+  async run(steps: FoundingSteps): Promise<Founded | undefined> {
+    const { name, clock } = this.#host;
+    const others = this.#founders.filter((founder) => founder !== name);
+    let announcedUs = -Infinity;
+    while (!steps.isStopped()) {
+      const next = others.length > 0 ? this.#nextBallot() : null;
+      if (next !== null) {
+        await steps.store(next);
+        this.ballot = next;
+        this.#retryUs = clock.monotonicUs() + this.#drawPatienceUs();
+      }
+      if (next !== null || clock.monotonicUs() - announcedUs >= this.#raft.heartbeatUs) {
+        announcedUs = clock.monotonicUs();
+        steps.announce(others);
+      }
+      const result = others.length > 0 ? this.#result() : this.#soleResult(steps.isLeader());
+      if (result !== undefined) return result;
+      if (next === null) await this.#pause();
+    }
+    return undefined;
+  }
+
+  /** Returns the ballot after this founder's next step of Paxos, or null if it can take none now. */
+  #nextBallot(): Ballot | null {
+    const own = this.ballot;
+    // A founder without a backup gives way to one that restores, so that a forgotten option founds no empty group.
+    const isRestoring = ({ ballot }: Hello): boolean => ballot !== null && ballot.origin !== FROM_INITIAL;
+    if (own.origin === FROM_INITIAL && this.#recent().some(isRestoring)) return null;
+    const ballots = this.#ballots();
+    const latest = ballots.reduce((a, b) => (b.accepted > a.accepted ? b : a));
+    if (latest.accepted > own.accepted && latest.accepted >= own.promised)
+      return { ...own, promised: latest.accepted, accepted: latest.accepted, nonce: latest.nonce };
+    const highest = Math.max(...ballots.map(({ promised }) => promised));
+    if (highest > own.promised) return { ...own, promised: highest };
+    const isPrepared = this.#isMajority(ballots.filter(({ promised }) => promised === own.promised));
+    if (own.promised % ROUND === this.#id && own.accepted < own.promised && isPrepared)
+      return { ...own, accepted: own.promised, nonce: latest.nonce || drawNonce(this.#host.random) };
+    if (this.#host.clock.monotonicUs() < this.#retryUs || !this.#isMajority(this.#ballots(this.#recent()))) return null;
+    this.#attempts += 1;
+    return { ...own, promised: (Math.floor(highest / ROUND) + 1) * ROUND + this.#id };
+  }
+
+  /** Returns the result for a founder that is one of several, or undefined if it is not known yet. */
+  #result(): Founded | undefined {
+    const { origin, accepted, nonce } = this.ballot;
+    const recent = this.#recent();
+    const isChosen = accepted > 0 && this.#isMajority(this.#ballots().filter((it) => it.accepted === accepted));
+    if (isChosen || recent.some(({ group }) => group?.nonce === nonce)) return { origin, nonce };
+    // A majority of new founders founds its own group, even if a survivor of an earlier group is running.
+    if (this.#isMajority(this.#ballots(recent))) return undefined;
+    const members = recent.filter(({ group }) => group !== null && this.#hasOrigin(group));
+    const hasWaited = this.#hasWaited();
+    const inviter = members.find(({ place, hasLeader }) => place === "free" && (hasLeader || hasWaited));
+    if (inviter !== undefined && !members.some(({ place }) => place === "used")) return inviter.group;
+    if (!hasWaited) return undefined;
+    const led = members.find(({ place, hasLeader }) => place === "used" && hasLeader);
+    if (led !== undefined) return this.#canChange ? "used" : led.group;
+    if (!this.#hasOrigin(null) || !this.#isRecent(this.#oldGroupUs)) return undefined;
+    return this.#canChange && this.#isUsed ? "used" : null;
+  }
+
+  /** Returns the result for a sole founder, which listens for a group that knows it until it has elected itself. */
+  #soleResult(isLeader: boolean): Founded | undefined {
+    if (this.#isUsed) return "used";
+    if (!isLeader && !this.#hasWaited()) return undefined;
+    return { origin: this.ballot.origin, nonce: drawNonce(this.#host.random) };
+  }
+
+  /** Returns this founder's ballot, and those in the hellos of founders that want to found the same group. */
+  #ballots(hellos: readonly Hello[] = [...this.#heard.values()].map(({ hello }) => hello)): Ballot[] {
+    const { origin, count } = this.ballot;
+    const isPeer = ({ name, id, ballot }: Hello): boolean =>
+      this.#founders[id - 1] === name && ballot?.origin === origin && ballot.count === count;
+    return [this.ballot, ...hellos.filter(isPeer).map(({ ballot }) => ballot!)];
+  }
+
+  /** Returns true if a group with this identity could be the one that this founder was started for. */
+  #hasOrigin(group: GroupId | null): boolean {
+    const origin = group === null || group.origin === FROM_UPGRADE ? FROM_INITIAL : group.origin;
+    return origin === this.ballot.origin;
+  }
+
+  #isMajority(ballots: readonly Ballot[]): boolean {
+    return 2 * ballots.length > this.#founders.length;
+  }
+
+  #recent(): Hello[] {
+    return [...this.#heard.values()].filter(({ atUs }) => this.#isRecent(atUs)).map(({ hello }) => hello);
+  }
+
+  #isRecent(timeUs: number): boolean {
+    return this.#host.clock.monotonicUs() - timeUs < this.#raft.electionTimeoutUsMax;
+  }
+
+  #hasWaited(): boolean {
+    return !this.#isRecent(this.#startUs);
+  }
+
+  /** Returns how long to let a ballot run. The time grows, so that slow disks cannot make founders compete forever. */
+  #drawPatienceUs(): number {
+    const { electionTimeoutUsMin, electionTimeoutUsMax } = this.#raft;
+    return Math.max(1, this.#attempts) * this.#host.random.between(electionTimeoutUsMin, electionTimeoutUsMax);
+  }
+
+  /** Resolves after a heartbeat interval, or soon after a hello has arrived. */
+  #pause(): Promise<void> {
+    const { timers } = this.#host;
+    return new Promise((resolve) => {
+      const timer = timers.after(this.#raft.heartbeatUs, () => this.#wake?.());
+      this.#wake = () => {
+        this.#wake = null;
+        timer.cancel();
+        timers.after(0, () => resolve());
+      };
+    });
+  }
+}

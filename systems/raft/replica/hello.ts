@@ -1,0 +1,62 @@
+/**
+ * The hello is the note in which a host says which group it belongs to. It is the only message that passes between
+ * different groups. Release 0.10.0 ignores it.
+ */
+import { U16, U32, U48 } from "../../kit/fixed-shapes.ts";
+import { type Fields, FLAG, nullable, oneOf, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
+import { GROUP_ID, type GroupId } from "../group-id.ts";
+import type { NodeId } from "../message.ts";
+
+/** What a member reports about its code and options when the leader polls it. */
+export type Facts = { readonly canChange: boolean };
+
+/** A founder's durable state in the agreement on the group's identity (founding.ts). */
+export type Ballot = {
+  /** The origin of the identity that the founder wants. Only founders with equal `origin` and `count` cooperate. */
+  readonly origin: number;
+  /** The number of founders. */
+  readonly count: number;
+  /** The highest ballot number that the founder has joined, or 0. It accepts no proposal with a lower number. */
+  readonly promised: number;
+  /** The ballot number of the last proposal that the founder has accepted, or 0. `nonce` is that proposal's value. */
+  readonly accepted: number;
+  readonly nonce: number;
+};
+
+export type Hello = {
+  readonly kind: "hello";
+  readonly name: string;
+  /** The sender's member id, or 0 while it waits to be added. */
+  readonly id: NodeId;
+  /** The identity of the sender's disk, or null if it has none. */
+  readonly group: GroupId | null;
+  /** The sender's ballot while it is founding a group, and otherwise null. */
+  readonly ballot: Ballot | null;
+  readonly hasLeader: boolean;
+  /**
+   * Whether the sender's group has a place for the receiver as a founder, and whether a disk has ever taken that
+   * place.
+   */
+  readonly place: "none" | "free" | "used";
+  readonly isReply: boolean;
+  /** The number of the leader's poll, which a reply repeats. It is 0 outside a poll. */
+  readonly poll: number;
+  /** The sender's facts, or null while its folder is not ready for an upgrade. */
+  readonly facts: Facts | null;
+};
+
+const FACTS: Shape<Facts> = struct({ canChange: FLAG });
+
+export const BALLOT: Shape<Ballot> = struct({ origin: U32, count: UINT, promised: UINT, accepted: UINT, nonce: U48 });
+
+export const HELLO_FIELDS: Fields<Omit<Hello, "kind">> = {
+  name: TEXT,
+  id: U16,
+  group: nullable(GROUP_ID),
+  ballot: nullable(BALLOT),
+  hasLeader: FLAG,
+  place: oneOf(["none", "free", "used"]),
+  isReply: FLAG,
+  poll: U32,
+  facts: nullable(FACTS),
+};

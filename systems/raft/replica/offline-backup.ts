@@ -1,0 +1,64 @@
+/** Takes a backup from the folder of a stopped replica. It needs no quorum, and changes no file. */
+import type { Host } from "../../../sim/host.ts";
+import { demand, releaseFolder, withFolders } from "../../kit/demands.ts";
+import { FROM_UPGRADE, textOfGroup } from "../group-id.ts";
+import { UntrustedDiskError } from "../recovery.ts";
+import { decodeImage } from "../snapshot-image.ts";
+import { readOwner, verifyStorage } from "../storage.ts";
+import { encodeBackup, type ReplicaBackup } from "./backup.ts";
+import { Calls, ReplicaError } from "./calls.ts";
+import { readGroup } from "./founders.ts";
+import { Machine } from "./machine.ts";
+import { type ReplicaOptions, type Settings, settingsOf } from "./options.ts";
+
+/** The options of `backUpFolder`: those of `startReplica` that define the state machine, and the folder. */
+export type BackupOptions<State, Command, Result> = Omit<
+  ReplicaOptions<State, Command, Result>,
+  "members" | "canChange" | "port" | "timeoutUs" | "raft" | "restore"
+>;
+
+/**
+ * Returns a backup of the state in a stopped member's folder, for a group that has lost its quorum. It applies the whole
+ * log, including entries that the member did not know to be committed, because a leader may have acknowledged them.
+ * Rejects with RangeError for invalid options or a folder that is in use, with the ReplicaError "refused" if the folder
+ * is damaged or holds no state, and with DiskError if the disk fails.
+ */
+export async function backUpFolder<State, Command, Result>(
+  host: Host,
+  options: BackupOptions<State, Command, Result>,
+): Promise<ReplicaBackup> {
+  demand(Object(options) === options, "options", "an object", options);
+  // Accept the member's own options too. Those that concern the network have no effect on a backup.
+  const { join, restore, ...own } = options as typeof options & { join?: unknown; restore?: unknown };
+  const settings = settingsOf(host, { ...own, members: [host.name], canChange: false, port: 1 });
+  const backup = await withFolders(host, [settings.folder], () =>
+    replay(host, settings, options).catch((error: unknown) => {
+      if (!(error instanceof UntrustedDiskError)) throw error;
+      throw new ReplicaError("refused", `The folder ${settings.folder} cannot be backed up. ${error.message}`);
+    }),
+  );
+  releaseFolder(host, settings.folder);
+  return backup;
+}
+
+async function replay<State, Command>(
+  host: Host,
+  settings: Settings,
+  options: BackupOptions<State, Command, unknown>,
+): Promise<ReplicaBackup> {
+  const { folder } = settings;
+  const id = await readOwner(host, folder);
+  if (id === null) throw new UntrustedDiskError("It holds no member of a group.");
+  const { snapshot, entries } = await verifyStorage(host, folder, id);
+  const machine = new Machine(
+    options,
+    new Calls(host, settings, { node: null, problem: "It is stopped.", isReady: false, isLegacy: false }),
+  );
+  if (snapshot !== null) machine.restore(decodeImage(snapshot.data).state);
+  for (const entry of entries) if (entry.data.length > 0 && entry.isConfiguration !== true) machine.apply(entry);
+  const group = (await readGroup(host, folder)) ?? null;
+  const last = entries.at(-1) ?? snapshot;
+  if (last === null || (group !== null && group.origin !== FROM_UPGRADE && !machine.isCurrent))
+    throw new UntrustedDiskError("Its member has not received the group's state yet.");
+  return { bytes: encodeBackup(machine.backup()), group: textOfGroup(group), term: last.term, index: last.index };
+}
