@@ -130,6 +130,8 @@ export type RaftView = {
   readonly durableVote: number;
   readonly durableIndex: number;
   readonly snapshotIndex: number;
+  /** The size of the latest snapshot, or 0 if there is none. */
+  readonly snapshotBytes?: number;
   readonly configuration: RaftConfigurationRecord;
   readonly isConfigurationCommitted: boolean;
 };
@@ -180,6 +182,8 @@ export type RaftOptionsRecord = {
   readonly snapshotThresholdEntries: number;
   readonly snapshotKeepEntries: number;
   readonly catchUpEntriesMax?: number;
+  /** The size of the largest snapshot that a leader may send. Absent means no limit. */
+  readonly snapshotBytesMax?: number;
   readonly segmentBytes: number;
   readonly chunkBytes: number;
 };

@@ -123,6 +123,10 @@ export class RaftCore {
    * on it.
    */
   #noVoteUntilUs = 0;
+  /** The end of this node's own announced pause, during which it does not hold its peers' silence against them. */
+  #excusedUntilUs = 0;
+  /** The term whose leader has announced a pause, and the end of that pause. This node does not campaign until then. */
+  #leaderPause = { term: 0, untilUs: 0 };
   /** The nodes that have granted their vote or pre-vote in the current election. */
   readonly #grants: Set<NodeId> = new Set();
 
@@ -247,6 +251,14 @@ export class RaftCore {
   get matches(): readonly FollowerMatch[] | null {
     return this.#leadership?.matches() ?? null;
   }
+  /** The `matches` of the followers that have responded within the longest election timeout. Empty on other nodes. */
+  get responsiveMatches(): readonly FollowerMatch[] {
+    return this.#leadership?.responsiveMatches(this.#nowUs) ?? [];
+  }
+  /** True if this node leads, and a responsive follower needs entries that are compacted. */
+  get hasFollowerBehindLog(): boolean {
+    return this.#leadership?.hasFollowerBehindLog(this.#nowUs) ?? false;
+  }
   /** The latest durable snapshot, or null if there is none. */
   get snapshot(): Snapshot | null {
     return this.#snapshot;
@@ -344,12 +356,16 @@ export class RaftCore {
   tick(nowUs: number): void {
     this.#nowUs = nowUs;
     if (this.#leadership !== null) {
-      if (this.#leadership.tick(nowUs)) return;
+      if (this.#leadership.tick(nowUs, nowUs < this.#excusedUntilUs)) return;
       this.#marks.push("raft.check-quorum-step-down");
       this.#becomeFollower(this.#term, 0);
       return;
     }
     if (nowUs < this.#electionDeadlineUs) return;
+    if (nowUs < this.#excusedUntilUs || this.#isLeaderExcused(nowUs)) {
+      this.#drawElectionTimeout();
+      return;
+    }
     // Do not campaign while a snapshot is being installed, because the log is about to be replaced.
     if (this.#isInstalling) {
       this.#drawElectionTimeout();
@@ -516,6 +532,23 @@ export class RaftCore {
   changeMembers(change: MembershipChange, nowUs: number): ChangeRefusal | null {
     this.#nowUs = nowUs;
     return this.#leadership === null ? "not-leader" : this.#leadership.changeMembers(change, nowUs);
+  }
+
+  /**
+   * Records that the member `id`, which may be this node, may be blocked until `untilUs`. Until then, the silence
+   * between that member and this node neither starts an election nor makes this node step down. A peer is excused only
+   * if it was in contact, as this node's leader or follower. This produces no outputs.
+   */
+  excuse(id: NodeId, untilUs: number, nowUs: number): void {
+    const isLeaderHeard = nowUs - this.#leaderHeardUs < this.#options.electionTimeoutUsMax;
+    if (id === this.id) this.#excusedUntilUs = untilUs;
+    else if (this.#leadership !== null) this.#leadership.excuse(id, untilUs, nowUs);
+    else if (id === this.#leader && (isLeaderHeard || this.#isLeaderExcused(nowUs)))
+      this.#leaderPause = { term: this.#term, untilUs };
+  }
+
+  #isLeaderExcused(nowUs: number): boolean {
+    return this.#leaderPause.term === this.#term && nowUs < this.#leaderPause.untilUs;
   }
 
   /** Called when a batch from `takeUnsaved` is durable. Releases the messages that waited for it. */

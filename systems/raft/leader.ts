@@ -27,7 +27,7 @@ import type {
   Snapshot,
   SnapshotReply,
 } from "./message.ts";
-import type { RaftOptions } from "./options.ts";
+import { type RaftOptions, snapshotBytesMaxOf } from "./options.ts";
 import { Progress } from "./progress.ts";
 import { Proposals } from "./proposals.ts";
 import { ReadLease } from "./read-lease.ts";
@@ -39,6 +39,13 @@ import type { StepListener } from "./step.ts";
  * keeps this many.
  */
 export const CATCH_UP_ENTRIES_MAX: number = 5_000;
+/**
+ * By default, a leader keeps more than `CATCH_UP_ENTRIES_MAX` entries while they take at most this many times the size
+ * of its snapshot. A follower that falls further behind receives data more slowly than the log grows.
+ */
+const CATCH_UP_SNAPSHOTS_MAX = 2;
+/** The approximate memory that a log entry takes in addition to its command. */
+const ENTRY_OVERHEAD_BYTES = 128;
 
 /** The parts of the Raft core that the leader's logic uses. */
 export type LeaderContext = {
@@ -121,20 +128,48 @@ export class Leadership {
     return this.#followers.map(({ id: node, match: index }) => ({ node, index }));
   }
 
+  /** Returns the `matches` of the followers that have responded within the longest election timeout. */
+  responsiveMatches(nowUs: number): FollowerMatch[] {
+    return this.matches().filter(({ node }) => this.#isUp(node, nowUs));
+  }
+
+  /** Returns true if a responsive follower needs entries that are compacted. */
+  hasFollowerBehindLog(nowUs: number): boolean {
+    return this.#followers.some(({ id, next }) => next <= this.#context.log.baseIndex && this.#isUp(id, nowUs));
+  }
+
+  /** Counts a follower as responsive until `untilUs`, provided that it is responsive or excused now. */
+  excuse(id: NodeId, untilUs: number, nowUs: number): void {
+    const follower = this.#followerOf(id);
+    if (follower !== undefined && (this.#isUp(id, nowUs) || nowUs < follower.excusedUntilUs))
+      follower.excusedUntilUs = untilUs;
+  }
+
   /**
    * Returns the index up to which the log may be compacted, at most `wanted`. It keeps the entries that a follower
    * needs after its snapshot. Otherwise, if sending a snapshot takes longer than the interval between snapshots, the
    * follower would receive snapshots forever.
    */
   compactableUpTo(wanted: number, nowUs: number): number {
-    const { catchUpEntriesMax = CATCH_UP_ENTRIES_MAX } = this.#context.options;
     let index = wanted;
-    for (const { id, isCatchingUp, snapshot, match } of this.#followers) {
+    for (const { id, isCatchingUp, snapshot, match, excusedUntilUs } of this.#followers) {
       const holds = snapshot?.index ?? match;
-      const isWithinReach = holds >= this.#context.log.baseIndex && wanted - holds <= catchUpEntriesMax;
-      if (isCatchingUp && this.#isUp(id, nowUs) && isWithinReach) index = Math.min(index, holds);
+      const isWaitedFor = (isCatchingUp && this.#isUp(id, nowUs)) || nowUs < excusedUntilUs;
+      if (isWaitedFor && this.#mayKeep(holds, wanted)) index = Math.min(index, holds);
     }
     return index;
+  }
+
+  /** Returns true if the log still has the entries after `after` up to `upTo`, and may keep them for a follower. */
+  #mayKeep(after: number, upTo: number): boolean {
+    const { log, options } = this.#context;
+    if (after < log.baseIndex) return false;
+    if (upTo - after <= (options.catchUpEntriesMax ?? CATCH_UP_ENTRIES_MAX)) return true;
+    if (options.catchUpEntriesMax !== undefined) return false;
+    let bytesLeft = CATCH_UP_SNAPSHOTS_MAX * (this.#context.snapshot()?.data.length ?? 0);
+    for (let index = after + 1; index <= upTo && bytesLeft >= 0; index++)
+      bytesLeft -= log.at(index).data.length + ENTRY_OVERHEAD_BYTES;
+    return bytesLeft >= 0;
   }
 
   #isUp(follower: NodeId, nowUs: number): boolean {
@@ -158,9 +193,9 @@ export class Leadership {
 
   /**
    * Handles the timeouts that are due. Returns false if CheckQuorum finds that no quorum has responded, and the leader
-   * must then step down.
+   * must then step down. `isExcused` skips that check, because the leader itself was blocked.
    */
-  tick(nowUs: number): boolean {
+  tick(nowUs: number, isExcused: boolean): boolean {
     const { options } = this.#context;
     if (this.#transferTo !== 0 && nowUs >= this.#transferDeadlineUs) {
       this.#transferTo = 0;
@@ -168,6 +203,8 @@ export class Leadership {
     }
     if (nowUs >= this.#quorumCheckDueUs) {
       this.#quorumCheckDueUs = nowUs + options.electionTimeoutUsMax;
+      for (const follower of this.#followers)
+        follower.isRecentlyActive ||= isExcused || nowUs < follower.excusedUntilUs;
       const hasQuorum = this.#isHeardByQuorum();
       if (options.hasCheckQuorum && !hasQuorum) return false;
     }
@@ -255,11 +292,12 @@ export class Leadership {
 
   /**
    * Starts to send the latest snapshot to a follower. Returns false if there is no snapshot that reaches the log's
-   * base.
+   * base, or if the snapshot is too large to send.
    */
   #startSnapshot(follower: Progress): boolean {
     const snapshot = this.#context.snapshot();
     if (snapshot === null || snapshot.index < this.#context.log.baseIndex) return false;
+    if (snapshot.isMarker !== true && snapshot.data.length > snapshotBytesMaxOf(this.#context.options)) return false;
     follower.startSnapshot(snapshot);
     this.#context.mark("raft.snapshot-sent");
     return true;
@@ -290,6 +328,7 @@ export class Leadership {
       if (hasAdvanced) this.#advanceCommit(nowUs);
       this.#sendAppends(follower, nowUs);
       this.#continueTransfer();
+      follower.advanceRound(this.#context.log.lastIndex, this.#context.options.electionTimeoutUsMin, nowUs);
       if (follower.isCatchingUp) follower.isCatchingUp = follower.match < (this.#context.snapshot()?.index ?? 0);
       this.#announceCommit();
       return;
@@ -318,9 +357,19 @@ export class Leadership {
     follower.heard(nowUs);
     if (reply.round > follower.ackedRound) follower.ackedRound = reply.round;
     this.#context.step("count-round", reply.from, reply.round);
-    if (follower.isStalled(nowUs, 2 * this.#context.options.heartbeatUs)) follower.retry();
+    if (follower.isStalled(nowUs, this.#retryUs(follower))) follower.retry();
     if (follower.match < this.#context.log.lastIndex) this.#sendAppends(follower, nowUs);
     this.#confirmReads(nowUs);
+  }
+
+  /**
+   * Returns the time without progress after which messages to a follower are sent again. A chunk on a connection gets
+   * longer, because it is seldom lost, and a duplicate would take the bandwidth of the next chunk.
+   */
+  #retryUs({ snapshot }: Progress): number {
+    const { transport, chunkBytes, heartbeatUs, electionTimeoutUsMin } = this.#context.options;
+    const isStreaming = transport === "connections" && snapshot !== null && snapshot.data.length > chunkBytes;
+    return isStreaming ? Math.max(2 * heartbeatUs, electionTimeoutUsMin) : 2 * heartbeatUs;
   }
 
   onSnapshotReply(reply: SnapshotReply, nowUs: number): void {
@@ -376,7 +425,7 @@ export class Leadership {
       isCommitted: configurations.index <= commit,
       hasCommittedInTerm: log.termAt(commit) === term,
       isUp: (id) => id === self || this.#isUp(id, nowUs),
-      hasCaughtUp: (id) => this.#followerOf(id)?.isWithin(options.batchEntriesMax, log.lastIndex) === true,
+      hasCaughtUp: (id) => this.#followerOf(id)?.isWithin(options.batchEntriesMax, log.lastIndex, nowUs) === true,
     });
     if (typeof next === "string") return next;
     this.#enterConfiguration(next, nowUs);

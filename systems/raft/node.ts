@@ -34,13 +34,16 @@ import type { DurableMachine } from "./durable-machine.ts";
 import { ImageReceiver } from "./image-receiver.ts";
 import { ImageSender } from "./image-sender.ts";
 import { RaftLog } from "./log.ts";
-import type { Message, NodeId, Snapshot } from "./message.ts";
+import type { ForwardMessage, Message, NodeId, Snapshot } from "./message.ts";
 import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./observation.ts";
 import { checkRaftOptions, commandBytesMax, type RaftOptions, withDriftOf } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { RepairSource } from "./repair.ts";
-import { UnstorableStateError } from "./state-machine.ts";
+import { SnapshotLimit } from "./snapshot-limit.ts";
+import { messageOfNote, noteOfMessage, type SnapshotNote } from "./snapshot-notes.ts";
+import { SnapshotTurns } from "./snapshot-turns.ts";
+import { type StateMachine, UnstorableStateError } from "./state-machine.ts";
 import { type RaftStep, type StepListener, stepOfMessage, stepRecord } from "./step.ts";
 import type { OpenedStorage, Storage } from "./storage.ts";
 import { isDurable, positionOf } from "./stored-state.ts";
@@ -104,9 +107,12 @@ export class RaftNode {
   readonly #durable: Durable | null;
   /**
    * Returns true while applying entries must pause. A DurableMachine pauses while a snapshot is due, which bounds its
-   * unsaved changes. Undefined for other state machines.
+   * unsaved changes. A state machine in memory pauses at the start of its turn for a large snapshot.
    */
-  readonly #isPaused: (() => boolean) | undefined;
+  readonly #isPaused: () => boolean;
+  /** Coordinates large snapshots with the other members. Null for a DurableMachine, or without `largeSnapshotBytes`. */
+  readonly #snapshotTurns: SnapshotTurns | null;
+  readonly #snapshotLimit: SnapshotLimit;
   readonly #options: RaftOptions;
   readonly #reads: Reads;
   readonly #onSettled: (() => void) | undefined;
@@ -201,10 +207,50 @@ export class RaftNode {
       onStep: this.#step,
     });
     this.#durable = isDurable(machine) ? this.#durableOf(machine, init.directory) : null;
-    this.#isPaused = isDurable(machine) ? () => this.#isSnapshotNeeded() : undefined;
+    this.#snapshotTurns = isDurable(machine) ? null : this.#snapshotTurnsOf(machine);
+    this.#isPaused = isDurable(machine)
+      ? () => this.#isSnapshotNeeded()
+      : () => this.#snapshotTurns?.isHolding === true;
+    this.#snapshotLimit = new SnapshotLimit({
+      host,
+      core: this.#core,
+      options,
+      broadcast: this.#broadcast,
+      requestSnapshot: () => void host.timers.after(0, () => this.requestSnapshot()),
+    });
+    this.#snapshotLimit.review();
     this.#step("boot", this.#core.log.baseIndex, this.#core.log.baseTerm);
     this.#transport = openTransport(host, init, (message) => this.#receive(message));
     this.#runInput(() => ({ kind: "boot", options }), wholeChange(this.#core, "boot"));
+  }
+
+  #snapshotTurnsOf(machine: StateMachine): SnapshotTurns | null {
+    const options = this.#options;
+    if (options.largeSnapshotBytes === undefined) return null;
+    return new SnapshotTurns({
+      host: this.#host,
+      core: this.#core,
+      machine,
+      options,
+      largeBytes: options.largeSnapshotBytes,
+      broadcast: this.#broadcast,
+      isNeeded: () => !this.#isStopped && this.#isSnapshotNeeded(),
+      transferLeadership: (to) => this.transferLeadership(to),
+      onTurn: this.#resume,
+    });
+  }
+
+  readonly #broadcast = (note: SnapshotNote): void => {
+    const { id, configuration } = this.#core;
+    if (this.#isStopped) return;
+    for (const to of membersOf(configuration)) if (to !== id) this.#transport.send(messageOfNote(id, to, note));
+  };
+
+  #receiveNote(message: ForwardMessage): void {
+    const note = message.to === this.#core.id ? noteOfMessage(message) : null;
+    if (note === null) return;
+    this.#snapshotTurns?.onNote(message.from, note);
+    this.#snapshotLimit.onNote(message.from, note);
   }
 
   #durableOf(machine: DurableMachine, directory: string): Durable {
@@ -302,6 +348,11 @@ export class RaftNode {
     let logBytes = 0;
     for (let index = log.baseIndex + 1; index <= log.lastIndex; index++) logBytes += log.at(index).data.length;
     return { logEntries: log.lastIndex - log.baseIndex, logBytes };
+  }
+
+  /** Returns the reason why the leader cannot send its snapshot to a new member, or null if it can. */
+  checkSnapshotSendable(): string | null {
+    return this.#snapshotLimit.checkSendable();
   }
 
   /** Schedules a snapshot that includes at least the entries whose `apply` has returned. */
@@ -421,9 +472,13 @@ export class RaftNode {
    */
   #receive(message: Message): void {
     if (this.#isStopped || (this.#durable !== null && isForTransfer(this.#durable, message))) return;
+    if (message.kind === "forward" && message.term === 0) {
+      this.#receiveNote(message);
+      return;
+    }
     try {
       if (message.kind === "repair-request") {
-        const chunk = this.#repairSource.chunkFor(message, this.#core, this.#options.chunkBytes);
+        const chunk = this.#repairSource.chunkFor(message, this.#core, this.#options);
         if (chunk !== null && this.#durable !== null) this.#durable.sender.sendRepair(message);
         else if (chunk !== null) this.#transport.send(chunk);
       } else this.#core.step(message, this.#host.clock.monotonicUs());
@@ -514,6 +569,7 @@ export class RaftNode {
   #send(message: Message): void {
     if (this.#acks.hasSubscribers && message.kind === "append-reply" && message.isSuccess)
       this.#acks.publish(ackOf(message, this.#host.name));
+    if (message.kind === "heartbeat") this.#snapshotLimit.onHeartbeat();
     if (message.kind === "timeout-now") this.#observeHandOver(message.term);
     if (this.#durable === null) this.#transport.send(message);
     else if (message.kind === "snapshot-chunk") this.#durable.sender.offer(message);
@@ -608,6 +664,7 @@ export class RaftNode {
   #isSnapshotDue(): boolean {
     return (
       this.#isSnapshotNeeded() &&
+      this.#snapshotTurns?.mayStart() !== false &&
       this.#applier.index <= this.#core.durableIndex &&
       (this.#durable === null || !(this.#applier.isBusy || this.#isStopped))
     );
@@ -618,7 +675,7 @@ export class RaftNode {
     const isWanted = this.#takenIndex < wantedIndex && wantedIndex <= this.#applier.index;
     const isDue = isWanted || this.#takenIndex < this.#requestedIndex || this.#isLogLarge();
     return (
-      (isDue || this.#applier.index - this.#takenIndex >= this.#options.snapshotThresholdEntries) &&
+      (isDue || this.#isLogLong()) &&
       this.#install === null &&
       (this.#snapshotFromUs === 0 || this.#host.clock.monotonicUs() >= this.#snapshotFromUs) &&
       // A new member takes no snapshot until it has applied a configuration entry, because the snapshot's configuration
@@ -627,9 +684,15 @@ export class RaftNode {
     );
   }
 
+  #isLogLong(): boolean {
+    const { snapshotThresholdEntries, snapshotBytesPerEntry = Infinity } = this.#options;
+    const entries = this.#applier.index - this.#takenIndex;
+    return entries >= snapshotThresholdEntries && entries >= this.#snapshotLimit.growthBytes / snapshotBytesPerEntry;
+  }
+
   #isLogLarge(): boolean {
     const { snapshotThresholdBytes = Infinity, hasGrowingSnapshotThreshold } = this.#options;
-    const latestBytes = hasGrowingSnapshotThreshold === true ? (this.#core.snapshot?.data.length ?? 0) : 0;
+    const latestBytes = hasGrowingSnapshotThreshold === true ? this.#snapshotLimit.growthBytes : 0;
     return this.#applier.bytes - this.#snapshotBytes >= Math.max(snapshotThresholdBytes, latestBytes);
   }
 
@@ -649,7 +712,10 @@ export class RaftNode {
      */
     let unconfirmed: UnsavedState | null = null;
     while (!this.#isClosed) {
-      if (this.#isSnapshotDue()) await this.#takeSnapshot();
+      if (this.#isSnapshotDue()) {
+        await this.#takeSnapshot();
+        this.#afterSnapshot();
+      }
       const unsaved = this.#core.takeUnsaved();
       if (unsaved !== null) {
         await this.#storage.save(unsaved);
@@ -662,12 +728,19 @@ export class RaftNode {
         unconfirmed = null;
         this.#saved(confirmed);
       } else if (this.#install !== null) {
+        this.#snapshotTurns?.beginInstall(this.#install.data.length);
         await this.#installSnapshot(this.#install);
+        this.#afterSnapshot();
       } else if (!this.#isSnapshotDue()) {
         this.#isFlushing = false;
         return;
       }
     }
+  }
+
+  #afterSnapshot(): void {
+    this.#snapshotTurns?.finish();
+    this.#snapshotLimit.review();
   }
 
   #saved(unsaved: UnsavedState): void {
@@ -684,7 +757,8 @@ export class RaftNode {
       await this.#host.timers.sleep(0);
       if (!this.#isSnapshotDue()) return;
     }
-    const taken = this.#trySnapshot();
+    const taken =
+      this.#snapshotTurns === null ? this.#trySnapshot() : this.#snapshotTurns.run(() => this.#trySnapshot());
     // Resume from a timer. Returning at once would continue the write loop in a microtask, which a synchronous handler
     // must not queue.
     if (taken === null) return await this.#host.timers.sleep(0);

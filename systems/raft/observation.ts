@@ -72,6 +72,7 @@ export function viewOf(core: RaftCore): RaftView {
     durableVote: core.durableVote,
     durableIndex: core.durableIndex,
     snapshotIndex: core.snapshot?.index ?? 0,
+    snapshotBytes: core.snapshot?.data.length ?? 0,
     configuration,
     isConfigurationCommitted: core.configurationAt(core.commit) === configuration,
   };

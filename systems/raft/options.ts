@@ -75,7 +75,8 @@ export type RaftOptions = {
   readonly snapshotKeepBytes?: number;
   /**
    * Maximum number of extra entries that a leader keeps in memory for a follower that is receiving a snapshot. Default:
-   * 5,000, or 0 for a state machine on disk, whose leader keeps those entries in a file.
+   * 5,000, or as many as take twice the snapshot's size if that is more. It is 0 for a state machine on disk, whose
+   * leader keeps those entries in a file.
    */
   readonly catchUpEntriesMax?: number;
   /**
@@ -88,6 +89,21 @@ export type RaftOptions = {
    * less often.
    */
   readonly hasGrowingSnapshotThreshold?: boolean;
+  /**
+   * If set, `snapshotThresholdEntries` is raised to one entry for this many bytes of the latest snapshot, so that the
+   * cost of snapshots stays proportional to the commands. `startReplica` uses 256, unless you set that threshold.
+   */
+  readonly snapshotBytesPerEntry?: number;
+  /**
+   * If set, members whose state in memory has about this size take their snapshots one at a time, and announce the
+   * pause so that it causes no election. A leader hands over first if it can.
+   */
+  readonly largeSnapshotBytes?: number;
+  /**
+   * The size of the largest snapshot of a state in memory that a member sends. Members log a warning from half of it.
+   * Default and maximum: 256 MiB.
+   */
+  readonly snapshotBytesMax?: number;
   /**
    * If true, the only voter of a group campaigns as soon as it starts, without waiting for an election timeout.
    * Default: false.
@@ -132,7 +148,16 @@ export const RAFT_DEFAULTS: RaftOptions = {
 
 /** The names of the optional Raft options, which are not keys of `RAFT_DEFAULTS`, separated by whitespace. */
 export const OPTIONAL_NAMES = `snapshotThresholdBytes snapshotKeepBytes catchUpEntriesMax hasEagerBacklog
-  hasGrowingSnapshotThreshold hasInstantElection firstElectionUs hasCommitNotices`;
+  hasGrowingSnapshotThreshold hasInstantElection firstElectionUs hasCommitNotices snapshotBytesPerEntry
+  largeSnapshotBytes snapshotBytesMax`;
+
+/** Maximum size of a received snapshot (256 MiB). The limit does not apply to a DurableMachine (image-receiver.ts). */
+export const SNAPSHOT_BYTES_MAX: number = 268_435_456;
+
+/** Returns the size of the largest snapshot of a state in memory that a member sends. */
+export function snapshotBytesMaxOf({ snapshotBytesMax = SNAPSHOT_BYTES_MAX }: RaftOptions): number {
+  return snapshotBytesMax;
+}
 
 const MILLION = 1_000_000;
 /** An upper bound on the size of the headers in a message with one entry. */
@@ -194,9 +219,16 @@ export function checkRaftOptions(options: RaftOptions): void {
   for (const [name, value] of Object.entries({ snapshotKeepEntries, snapshotKeepBytes, catchUpEntriesMax }))
     if (!Number.isSafeInteger(value) || value < 0)
       throw new RangeError(`Raft option ${name} is ${value}: it has to be an integer from 0.`);
-  const { snapshotThresholdBytes: bytes = 1 } = options;
-  if (!Number.isSafeInteger(bytes) || bytes < 1)
-    throw new RangeError(`Raft option snapshotThresholdBytes is ${bytes}: it has to be an integer from 1.`);
+  const sizes = ["snapshotThresholdBytes", "snapshotBytesPerEntry", "largeSnapshotBytes", "snapshotBytesMax"] as const;
+  for (const name of sizes) {
+    const { [name]: bytes = 1 } = options;
+    if (!Number.isSafeInteger(bytes) || bytes < 1)
+      throw new RangeError(`Raft option ${name} is ${bytes}: it has to be an integer from 1.`);
+  }
+  if (snapshotBytesMaxOf(options) > SNAPSHOT_BYTES_MAX)
+    throw new RangeError(
+      `Raft option snapshotBytesMax is ${options.snapshotBytesMax}: it has to be at most ${SNAPSHOT_BYTES_MAX}.`,
+    );
   const { firstElectionUs = 0, clockDriftPpmMax: drift } = options;
   if (!Number.isSafeInteger(firstElectionUs) || firstElectionUs < 0 || firstElectionUs > options.electionTimeoutUsMax)
     throw new RangeError(

@@ -34,6 +34,14 @@ export class Progress {
    * snapshot.
    */
   isCatchingUp = false;
+  /** The end of the follower's announced pause. Until then, it counts as responsive although it is silent. */
+  excusedUntilUs = 0;
+  /**
+   * The current round of replication (Raft thesis, section 4.2.1), in which the follower stores the entries after
+   * `from` up to `index`. It is fast if it ends before `endUs`. `before` is the number of entries in the previous
+   * round, or 0 if that round was slow.
+   */
+  #round = { from: 0, index: 0, endUs: 0, before: 0 };
   #isProbeOut = false;
   /** The time of the last progress. Messages that are still unacknowledged long after it are considered lost. */
   #progressUs: number;
@@ -58,9 +66,21 @@ export class Progress {
     return this.state === "replicate" ? this.#inflight.length >= this.#inflightMax : this.#isProbeOut;
   }
 
-  /** Returns true if the follower is in the replicate state, and at most `entries` entries behind `lastIndex`. */
-  isWithin(entries: number, lastIndex: number): boolean {
-    return this.state === "replicate" && this.match + entries >= lastIndex;
+  /**
+   * Returns true if the follower is in the replicate state, and at most `entries` entries behind `lastIndex`. It may
+   * lag by as many more as it has just stored in one fast round, since a busy leader always has that many in flight.
+   */
+  isWithin(entries: number, lastIndex: number, nowUs: number): boolean {
+    const inFlight = nowUs < this.#round.endUs ? this.#round.before : 0;
+    return this.state === "replicate" && this.match + entries + inFlight >= lastIndex;
+  }
+
+  /** Starts the next round of replication if the current round has ended. A fast round ends within `fastUs`. */
+  advanceRound(lastIndex: number, fastUs: number, nowUs: number): void {
+    const { from, index, endUs } = this.#round;
+    if (this.match < index) return;
+    const before = nowUs < endUs ? index - from : 0;
+    this.#round = { from: this.match, index: lastIndex, endUs: nowUs + fastUs, before };
   }
 
   /**

@@ -9,7 +9,7 @@
 import type { Host } from "../../sim/host.ts";
 import type { RaftCore } from "./core.ts";
 import type { Message, NodeId, RepairChunk, RepairRequest, Snapshot } from "./message.ts";
-import type { RaftOptions } from "./options.ts";
+import { type RaftOptions, snapshotBytesMaxOf } from "./options.ts";
 import type { RepairSnapshot } from "./salvage.ts";
 import { partOf, SnapshotAssembly } from "./snapshot-assembly.ts";
 import type { Transport } from "./transport.ts";
@@ -73,14 +73,16 @@ export class RepairSource {
    */
   readonly #sending: Map<NodeId, Snapshot> = new Map();
 
-  /** Returns the requested chunk of a snapshot, or null if this node has no recent enough snapshot yet. */
-  chunkFor({ from: to, index, offset }: RepairRequest, core: RaftCore, chunkBytes: number): RepairChunk | null {
+  /** Returns the requested chunk of a snapshot, or null if this node has no recent enough snapshot to send. */
+  chunkFor({ from: to, index, offset }: RepairRequest, core: RaftCore, options: RaftOptions): RepairChunk | null {
+    const { chunkBytes } = options;
     const snapshot = this.#sending.get(to) ?? core.snapshot;
     this.#sending.delete(to);
     if (snapshot === null || snapshot.index < index) {
       this.wantedIndex = Math.max(1, index);
       return null;
     }
+    if (snapshot.data.length > snapshotBytesMaxOf(options)) return null;
     if (offset + chunkBytes < snapshot.data.length) this.#sending.set(to, snapshot);
     return { kind: "repair-chunk", from: core.id, to, term: core.term, ...partOf(snapshot, { offset, chunkBytes }) };
   }

@@ -1,9 +1,7 @@
 /** Reassembles a snapshot from its chunks. It accepts them only in order, and handles one transfer at a time. */
 import { Chunks } from "./chunks.ts";
 import type { Snapshot, SnapshotPart } from "./message.ts";
-
-/** Maximum size of a received snapshot (256 MiB). The limit does not apply to a DurableMachine (image-receiver.ts). */
-export const SNAPSHOT_BYTES_MAX: number = 268_435_456;
+import { SNAPSHOT_BYTES_MAX } from "./options.ts";
 
 type Transfer = { readonly first: SnapshotPart; readonly parts: Uint8Array[]; received: number };
 

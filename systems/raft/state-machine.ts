@@ -20,6 +20,11 @@ export type StateMachine = {
    * Throws if the bytes are invalid.
    */
   restore(chunks: readonly Uint8Array[]): void | Promise<void>;
+  /**
+   * Estimates quickly whether a snapshot would exceed this size. Without this method, the node knows only the size of
+   * the previous snapshot.
+   */
+  isLargerThan?(bytes: number): boolean;
 };
 
 /**

@@ -70,7 +70,10 @@ export class Follower {
       this.#checkRepetition(turn, each);
       this.#checkLimits(turn, each);
     }
-    if (turn.isResuming || this.match >= after.lastIndex) this.#waitingSinceUs = null;
+    // The leader may have nothing to send, if the follower needs a snapshot that exceeds the limit.
+    const isOversized = (after.snapshotBytes ?? 0) > (turn.options.snapshotBytesMax ?? Infinity);
+    const isOutOfReach = isOversized && this.match < after.baseIndex;
+    if (turn.isResuming || isOutOfReach || this.match >= after.lastIndex) this.#waitingSinceUs = null;
     const waitedUs = nowUs - (this.#waitingSinceUs ?? nowUs);
     if (message?.from === this.#id && message.kind === "heartbeat-reply" && waitedUs > timeLimitUs(turn))
       violate("raft.replication", `sent node ${this.#id} nothing for ${waitedUs} us, though it responds and lags`);
@@ -104,6 +107,7 @@ export class Follower {
     const exceeds = (limit: string): void => violate("raft.replication", `exceeded ${limit} with ${describe(request)}`);
     if (request.kind === "snapshot-chunk") {
       if (request.data.length > options.chunkBytes) exceeds("chunkBytes");
+      if (request.totalBytes > (options.snapshotBytesMax ?? Infinity)) exceeds("snapshotBytesMax");
       return;
     }
     const { prevIndex, entries } = request;

@@ -21,6 +21,7 @@ import { GroupRecord, RESTORED_RECORD } from "./group-record.ts";
 import type { ReplicaOptions } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
+import { isLargerThan } from "./state-size.ts";
 import { Watchers } from "./watchers.ts";
 
 type Definition<State, Command> = Pick<ReplicaOptions<State, Command, unknown>, "initial" | "apply" | "stateCodec">;
@@ -155,6 +156,10 @@ export class Machine<State, Command> implements StateMachine {
     const own = this.#encode(this.state);
     if (own.length !== bytes.length || own.some((byte, i) => byte !== bytes[i])) this.watchers.skip();
     this.state = this.#codec.decode(bytes);
+  }
+
+  isLargerThan(bytes: number): boolean {
+    return isLargerThan(this.state, bytes);
   }
 
   restore(chunks: readonly Uint8Array[]): void {

@@ -2,7 +2,14 @@
 import type { Host } from "../../../sim/host.ts";
 import { demand, demandLike, isPort, withOverrides } from "../../kit/demands.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
-import { checkRaftOptions, fittedToTransport, OPTIONAL_NAMES, RAFT_DEFAULTS, type RaftOptions } from "../options.ts";
+import {
+  checkRaftOptions,
+  fittedToTransport,
+  OPTIONAL_NAMES,
+  RAFT_DEFAULTS,
+  type RaftOptions,
+  SNAPSHOT_BYTES_MAX,
+} from "../options.ts";
 import { jsonState, type StateCodec } from "../replica-json.ts";
 import { decodeBackup, type Restore } from "./backup.ts";
 
@@ -93,9 +100,28 @@ export const REPLICA_DEFAULTS: RaftOptions = {
   snapshotKeepEntries: 1_000,
   snapshotThresholdBytes: 16_777_216,
   hasGrowingSnapshotThreshold: true,
+  largeSnapshotBytes: 4_194_304,
+  snapshotBytesMax: SNAPSHOT_BYTES_MAX,
+  chunkBytes: 262_144,
   hasCommitNotices: true,
   segmentBytes: 4_194_304,
 };
+
+/** The default of `snapshotBytesPerEntry`. Snapshots then cost a command a few percent of its processor time. */
+const SNAPSHOT_BYTES_PER_ENTRY = 256;
+
+/**
+ * Returns the defaults that suit the user's Raft options. A threshold of snapshots grows with the state only if the
+ * user has not set it, and chunks in datagrams stay small, because one lost fragment loses the whole chunk.
+ */
+function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
+  return {
+    ...REPLICA_DEFAULTS,
+    ...(given?.snapshotThresholdEntries === undefined && { snapshotBytesPerEntry: SNAPSHOT_BYTES_PER_ENTRY }),
+    ...(given?.snapshotThresholdBytes !== undefined && { hasGrowingSnapshotThreshold: false }),
+    ...(given?.transport === "datagrams" && { chunkBytes: RAFT_DEFAULTS.chunkBytes }),
+  };
+}
 
 /** The validated options of a replica, without those that define its state machine. */
 export type Settings = {
@@ -132,7 +158,7 @@ export function settingsOf<State, Command, Result>(
   const isJoining = options.join !== undefined;
   demandLike("options", options, { [isJoining ? "join" : "members"]: [""], initial: Function, apply: Function });
   const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
-  const overridden = withOverrides(REPLICA_DEFAULTS, options.raft);
+  const overridden = withOverrides(defaultsFor(options.raft), options.raft);
   demandLike("options", { stateCodec, raft: overridden }, { stateCodec: jsonState(), raft: REPLICA_DEFAULTS });
   const names = "members join canChange port restore initial apply stateCodec timeoutUs folder raft";
   warnOfUnknown(host, "Raft", options, { names });

@@ -110,6 +110,9 @@ export class Requests {
         if (decision.kind === "under-way") begunAt ||= roster.nextId;
         if (this.#member.problem !== null) throw failure("unavailable", this.#member.problem);
         if (signal?.aborted) throw failure("unavailable", ABORTED);
+        const needsSnapshot = request.kind !== "remove" && decision.kind !== "wait";
+        const obstacle = needsSnapshot ? node!.checkSnapshotSendable() : null;
+        if (obstacle !== null) throw failure("refused", obstacle);
         const leftUs = deadlineUs - clock.monotonicUs();
         if (leftUs <= 0) throw failure("unavailable", this.#reasonForTimeout(request, decision));
         if (decision.kind === "propose") {
