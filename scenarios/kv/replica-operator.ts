@@ -18,6 +18,7 @@ import { discardStorage } from "../../systems/raft/storage.ts";
 import { orExit } from "../../systems/kit/files.ts";
 import { Callbacks } from "./replica-callbacks.ts";
 import { type Attempt, type Ledger, ledgerOf } from "./replica-ledger.ts";
+import { withoutSizeLimit } from "./replica-snapshots.ts";
 import type { KvContext } from "./settings.ts";
 
 type Options<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & {
@@ -68,6 +69,7 @@ class Operator<State, Command, Result> {
   #open: Set<unknown> = new Set();
   #isInCall = false;
   #hasList = false;
+  #hasSizeLimit = false;
 
   constructor(host: Host, context: KvContext, options: Options<State, Command, Result>) {
     this.#host = host;
@@ -93,8 +95,10 @@ class Operator<State, Command, Result> {
     const mayKeepList = this.#ledger.isUnderFaults() && this.#random.chance(500_000);
     this.#hasList = founders.includes(host.name) && (!canChange || isFounding || mayKeepList);
     const group = this.#hasList ? { members: founders, canChange } : { join: nodes };
+    const raft = this.#ledger.isUnderFaults() ? this.#options.raft : withoutSizeLimit(this.#options.raft);
+    this.#hasSizeLimit = raft.snapshotBytesMax !== undefined;
     const callbacks = new Callbacks<State, Command, Result>(host, this.#ledger, this.#random);
-    const replica = await startReplica(host, callbacks.wrap({ ...this.#options, ...group }));
+    const replica = await startReplica(host, callbacks.wrap({ ...this.#options, ...group, raft }));
     callbacks.attach(replica);
     this.replica = replica;
     this.#open = new Set();
@@ -127,6 +131,7 @@ class Operator<State, Command, Result> {
       // nothing, so it cannot have become a voter.
       if (role === "stopped") await this.#restart(term === 0);
       else if (ledger.isUnderFaults()) await this.#takeTurn(role);
+      else if (this.#hasSizeLimit) await this.#restart(false);
       else if (ledger.phase !== "faults") await this.#finish(role);
     }
   }

@@ -9,11 +9,11 @@ import { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { refuseOperation } from "../../systems/kv/operation.ts";
 import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
-import { raftOptions } from "../raft/options.ts";
 import { type KvFeatures, watchFeatures } from "./features.ts";
 import { openLedger } from "./replica-ledger.ts";
 import { withObligations } from "./replica-obligations.ts";
 import { operateReplica } from "./replica-operator.ts";
+import { replicaRaftOptions } from "./replica-snapshots.ts";
 import type { KvContext } from "./settings.ts";
 import { asKv } from "./workload.ts";
 
@@ -66,7 +66,7 @@ export function replicaNode(context: KvContext, port: number): Program {
   const seen = new Set<string>();
   return async (host) => {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
-    const options = { port, raft: raftOptions(settings), timeoutUs, initial: (): State => ({}), apply };
+    const options = { port, raft: replicaRaftOptions(settings), timeoutUs, initial: (): State => ({}), apply };
     const node = await operateReplica(host, context, options);
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
