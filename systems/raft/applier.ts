@@ -53,13 +53,19 @@ export class Applier {
    * caller must not call this again from inside `apply`.
    */
   advance({ commit, log }: Pick<RaftCore, "commit" | "log">, onLate: () => void, isPaused?: () => boolean): void {
+    if (this.#isHalted()) return;
     while (this.#index < commit && this.#inFlight === null && !this.#isHeld && isPaused?.() !== true) {
       const entry = log.at(this.#index + 1);
       const isCommand = entry.data.length > 0 && entry.isConfiguration !== true;
       const result = isCommand ? this.#stateMachine.apply(entry) : 0;
+      if (this.#isHalted()) return;
       if (typeof result === "number") this.#count(entry, result);
       else this.#inFlight = this.#await(entry, result, onLate);
     }
+  }
+
+  #isHalted(): boolean {
+    return "isHalted" in this.#stateMachine && this.#stateMachine.isHalted === true;
   }
 
   async #await(entry: Entry, result: Promise<number>, onLate: () => void): Promise<void> {

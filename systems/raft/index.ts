@@ -10,4 +10,5 @@ export type { ReplicaStatus } from "./replica/notices.ts";
 export { type BackupOptions, backUpFolder } from "./replica/offline-backup.ts";
 export { type JoinOptions, REPLICA_DEFAULTS, type ReplicaOptions } from "./replica/options.ts";
 export type { AppliedEvent } from "./replica/watchers.ts";
+export type { ApplyContext } from "./replica/versions.ts";
 export type { StateCodec } from "./replica-json.ts";

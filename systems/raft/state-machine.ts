@@ -25,6 +25,11 @@ export type StateMachine = {
    * the previous snapshot.
    */
   isLargerThan?(bytes: number): boolean;
+  /**
+   * True once `apply` or `restore` has met something that this code cannot process. That entry does not count as
+   * applied, and no further entry is applied. The machine's owner must stop the node.
+   */
+  readonly isHalted?: boolean;
 };
 
 /**

@@ -13,7 +13,14 @@ export type Sighting = "unseen" | "fixed" | "changeable";
 
 export type RecordChange =
   /** A piece of the first state. Piece 0 discards the pieces of an earlier leader that did not finish. */
-  | { readonly kind: "first-state"; readonly piece: number; readonly isLast: boolean; readonly bytes: Uint8Array }
+  | {
+      readonly kind: "first-state";
+      readonly piece: number;
+      readonly isLast: boolean;
+      readonly bytes: Uint8Array;
+      /** The version of the state machine whose `initial` made the state. The group starts at that version. */
+      readonly version: number;
+    }
   | { readonly kind: "upgrade"; readonly group: GroupId }
   | { readonly kind: "founders"; readonly founders: readonly Sighting[] };
 
@@ -24,7 +31,7 @@ const SIGHTINGS = listOf(oneOf<Sighting>(["unseen", "fixed", "changeable"]));
 const CHANGE = withVersion(
   1,
   union<RecordChange>({
-    "first-state": { piece: UINT, isLast: FLAG, bytes: BLOB },
+    "first-state": { piece: UINT, isLast: FLAG, bytes: BLOB, version: UINT },
     upgrade: { group: GROUP_ID },
     founders: { founders: SIGHTINGS },
   }),
@@ -55,9 +62,9 @@ export class GroupRecord implements Part {
   founders: readonly Sighting[] = [];
   /** The pieces of the first state that have been applied, while the last piece is missing. */
   pieces: readonly Uint8Array[] = [];
-  readonly #onFirstState: (bytes: Uint8Array) => void;
+  readonly #onFirstState: (bytes: Uint8Array, version: number) => void;
 
-  constructor(onFirstState: (bytes: Uint8Array) => void) {
+  constructor(onFirstState: (bytes: Uint8Array, version: number) => void) {
     this.#onFirstState = onFirstState;
   }
 
@@ -69,13 +76,13 @@ export class GroupRecord implements Part {
       this.isCurrent = true;
     } else {
       this.pieces = [...this.pieces.slice(0, change.piece), change.bytes];
-      if (change.isLast) this.#completeFirstState();
+      if (change.isLast) this.#completeFirstState(change.version);
     }
     return 0;
   }
 
-  #completeFirstState(): void {
-    this.#onFirstState(concatenate(this.pieces));
+  #completeFirstState(version: number): void {
+    this.#onFirstState(concatenate(this.pieces), version);
     this.pieces = [];
     this.isCurrent = true;
   }

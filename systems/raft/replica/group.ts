@@ -13,6 +13,7 @@ import type { RaftNode } from "../node.ts";
 import { addressProblem } from "./addresses.ts";
 import type { Affiliation } from "./affiliation.ts";
 import type { MemberView } from "./calls.ts";
+import type { Divergence } from "./divergence.ts";
 import type { Machine } from "./machine.ts";
 import type { Settings } from "./options.ts";
 import type { Polls } from "./polls.ts";
@@ -29,6 +30,7 @@ export type ReplicaMember = {
 };
 
 export type GroupMember = MemberView & {
+  readonly divergence: Pick<Divergence, "onNote">;
   readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster">;
   readonly log: LimitedLog;
   readonly requests: Pick<Requests, "onReport" | "onOldMember" | "onForeignHost">;
@@ -127,6 +129,8 @@ export class Group implements PortOwner {
       affiliation.onHello(note);
       polls.onHello(note);
       if (affiliation.isForeign(note)) requests.onForeignHost(note.name);
+    } else if (note.kind === "throws") {
+      if (affiliation.group !== null && affiliation.admits(group)) this.#member.divergence.onNote(note);
     } else if (affiliation.admits(group) || isOffer) this.#onOwnNote(note, group);
     else if (note.kind === "question") this.#replyToStranger(note, group);
     this.#member.onChange();
@@ -140,7 +144,7 @@ export class Group implements PortOwner {
       this.port.sendNote(question.name, this.reportFor(question));
   }
 
-  #onOwnNote(note: Exclude<Note, { kind: "hello" }>, group: GroupId | null): void {
+  #onOwnNote(note: Exclude<Note, { kind: "hello" | "throws" }>, group: GroupId | null): void {
     const { id, roster } = this.#member.machine;
     if (note.kind === "question") {
       // Reply to a membership call only when this member is ready for changes.

@@ -8,7 +8,7 @@ import { GROUP_ID, type GroupId } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
 
 /** What a member reports about its code and options when the leader polls it. */
-export type Facts = { readonly canChange: boolean };
+export type Facts = { readonly canChange: boolean; readonly version: number };
 
 /** A founder's durable state in the agreement on the group's identity (founding.ts). */
 export type Ballot = {
@@ -45,7 +45,7 @@ export type Hello = {
   readonly facts: Facts | null;
 };
 
-const FACTS: Shape<Facts> = struct({ canChange: FLAG });
+const FACTS: Shape<Facts> = struct({ canChange: FLAG, version: U16 });
 
 export const BALLOT: Shape<Ballot> = struct({ origin: U32, count: UINT, promised: UINT, accepted: UINT, nonce: U48 });
 

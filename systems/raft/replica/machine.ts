@@ -22,9 +22,14 @@ import type { ReplicaOptions } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
 import { isLargerThan } from "./state-size.ts";
+import { Throws } from "./throws.ts";
+import { Versions } from "./versions.ts";
 import { Watchers } from "./watchers.ts";
 
-type Definition<State, Command> = Pick<ReplicaOptions<State, Command, unknown>, "initial" | "apply" | "stateCodec">;
+type Definition<State, Command> = Pick<
+  ReplicaOptions<State, Command, unknown>,
+  "initial" | "apply" | "stateCodec" | "version" | "upgrade"
+>;
 type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };
 
 const OPENING_BRACE = 0x7b;
@@ -37,7 +42,9 @@ export class Machine<State, Command> implements StateMachine {
   /** This member's Raft id, which belongs to its disk. It is 0 while the member has none. */
   id: NodeId = 0;
   readonly watchers: Watchers = new Watchers();
-  readonly record: GroupRecord = new GroupRecord((bytes) => this.#takeFirstState(bytes));
+  readonly record: GroupRecord = new GroupRecord((bytes, version) => this.#takeFirstState(bytes, version));
+  readonly versions: Versions;
+  readonly throws: Throws = new Throws();
   /** The parts of the library's replicated state that belong to the user's data, and so are also kept in backups. */
   readonly parts: Part[] = [];
   readonly #rosterPart: Part = {
@@ -59,6 +66,15 @@ export class Machine<State, Command> implements StateMachine {
     this.#codec = definition.stateCodec ?? jsonState();
     this.#calls = calls;
     this.state = this.#initialState();
+    this.versions = new Versions(definition.version ?? 0, (from, to) => {
+      this.#migrate(this.state, from, to);
+      if (definition.upgrade !== undefined) this.watchers.skip();
+    });
+    this.parts.push(this.versions, this.throws);
+  }
+
+  get isHalted(): boolean {
+    return this.versions.problem !== null;
   }
 
   /** True once the group has left the format of release 0.10.0. In a new group, that is before its first command. */
@@ -102,21 +118,44 @@ export class Machine<State, Command> implements StateMachine {
     if (data[0] === ENVELOPE_VERSION) return applyPartEntry(this.#allParts(), entry);
     if (data[0] !== OPENING_BRACE) return this.#applyRoster(decode(ROSTER_ENTRY, data));
     const { from, number, command } = JSON.parse(this.#decoder.decode(data));
-    const outcome = this.#execute(command);
+    const outcome = this.#execute(entry, command);
     this.watchers.push(entry, outcome);
     if (from === this.id) this.#calls.finish(number, () => resultOf(outcome));
     return 0;
   }
 
   /** Calls the user's `apply` for one command. */
-  #execute(command: Command): Outcome {
+  #execute({ index }: Entry, command: Command): Outcome {
     try {
-      return { result: this.#definition.apply(this.state, command) };
+      const result = this.#definition.apply(this.state, command, this.versions.context);
+      if (this.isCurrent) this.throws.countSuccess();
+      return { result };
     } catch (error) {
+      if (this.isCurrent) this.throws.countThrow(index, error);
       // Pass the error to the caller instead of crashing. Every member gets the same error, and a crash would repeat at
       // each boot, because the command stays in the log.
       return { error };
     }
+  }
+
+  #migrate(state: State, from: number, to: number): void {
+    for (let version = from + 1; version <= to; version++) this.#definition.upgrade?.(state, version);
+  }
+
+  /**
+   * Migrates a copy of the state to the version `to`. Throws if the migration does, or if its result cannot be stored.
+   * Does nothing while the state itself cannot be stored, because it cannot be copied then.
+   */
+  tryMigration(to: number): void {
+    if (this.#definition.upgrade === undefined) return;
+    let copy: State;
+    try {
+      copy = this.#codec.decode(this.#encode(this.state));
+    } catch {
+      return;
+    }
+    this.#migrate(copy, this.versions.current, to);
+    this.#encode(copy);
   }
 
   #applyRoster({ from, number, roster }: RosterEntry): number {
@@ -144,6 +183,8 @@ export class Machine<State, Command> implements StateMachine {
 
   /** Serializes the user's state. Throws if that is impossible. */
   encodeState(): Uint8Array {
+    // The state of a halted machine may be half migrated, or older than its parts.
+    if (this.versions.problem !== null) throw new Error(this.versions.problem);
     const bytes = this.#encode(this.state);
     // Check that the user's codec can decode its own output. A snapshot replaces the log, so an unreadable snapshot
     // would make every later boot fail.
@@ -152,7 +193,9 @@ export class Machine<State, Command> implements StateMachine {
   }
 
   /** Replaces the result of this member's `initial` with the group's first state. */
-  #takeFirstState(bytes: Uint8Array): void {
+  #takeFirstState(bytes: Uint8Array, version: number): void {
+    this.versions.enter(version);
+    if (this.isHalted) return;
     const own = this.#encode(this.state);
     if (own.length !== bytes.length || own.some((byte, i) => byte !== bytes[i])) this.watchers.skip();
     this.state = this.#codec.decode(bytes);
@@ -166,6 +209,8 @@ export class Machine<State, Command> implements StateMachine {
     let bytes = concatenate(chunks);
     const envelope = hasMagic(bytes) && bytes[MAGIC.length] === ENVELOPE_VERSION ? unwrap(bytes) : null;
     loadParts(this.#allParts(), envelope?.sections ?? []);
+    // Older code must not decode a newer state: its codec may throw, which would crash the host at every boot.
+    if (this.isHalted) return;
     if (envelope !== null) bytes = envelope.state;
     else if (hasMagic(bytes)) {
       const reader = new ByteReader(bytes.subarray(MAGIC.length));

@@ -3,7 +3,7 @@
  * shuts down.
  */
 import { DiskError, type Host } from "../../../sim/host.ts";
-import { releaseFolder } from "../../kit/demands.ts";
+import { demand, releaseFolder } from "../../kit/demands.ts";
 import { type DiskHost, orExit } from "../../kit/files.ts";
 import { LimitedLog } from "../../kit/limited-log.ts";
 import { AbandonedError } from "../boot.ts";
@@ -16,6 +16,8 @@ import { discardStorage } from "../storage.ts";
 import { Affiliation } from "./affiliation.ts";
 import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls } from "./calls.ts";
+import { Deploys } from "./deploys.ts";
+import { Divergence } from "./divergence.ts";
 import { EventLog } from "./event-log.ts";
 import { type Identity, identify, MismatchError, readGroup, recordFounders } from "./founders.ts";
 import { Founding } from "./founding.ts";
@@ -46,11 +48,13 @@ export class Member<State, Command> implements GroupMember, Requester {
   readonly requests: Requests;
   readonly notices: Notices;
   readonly log: LimitedLog;
+  readonly divergence: Divergence;
   node: RaftNode | null = null;
   isRecorded = true;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #storageHost: DiskHost;
+  readonly #deploys: Deploys;
   /** The role and the problem that `status` reports while the replica has no Raft node. */
   #absence: { readonly role: "waiting" | "refused"; readonly problem: string };
   /** The background work on the folder that continues after `start`, such as joining a group. Shutdown waits for it. */
@@ -61,6 +65,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   /** The host names of the founders, as the folder records them. */
   #founders: readonly string[] = [];
   #stopped: Promise<void> | null = null;
+  /** The promise of closing the Raft node, or null until a halt or the shutdown has begun that. */
+  #closed: Promise<void> | null = null;
   #isClosed = false;
 
   constructor(host: Host, settings: Settings, options: Omit<ReplicaOptions<State, Command, unknown>, "members">) {
@@ -72,6 +78,10 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.machine = new Machine(options, this.calls);
     this.affiliation = new Affiliation(host, settings, this);
     this.polls = new Polls(host, settings, this);
+    this.divergence = new Divergence(host, settings, this);
+    this.#deploys = new Deploys(host, this);
+    this.polls.listeners.push(this.#deploys.onFacts);
+    this.machine.versions.onHalt = (problem) => this.#halt(problem);
     this.group = new Group(host, settings, this);
     this.requests = new Requests(host, settings, this);
     this.notices = new Notices(host, () => this.status());
@@ -86,6 +96,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   get problem(): string | null {
     if (this.#stopped !== null) return STOPPED;
     if (this.#host.lifetime?.hasEnded === true) return HOST_ENDED;
+    if (this.machine.isHalted) return this.machine.versions.problem;
     if (this.affiliation.refusal !== null) return this.affiliation.refusal;
     if (this.node === null) return this.#absence.problem;
     return this.group.isRemoved ? REMOVED : null;
@@ -101,7 +112,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   get facts(): Facts | null {
-    return this.isRecorded ? { canChange: this.#settings.canChange } : null;
+    return this.isRecorded ? { canChange: this.#settings.canChange, version: this.machine.versions.declared } : null;
   }
 
   /** Takes a backup of the state that a linearizable read sees. */
@@ -118,7 +129,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   status(): ReplicaStatus {
     const { node, group } = this;
     const role = this.#role();
-    const isActive = node !== null && role !== "removed" && role !== "stopped";
+    const isActive = node !== null && role !== "removed" && role !== "stopped" && !this.machine.isHalted;
     const leader = (isActive ? group.nameOf(node.leader) : null) ?? null;
     return {
       role,
@@ -126,6 +137,8 @@ export class Member<State, Command> implements GroupMember, Requester {
       term: node?.term ?? 0,
       applied: node?.applied ?? 0,
       problem: this.problem,
+      version: this.machine.versions.current,
+      divergence: this.divergence.message,
       group: textOfGroup(this.affiliation.group),
     };
   }
@@ -133,7 +146,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   #role(): ReplicaStatus["role"] {
     const { node } = this;
     if (this.#stopped !== null || this.#host.lifetime?.hasEnded === true) return "stopped";
-    if (this.affiliation.refusal !== null) return "refused";
+    if (this.machine.isHalted || this.affiliation.refusal !== null) return "refused";
     if (node === null) return this.#absence.role;
     if (this.group.isRemoved) return "removed";
     if (node.isLeader) return "leader";
@@ -141,7 +154,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   readonly onChange = (): void => {
-    if (this.node !== null) this.#follow(this.node);
+    if (this.node !== null && !this.machine.isHalted) this.#follow(this.node);
     if (this.affiliation.refusal !== null) this.calls.abandonAll(this.affiliation.refusal);
     if (this.group.isRemoved) this.calls.abandonAll(REMOVED);
     this.#events?.update();
@@ -167,6 +180,30 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.group.follow(node);
     this.affiliation.follow(node);
     this.polls.follow(node);
+    this.#deploys.follow(node);
+    this.divergence.follow();
+  }
+
+  /**
+   * Takes this member out of its group, because its code cannot continue the group's log. The node stops at once, so
+   * that it serves no read from the state. A node that is still booting is closed by `#boot`.
+   */
+  #halt(problem: string): void {
+    this.#host.mark("raft.halted");
+    this.#host.log(problem, undefined, "error");
+    this.calls.abandonAll(problem);
+    this.notices.update();
+    this.node?.stop();
+    this.#host.timers.after(0, () => this.#closeNode());
+  }
+
+  async #closeNode(): Promise<void> {
+    if (this.node === null) return;
+    this.#closed ??= this.node.close().catch((error: unknown) => {
+      // The next start recovers from a failed write as it does from a crash.
+      if (!(error instanceof DiskError)) throw error;
+    });
+    await this.#closed;
   }
 
   /**
@@ -216,6 +253,8 @@ export class Member<State, Command> implements GroupMember, Requester {
     } catch (cause) {
       throw new RangeError(`The state in options.restore cannot be decoded: ${String(cause)}`, { cause });
     }
+    const { current, declared } = this.machine.versions;
+    demand(current <= declared, "options.version", `at least ${current}, the version of options.restore`, declared);
   }
 
   async #boot({ id, founders, group, ballot, isRecorded, isNew = false }: Identity): Promise<void> {
@@ -247,6 +286,7 @@ export class Member<State, Command> implements GroupMember, Requester {
       onRefused: (reason) =>
         canChange ? this.#wait(reason, ballot === null ? group : undefined) : this.#stayOut(`${reason} ${HOW_TO_JOIN}`),
     });
+    if (this.machine.isHalted) return await this.#closeNode();
     if (this.node !== null) this.#events = new EventLog(this.#host, this.#settings, this, this.node);
     const { node } = this;
     const { founding } = affiliation;
@@ -363,13 +403,13 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   async #shutDown(): Promise<void> {
-    if (this.node !== null) await this.#handOver(this.node);
+    if (this.node !== null && !this.machine.isHalted) await this.#handOver(this.node);
     this.#isClosed = true;
     this.calls.abandonAll(STOPPED);
     this.notices.update();
     // A joining member creates its node in the background, so wait for that before closing the node.
     if (this.node === null) await this.#background;
-    await this.node?.close().catch((error: unknown) => this.#ignoreIfClosed(error));
+    await this.#closeNode();
     await this.#background;
     this.group.port.close();
     // Wait until every call has settled, because the program may exit next. A pending membership change notices the

@@ -24,6 +24,13 @@ export type ReplicaStatus = {
   readonly applied: number;
   /** The reason why this member serves no calls, with the remedy, or null if it is serving. */
   readonly problem: string | null;
+  /** The version of the group's state machine, as far as this member knows. It is 0 until the group has moved to one. */
+  readonly version: number;
+  /**
+   * Names the members whose state may differ from this member's, because a command threw on one side only. It is null
+   * while no such difference is known. The member keeps serving.
+   */
+  readonly divergence: string | null;
   /**
    * The identity of this member's group, which is the same on all its members. It is null while the member is founding
    * a group or has an empty disk, and in a group of release 0.10.0 until all members are upgraded.
@@ -103,6 +110,7 @@ export function logListenerError(host: Host, error: unknown): void {
 }
 
 function isAlike(a: ReplicaStatus, b: ReplicaStatus): boolean {
+  if (a.version !== b.version || a.divergence !== b.divergence) return false;
   return (
     a.role === b.role && a.leader === b.leader && a.term === b.term && a.problem === b.problem && a.group === b.group
   );

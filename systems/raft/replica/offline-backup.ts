@@ -54,6 +54,11 @@ async function replay<State, Command>(
     options,
     new Calls(host, settings, { node: null, problem: "It is stopped.", isReady: false, isLegacy: false }),
   );
+  machine.versions.onHalt = () => {
+    const { current, declared } = machine.versions;
+    const cause = current > declared ? `options.version is ${declared}` : "options.upgrade threw";
+    throw new UntrustedDiskError(`It needs the code of version ${current}, but ${cause}.`);
+  };
   if (snapshot !== null) machine.restore(decodeImage(snapshot.data).state);
   for (const entry of entries) if (entry.data.length > 0 && entry.isConfiguration !== true) machine.apply(entry);
   const group = (await readGroup(host, folder)) ?? null;

@@ -11,6 +11,7 @@ import {
   SNAPSHOT_BYTES_MAX,
 } from "../options.ts";
 import { jsonState, type StateCodec } from "../replica-json.ts";
+import { type ApplyContext, VERSION_MAX } from "./versions.ts";
 import { decodeBackup, type Restore } from "./backup.ts";
 
 /** The options of `startReplica`. */
@@ -43,7 +44,18 @@ export type ReplicaOptions<State, Command, Result> = {
    * so put times and random values in the command. If it throws, its earlier changes remain, so validate the command
    * first.
    */
-  readonly apply: (state: State, command: Command) => Result;
+  readonly apply: (state: State, command: Command, context: ApplyContext) => Result;
+  /**
+   * The version of this code's state machine, an integer up to 65535. Raise it whenever `apply` changes its behaviour.
+   * The group moves to a version once all voters have it, and a member with a lower version then stops serving. See
+   * docs/simulation/deploying.md. Default: 0.
+   */
+  readonly version?: number;
+  /**
+   * Converts the state in place from version `to - 1` to version `to`, at the log entry with which the group moves. It
+   * must be synchronous and deterministic, and the leader first tries it on a copy. It requires `version`.
+   */
+  readonly upgrade?: (state: State, to: number) => void;
   /**
    * Serializes a state that is not JSON data. A decoded state must behave like its original. Beyond JSON, the default
    * codec preserves objects that `apply` has put in several places, objects without a prototype, `undefined` and -0.
@@ -160,7 +172,7 @@ export function settingsOf<State, Command, Result>(
   const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
   const overridden = withOverrides(defaultsFor(options.raft), options.raft);
   demandLike("options", { stateCodec, raft: overridden }, { stateCodec: jsonState(), raft: REPLICA_DEFAULTS });
-  const names = "members join canChange port restore initial apply stateCodec timeoutUs folder raft";
+  const names = "members join canChange port restore initial apply version upgrade stateCodec timeoutUs folder raft";
   warnOfUnknown(host, "Raft", options, { names });
   warnOfUnknown(host, "options.raft", overridden, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
   const raft = fittedToTransport(overridden);
@@ -169,6 +181,7 @@ export function settingsOf<State, Command, Result>(
   demand(/^(datagrams|connections)$/.test(transport), "raft.transport", '"datagrams" or "connections"', transport);
   demand(isPort(port), "options.port", "an integer from 1 to 65535", port);
   demand(apply.constructor.name === "Function", "options.apply", "a synchronous function", apply);
+  checkVersion(options);
   const contacts = [...(options.join ?? options.members!)];
   if (!isJoining && (!contacts.includes(host.name) || new Set(contacts).size < contacts.length)) {
     const rule = `The members must be distinct and include this host, ${host.name}: ${contacts.join(", ")}.`;
@@ -188,6 +201,15 @@ export function settingsOf<State, Command, Result>(
   if (canChange) checkChangeable(isJoining ? "options.join" : "options.members", contacts, raft);
   const restore = options.restore === undefined ? null : decodeBackup(options.restore);
   return { members: isJoining ? null : contacts, contacts, canChange, port, folder, timeoutUs, raft, restore };
+}
+
+function checkVersion({ version, upgrade }: { readonly version?: number; readonly upgrade?: unknown }): void {
+  const isVersion = version === undefined || (Number.isInteger(version) && version >= 0 && version <= VERSION_MAX);
+  demand(isVersion, "options.version", `an integer from 0 to ${VERSION_MAX}`, version);
+  if (upgrade === undefined) return;
+  const isSynchronous = typeof upgrade === "function" && upgrade.constructor.name === "Function";
+  demand(isSynchronous, "options.upgrade", "a synchronous function", upgrade);
+  demand(version !== undefined, "options.version", "given together with upgrade", version);
 }
 
 function checkChangeable(what: string, names: readonly string[], raft: RaftOptions): void {

@@ -19,7 +19,7 @@ import type { Settings } from "./options.ts";
 import { presentSeats } from "./roster.ts";
 
 export type Pollster = MemberView & {
-  readonly machine: Pick<Machine<unknown, unknown>, "roster" | "record" | "encodeState">;
+  readonly machine: Pick<Machine<unknown, unknown>, "roster" | "record" | "encodeState" | "versions">;
   readonly affiliation: Affiliation;
   readonly facts: Facts | null;
 };
@@ -110,11 +110,13 @@ export class Polls {
     if (this.#firstState?.term !== node.term)
       this.#firstState = { term: node.term, bytes: this.#member.machine.encodeState(), piece: 0 };
     const state = this.#firstState;
+    const version = this.#member.machine.versions.declared;
     const count = Math.max(1, Math.ceil(state.bytes.length / PIECE_BYTES));
     for (; state.piece < count; state.piece++) {
       const { piece } = state;
       const bytes = state.bytes.subarray(piece * PIECE_BYTES, (piece + 1) * PIECE_BYTES);
-      if (node.propose(recordEntry({ kind: "first-state", piece, isLast: piece === count - 1, bytes })) === 0) return;
+      const isLast = piece === count - 1;
+      if (node.propose(recordEntry({ kind: "first-state", piece, isLast, bytes, version })) === 0) return;
     }
   }
 

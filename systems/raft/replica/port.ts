@@ -19,6 +19,7 @@ import { datagramTransport, type Transport } from "../transport.ts";
 import type { Affiliation } from "./affiliation.ts";
 import { HELLO_FIELDS, type Hello } from "./hello.ts";
 import type { Settings } from "./options.ts";
+import type { ThrowDigest } from "./throws.ts";
 
 /** The host name and member id of a note's sender. The id is 0 while the sender waits to be added. */
 type Sender = { readonly name: string; readonly id: NodeId };
@@ -49,7 +50,15 @@ export type Report = Sender & {
   readonly isIdUsed: boolean;
 };
 
-export type Note = Greeting | Report | Hello | (Sender & { readonly kind: "question"; readonly survey: number });
+/** The sender's record of the commands that threw (divergence.ts). `wantsReply` requests that of the receiver. */
+export type ThrowsNote = Sender & ThrowDigest & { readonly kind: "throws"; readonly wantsReply: boolean };
+
+export type Note =
+  | Greeting
+  | Report
+  | Hello
+  | ThrowsNote
+  | (Sender & { readonly kind: "question"; readonly survey: number });
 
 export type PortOwner = {
   readonly affiliation: Pick<Affiliation, "group" | "founding" | "admits">;
@@ -82,6 +91,7 @@ const NOTE = withVersion(
       isIdUsed: FLAG,
     },
     hello: HELLO_FIELDS,
+    throws: { ...SENDER, count: U48, hash: U32, wantsReply: FLAG },
   }),
 );
 /** Delay after which connections to hosts outside the group are closed. */
