@@ -13,6 +13,7 @@ import type { Request } from "../../systems/raft/replica/decision.ts";
 import type { RosterRecord } from "../../systems/raft/replica/group.ts";
 import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
 import { foundersOf, type KvFeatures } from "./features.ts";
+import { Releases } from "./replica-deploys.ts";
 import type { KvContext } from "./settings.ts";
 
 export type RosterRecords = { readonly "raft.roster": RosterRecord };
@@ -25,7 +26,7 @@ export type Attempt = Request & { readonly host: string; versionMax: number };
 
 export type Running = {
   readonly incarnation: number;
-  readonly replica: Pick<Replica<never, never, unknown>, "status" | "members">;
+  readonly replica: Pick<Replica<unknown, never, unknown>, "status" | "members" | "readLocal">;
   /** The statuses that each of the replica's two recording listeners has received, in order. */
   readonly notices: readonly (readonly ReplicaStatus[])[];
 };
@@ -49,6 +50,7 @@ export class Ledger {
   readonly nodes: readonly string[];
   readonly founders: readonly string[];
   readonly canChange: boolean;
+  readonly releases: Releases;
   readonly attempts: Attempt[] = [];
   readonly running: Map<string, Running> = new Map();
   /**
@@ -88,6 +90,7 @@ export class Ledger {
     this.nodes = nodes;
     this.founders = nodes.slice(0, count ?? nodes.length);
     this.canChange = count !== null;
+    this.releases = new Releases(this, String(settings.transferDraw));
     this.previous = firstRoster(this.founders);
     const configuration = configurationOf(this.founders.map((_, i) => i + 1));
     this.newest = { roster: this.previous, configuration, index: 0 };

@@ -27,6 +27,7 @@ export function withObligations(watch: Watch, control: Control, ledger: Ledger, 
       applies: () => ledger.canChange,
       pending: () => unfinished(ledger),
     },
+    ...ledger.releases.conditions(),
   ];
   const repair = (): string | null => {
     // The first evaluation starts the operators' repair. It follows the period without requests, in which the group

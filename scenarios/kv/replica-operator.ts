@@ -98,7 +98,8 @@ class Operator<State, Command, Result> {
     const raft = this.#ledger.isUnderFaults() ? this.#options.raft : withoutSizeLimit(this.#options.raft);
     this.#hasSizeLimit = raft.snapshotBytesMax !== undefined;
     const callbacks = new Callbacks<State, Command, Result>(host, this.#ledger, this.#random);
-    const replica = await startReplica(host, callbacks.wrap({ ...this.#options, ...group, raft }));
+    const release = this.#ledger.releases.definitionFor(host, this.#options, this.#random);
+    const replica = await startReplica(host, callbacks.wrap({ ...this.#options, ...release, ...group, raft }));
     callbacks.attach(replica);
     this.replica = replica;
     this.#open = new Set();
@@ -130,6 +131,7 @@ class Operator<State, Command, Result> {
       // A listener has stopped the replica. If its term is 0, erase its disk too: such a learner has acknowledged
       // nothing, so it cannot have become a voter.
       if (role === "stopped") await this.#restart(term === 0);
+      else if (ledger.releases.takeTurn(this.#host, this.replica, this.#random)) await this.#restart(false);
       else if (ledger.isUnderFaults()) await this.#takeTurn(role);
       else if (this.#hasSizeLimit) await this.#restart(false);
       else if (ledger.phase !== "faults") await this.#finish(role);

@@ -1,0 +1,160 @@
+/**
+ * Deploys and rolls back releases of the KV store that runs on `startReplica`, and checks the library's response.
+ *
+ * In a run with versions, release N declares version N - 1. In a run without, the releases differ only in that the
+ * first throws for a probe command, so that members really diverge and must report it. A probe changes no key of the
+ * store, so the clients' history stays linearizable.
+ */
+import type { Eventually } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import { Random } from "../../sim/random.ts";
+import { type Replica, ReplicaError, type ReplicaOptions } from "../../systems/raft/index.ts";
+import type { Ledger } from "./replica-ledger.ts";
+
+/** The fields that the releases add to the store's state. */
+type Additions = {
+  /** The version to which the state has been migrated. */
+  schema?: number;
+  /** The ids of the probes that threw in this state's history. */
+  thrown?: string;
+};
+type Definition<State, Command, Result> = Pick<
+  ReplicaOptions<State, Command, Result>,
+  "initial" | "apply" | "version" | "upgrade"
+>;
+
+const NEWEST = 3;
+const DEPLOY_PER_MILLION = 250_000;
+const ROLLBACK_PER_MILLION = 50_000;
+const PROBE_PER_MILLION = 100_000;
+const WITHIN_US = 20_000_000;
+
+export class Releases {
+  readonly #ledger: Ledger;
+  readonly #mode: "none" | "versions" | "unversioned";
+  /** The release that each host runs at its next start. */
+  readonly #installed: Map<string, number> = new Map();
+  /** The highest version that each host has ever declared. */
+  readonly #highest: Map<string, number> = new Map();
+  /** The release with which each host last started. */
+  readonly #running: Map<string, number> = new Map();
+  /** For each probe, whether it threw where it was first applied. */
+  readonly #outcomes: Map<number, boolean> = new Map();
+  readonly #first: number;
+  #probeCount = 0;
+  #hasDiverged = false;
+
+  constructor(ledger: Ledger, seed: string) {
+    const random = new Random(seed, "releases");
+    this.#ledger = ledger;
+    this.#mode = random.pick(["none", "versions", "versions", "unversioned"] as const);
+    this.#first = this.#mode === "versions" ? random.between(1, 2) : 1;
+  }
+
+  /** Returns the state machine of the release that is installed on the host, as a wrapper around the store's own. */
+  definitionFor<State, Command, Result>(
+    host: Host,
+    store: Definition<State, Command, Result>,
+    random: Random,
+  ): Definition<State, Command, Result> {
+    if (this.#mode === "none") return store;
+    // A host that has crashed may also come back with another release, as after a failed deploy.
+    if (this.#running.has(host.name) && this.#ledger.isUnderFaults()) this.#drawRelease(host, random);
+    const release = this.#installed.get(host.name) ?? this.#first;
+    const version = this.#mode === "versions" ? release - 1 : 0;
+    this.#running.set(host.name, release);
+    this.#highest.set(host.name, Math.max(version, this.#highest.get(host.name) ?? 0));
+    return {
+      ...(version > 0 && { version, upgrade: (state, to) => this.#upgrade(host, state as Additions, to) }),
+      initial: () => ({ ...store.initial(), schema: version }),
+      apply: (state, command, context) => {
+        const { schema = 0 } = state as Additions;
+        const details = (): string =>
+          `code of version ${version} applies a command at version ${context.version} to a state of version ${schema}`;
+        host.always(schema === context.version && schema <= version, "replica-versions", details);
+        const { probe } = command as { readonly probe?: number };
+        if (probe === undefined) return store.apply(state, command, context);
+        return this.#probe(state as Additions, probe, release === 1) as Result;
+      },
+    };
+  }
+
+  #upgrade(host: Host, state: Additions, to: number): void {
+    const { canChange, founders } = this.#ledger;
+    // The voters of a group that can change may differ from those at the time of the leader's decision.
+    const behind = canChange ? undefined : founders.find((name) => (this.#highest.get(name) ?? 0) < to);
+    host.always(behind === undefined, "replica-versions", () => `version ${to} begins, but ${behind} never had it`);
+    host.always(state.schema === to - 1, "replica-versions", () => `version ${to} follows version ${state.schema}`);
+    host.mark("kv.state-migrated");
+    state.schema = to;
+  }
+
+  #probe(state: Additions, id: number, throws: boolean): undefined {
+    if (!this.#outcomes.has(id)) this.#outcomes.set(id, throws);
+    this.#hasDiverged ||= this.#outcomes.get(id) !== throws;
+    if (!throws) return;
+    state.thrown = `${state.thrown ?? ""} ${id}`;
+    throw new RangeError("This release does not know probes.");
+  }
+
+  #drawRelease(host: Host, random: Random): void {
+    const release = this.#installed.get(host.name) ?? this.#first;
+    if (release !== (this.#running.get(host.name) ?? release)) return;
+    if (release > 1 && random.chance(ROLLBACK_PER_MILLION)) this.#installed.set(host.name, release - 1);
+    else if (release < NEWEST && random.chance(DEPLOY_PER_MILLION)) this.#installed.set(host.name, release + 1);
+  }
+
+  /**
+   * Takes one turn of a host's operator, which may install another release or submit a probe. Returns true if the
+   * replica must be restarted.
+   */
+  takeTurn(host: Host, replica: Pick<Replica<unknown, unknown, unknown>, "status" | "submit">, random: Random): boolean {
+    const { role, version, divergence } = replica.status();
+    const falseAlarm = (): string => `every command had one outcome everywhere, but the status says: ${divergence}`;
+    host.always(divergence === null || this.#hasDiverged, "replica-no-false-alarm", falseAlarm);
+    if (this.#mode === "none") return false;
+    const release = this.#running.get(host.name)!;
+    if (role === "refused" && version >= release) {
+      host.mark("kv.old-code-halted");
+      this.#installed.set(host.name, version + 1);
+      return true;
+    }
+    if (!this.#ledger.isUnderFaults()) return false;
+    if (this.#mode === "unversioned" && random.chance(PROBE_PER_MILLION))
+      replica.submit({ probe: ++this.#probeCount }).catch((error: unknown) => {
+        if (!(error instanceof ReplicaError || error instanceof RangeError)) throw error;
+      });
+    this.#drawRelease(host, random);
+    return (this.#installed.get(host.name) ?? release) !== release;
+  }
+
+  /** Returns the liveness conditions: the group reaches its voters' version, and members report their differences. */
+  conditions(): Eventually[] {
+    return [
+      { name: "replica-moves-to-version", withinUs: WITHIN_US, pending: () => this.#missingMove() },
+      { name: "replica-reports-divergence", withinUs: WITHIN_US, pending: () => this.#missingAlarm() },
+    ];
+  }
+
+  #missingMove(): string | null {
+    const ledger = this.#ledger;
+    const { roster, configuration } = ledger.newest;
+    const voters = roster.seats.filter(({ id }) => [...configuration.voters, ...configuration.outgoing].includes(id));
+    const isUp = voters.every(({ id, name }) => ledger.isServing(name) && ledger.ids.get(name) === id);
+    if (this.#mode !== "versions" || !isUp) return null;
+    const common = Math.min(...voters.map(({ name }) => this.#running.get(name)! - 1));
+    const behind = voters.find(({ name }) => ledger.statusOf(name)!.version < common);
+    return behind === undefined ? null : `all voters have version ${common}, but ${behind.name} has not moved to it`;
+  }
+
+  #missingAlarm(): string | null {
+    const ledger = this.#ledger;
+    const serving = ledger.staying.filter(({ id, name }) => ledger.isServing(name) && ledger.ids.get(name) === id);
+    const histories = serving.map(({ name }) =>
+      ledger.running.get(name)!.replica.readLocal((state) => (state as Additions).thrown ?? ""),
+    );
+    const silent = serving.find(({ name }) => ledger.statusOf(name)!.divergence === null);
+    if (new Set(histories).size <= 1 || silent === undefined) return null;
+    return `the members have thrown for different probes (${histories.join(" /")}), but ${silent.name} reports nothing`;
+  }
+}
