@@ -1,6 +1,6 @@
 /**
- * A KV store written as a user of `seedbed/raft` would write it: any member serves any operation, and clients do not
- * retry.
+ * A KV store written as a user of `seedbed/raft` would write it: any member serves any operation, and clients retry
+ * only the writes that have a client id.
  */
 import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
@@ -10,16 +10,17 @@ import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { refuseOperation } from "../../systems/kv/operation.ts";
 import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
 import { type KvFeatures, watchFeatures } from "./features.ts";
-import { openLedger } from "./replica-ledger.ts";
+import { ledgerOf, openLedger } from "./replica-ledger.ts";
 import { withObligations } from "./replica-obligations.ts";
 import { operateReplica } from "./replica-operator.ts";
+import { callOptions, type RecentWrites, type Request, recordWrite, withRetries } from "./replica-retries.ts";
 import { replicaRaftOptions } from "./replica-snapshots.ts";
 import type { KvContext } from "./settings.ts";
 import { asKv } from "./workload.ts";
 
-type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: PlannedOperation | Outcome };
-type Command = PlannedOperation & { readonly throws?: true };
-type State = { values?: { [key: string]: string | null }; overhead?: number };
+type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: Request | Outcome };
+type Command = Request & { readonly throws?: true };
+type State = { values?: { [key: string]: string | null }; overhead?: number; recent?: RecentWrites };
 
 const PORT = 7001;
 const codec = jsonCodec<Message>();
@@ -39,10 +40,6 @@ class ThrownOutcome extends Error {
 function deliver(outcome: Outcome, { throws }: Command): Outcome {
   if (throws) throw new ThrownOutcome(outcome);
   return outcome;
-}
-
-function apply(state: State, command: Command): Outcome {
-  return deliver(write(state, command), command);
 }
 
 function write(state: State, operation: PlannedOperation): Outcome {
@@ -66,16 +63,21 @@ export function replicaNode(context: KvContext, port: number): Program {
   const seen = new Set<string>();
   return async (host) => {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
+    const apply = (state: State, command: Command): Outcome => {
+      // A command that a callback has submitted has no client.
+      if (command.client !== undefined) recordWrite(host, (state.recent ??= {}), command);
+      return deliver(write(state, command), command);
+    };
     const options = { port, raft: replicaRaftOptions(settings), timeoutUs, initial: (): State => ({}), apply };
     const node = await operateReplica(host, context, options);
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
       // Seed from the request rather than using `host.random`, so that a rerun with other timing makes the same choices
-      // for the same operations.
-      const random = new Random(JSON.stringify([id, body]), "awkward");
+      // for the same operations. All attempts of a request thus submit the same command.
+      const random = new Random(JSON.stringify(body), "awkward");
       const isAwkward = (): boolean => random.chance(100_000);
-      const op: Command = { ...(body as PlannedOperation), ...(isAwkward() && { throws: true }) };
+      const op: Command = { ...(body as Request), ...(isAwkward() && { throws: true }) };
       const settled = (call: Promise<Outcome>): Promise<Outcome> =>
         call.then(
           (outcome) => {
@@ -83,9 +85,11 @@ export function replicaNode(context: KvContext, port: number): Program {
             return outcome;
           },
           (error): Outcome => {
-            if (error instanceof ThrownOutcome && op.throws) return error.outcome;
+            // The error of a repeated command is a copy, which has lost its class.
+            if (op.throws && (op.hasId ? error.outcome : error instanceof ThrownOutcome)) return error.outcome;
             if (!(error instanceof ReplicaError)) throw error;
-            return { type: error.code === "indeterminate" ? "info" : "fail", error: error.code };
+            const reason = error.message.includes("applied earlier") ? "expired" : error.code;
+            return { type: error.code === "indeterminate" ? "info" : "fail", error: reason };
           },
         );
       const query = ({ values }: State): Outcome => deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
@@ -93,9 +97,10 @@ export function replicaNode(context: KvContext, port: number): Program {
       // Sometimes read through `readLocal`. Directly after a linearizable read, the local state is at least as recent
       // as that read.
       const isLocal = isAwkward();
+      const limits = callOptions(host, op, random, ledgerOf(context).isUnderFaults());
       const read = (): Promise<Outcome> =>
-        isLocal ? replica.read(() => null).then(() => replica.readLocal(query)) : replica.read(query);
-      const call = (): Promise<Outcome> => node.track(op.f === "get" ? read() : replica.submit(op));
+        isLocal ? replica.read(() => null).then(() => replica.readLocal(query)) : replica.read(query, limits);
+      const call = (): Promise<Outcome> => node.track(op.f === "get" ? read() : replica.submit(op, limits));
       const outcome = await settled(isAwkward() ? insideQuery(replica, call) : call());
       socket.send(from, { type: "reply", id, body: outcome });
     };
@@ -116,19 +121,26 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
   let place = host.random.below(nodes.length);
   let onReply = (_: Message): void => {};
   const socket = host.net.open({ port: 0, codec, onMessage: (reply) => onReply(reply) });
+  const client = `${host.name}/${host.boot.incarnation}`;
+  const send = async (body: Request): Promise<Outcome> => {
+    const id = `${client}/${++count}`;
+    let resolve: (outcome: Outcome) => void;
+    const timer = host.timers.after(3 * settings.attemptTimeoutUs, () => resolve({ type: "info", error: "no reply" }));
+    onReply = (reply) => (reply.id === id ? resolve(reply.body as Outcome) : undefined);
+    socket.send({ host: nodes[place % nodes.length]!, port: PORT }, { type: "request", id, body });
+    const outcome = await new Promise<Outcome>((settle) => (resolve = settle));
+    timer.cancel();
+    if (outcome.type !== "ok") place += 1;
+    return outcome;
+  };
   return {
-    invoke: async (body) => {
-      const id = `${host.name}/${host.boot.incarnation}/${++count}`;
-      let resolve: (outcome: Outcome) => void;
-      const timer = host.timers.after(3 * settings.attemptTimeoutUs, () =>
-        resolve({ type: "info", error: "no reply" }),
-      );
-      onReply = (reply) => (reply.id === id ? resolve(reply.body as Outcome) : undefined);
-      socket.send({ host: nodes[place % nodes.length]!, port: PORT }, { type: "request", id, body });
-      const outcome = await new Promise<Outcome>((settle) => (resolve = settle));
-      timer.cancel();
-      if (outcome.type !== "ok") place += 1;
-      return outcome;
+    invoke: (operation) => {
+      const hasId = operation.f !== "get" && host.random.chance(500_000);
+      const request = { ...operation, client, number: count, hasId };
+      return withRetries(host, request, (moves) => {
+        if (moves) place += 1;
+        return send(request);
+      });
     },
   };
 }

@@ -1,7 +1,7 @@
 /** `seedbed/raft`: a replicated state machine on any Host. See docs/simulation/replication.md. */
 export type { RaftOptions } from "./options.ts";
 export { type Replica, startReplica } from "./replica.ts";
-export type { CallOptions } from "./replica/call-options.ts";
+export type { CallOptions, SubmitOptions } from "./replica/call-options.ts";
 export type { ReplicaBackup } from "./replica/backup.ts";
 export { ReplicaError, type ReplicaErrorCode } from "./replica/calls.ts";
 export type { ReplicaMember } from "./replica/group.ts";

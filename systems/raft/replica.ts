@@ -6,7 +6,7 @@ import type { Host } from "../../sim/host.ts";
 import { demand, withFolders } from "../kit/demands.ts";
 import { untilHostEnds } from "../kit/host-end.ts";
 import { demandTransport } from "./replica/addresses.ts";
-import { type CallOptions, optionsOf } from "./replica/call-options.ts";
+import { type CallOptions, optionsOf, type SubmitOptions } from "./replica/call-options.ts";
 import type { ReplicaBackup } from "./replica/backup.ts";
 import { copyOfResult, ReplicaError } from "./replica/calls.ts";
 import type { ReplicaMember } from "./replica/group.ts";
@@ -20,14 +20,15 @@ import type { AppliedEvent } from "./replica/watchers.ts";
 export type Replica<State, Command, Result> = {
   /**
    * Applies a command of JSON data at most once, and resolves with a copy of what `apply` returned. If `apply` throws,
-   * it rejects with that error.
+   * it rejects with that error. With `options.client` and `options.sequence`, the call can be repeated safely.
    *
-   * @throws {ReplicaError} With the code "indeterminate" if the command may or may not take effect. With "unavailable"
-   * or "too-large" if it certainly does not.
+   * @throws {ReplicaError} With the code "indeterminate" if the command may or may not take effect. With "unavailable",
+   * "too-large" or "refused" if this call certainly has no effect.
+   * @throws {RangeError} If an option is invalid.
    * @throws {TypeError} If the command is not JSON data and was not applied, or if it was applied but `structuredClone`
    * cannot copy its result.
    */
-  submit(command: Command, options?: CallOptions): Promise<Result>;
+  submit(command: Command, options?: SubmitOptions): Promise<Result>;
   /** `submit` without options. This signature lets the method be a callback, as for `map`. */
   submit(command: Command): Promise<Result>;
   /**
@@ -158,7 +159,7 @@ export async function startReplica<State, Command, Result>(
   const change = (kind: "add" | "remove" | "replace") => (name: string, given?: CallOptions) =>
     writing(() => requests.change({ kind, name }, optionsOf(given)));
   return {
-    submit: (command: Command, given?: CallOptions) => writing(() => machine.submit(command, optionsOf(given))),
+    submit: (command: Command, given?: SubmitOptions) => writing(() => machine.submit(command, optionsOf(given))),
     read: <T>(query: (state: State) => T, given?: CallOptions) =>
       reading(() => calls.read(() => query(machine.state), optionsOf(given))),
     leader: () => member.status().leader,

@@ -11,13 +11,14 @@ import { claimOf, discardPromise } from "../../kit/demands.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import type { RaftNode } from "../node.ts";
 import { commandBytesMax } from "../options.ts";
-import { type CallOptions, checkCallOptions, NO_OPTIONS } from "./call-options.ts";
+import { type CallOptions, checkCallOptions, NO_OPTIONS, type SubmitOptions } from "./call-options.ts";
 import type { Settings } from "./options.ts";
+import { resultOf } from "./outcome.ts";
 
 /**
  * Why a call of a replica failed. After "indeterminate", the command or membership change may or may not take effect.
- * After any other code, it certainly does not. "refused" applies only to membership changes, and means that retrying
- * will not help.
+ * After any other code, it certainly does not. "refused" applies only to membership changes and to client ids in a
+ * group that is not yet upgraded, and means that retrying will not help.
  */
 export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate" | "refused";
 
@@ -71,6 +72,8 @@ type Call = {
   /** The encoded command, or null for a read. */
   readonly data: Uint8Array | null;
   readonly query: (() => unknown) | null;
+  /** True if the command has a client id, which release 0.10.0 would ignore. */
+  readonly hasClient: boolean;
   readonly deadlineUs: number;
   /** The timer of a call with its own timeout, or null. Other deadlines are checked once per heartbeat interval. */
   readonly timer: Timer | null;
@@ -101,6 +104,7 @@ const CALLS_MAX = 4_096;
  */
 const CALLS_PER_BOOT = 0x1_0000_0000;
 const NO_LEADER = "No leader has answered in time.";
+const NO_CLIENT_IDS = "Client ids are refused until every member of the group runs a release after 0.10.0.";
 export const ABORTED = "The call was aborted.";
 const USAGES = Symbol("usages");
 
@@ -133,7 +137,7 @@ export class Calls {
    * Submits a command, and resolves with its result. `dataOf` encodes the command, including the call's number, which
    * the state machine later passes to `finish`.
    */
-  submit<T>(dataOf: (number: number) => Uint8Array, options: CallOptions = NO_OPTIONS): Promise<T> {
+  submit<T>(dataOf: (number: number) => Uint8Array, options: SubmitOptions = NO_OPTIONS): Promise<T> {
     return this.#begin(dataOf, null, options);
   }
 
@@ -195,17 +199,17 @@ export class Calls {
   };
 
   /** Throws RangeError for an invalid option. Logs unknown options, but only for the first call that has any. */
-  #check(options: CallOptions): void {
+  #check(options: SubmitOptions): void {
     checkCallOptions(options);
     if (this.#hasWarned) return;
     const log: Host["log"] = (...line) => {
       this.#hasWarned = true;
       this.#host.log(...line);
     };
-    warnOfUnknown({ log }, "a call of the replica", options, { names: "timeoutUs signal" });
+    warnOfUnknown({ log }, "a call of the replica", options, { names: "timeoutUs signal client sequence" });
   }
 
-  #begin<T>(dataOf: (number: number) => Uint8Array | null, query: Call["query"], options: CallOptions): Promise<T> {
+  #begin<T>(dataOf: (number: number) => Uint8Array | null, query: Call["query"], options: SubmitOptions): Promise<T> {
     const host = this.#host;
     const { raft } = this.#settings;
     return new Promise((resolve, reject) => {
@@ -218,6 +222,8 @@ export class Calls {
       };
       const { node, problem } = this.#member;
       if (problem !== null) return refuse("unavailable", problem);
+      const hasClient = query === null && options.client !== undefined;
+      if (hasClient && this.#member.isLegacy) return refuse("refused", NO_CLIENT_IDS);
       if (this.#calls.size >= CALLS_MAX) return refuse("unavailable", `${CALLS_MAX} calls are waiting at this member.`);
       const number = firstIdOfBoot(host.boot.incarnation, CALLS_PER_BOOT) + this.usage.calls++;
       const data = dataOf(number);
@@ -227,7 +233,19 @@ export class Calls {
       const deadlineUs = host.clock.monotonicUs() + timeoutUs;
       const hasTimeout = options.timeoutUs !== undefined;
       const timer = hasTimeout ? host.timers.after(timeoutUs, () => this.#giveUp(number, call, NO_LEADER)) : null;
-      const call: Call = { data, query, deadlineUs, timer, signal, resolve, reject, term: 0, sentUs: 0, pauseUs: 0 };
+      const call: Call = {
+        data,
+        query,
+        hasClient,
+        deadlineUs,
+        timer,
+        signal,
+        resolve,
+        reject,
+        term: 0,
+        sentUs: 0,
+        pauseUs: 0,
+      };
       this.#calls.set(number, call);
       if (signal !== undefined) this.#countSignal(signal, 1);
       this.#attempt(node!, number, call);
@@ -240,7 +258,10 @@ export class Calls {
     if (data !== null && node.appliedTerm > call.term) call.term = 0;
     const { term, leader } = node;
     if (leader === 0 || !this.#member.isReady) return;
-    if (data === null) {
+    if (call.hasClient && this.#member.isLegacy) {
+      // The call began at a founder that has since found out that it belongs to a group of release 0.10.0.
+      this.finish(number, () => resultOf({ error: new ReplicaError("refused", NO_CLIENT_IDS) }));
+    } else if (data === null) {
       if (call.term !== 0) return;
       call.term = term;
       this.usage.reads += 1;

@@ -2,9 +2,10 @@
  * The state machine of a replica. It contains the user's state and the roster, which is the group's intended
  * membership.
  *
- * A command entry is JSON. A roster entry begins with its format's version byte instead, on which a member of release
- * 0.9.0 stops before it calls `apply`. Until a group of release 0.10.0 is upgraded, a snapshot has only the user's
- * bytes, preceded by `MAGIC` and the roster from the first membership change on. envelope.ts has the later formats.
+ * A command entry is JSON, which has a client id only once the group is upgraded. A roster entry begins with its
+ * format's version byte instead, on which a member of release 0.9.0 stops before it calls `apply`. Until a group of
+ * release 0.10.0 is upgraded, a snapshot has only the user's bytes, preceded by `MAGIC` and the roster from the first
+ * membership change on. envelope.ts has the later formats.
  */
 import { ByteReader, concatenate } from "../../kit/bytes.ts";
 import { copyOfBytes, demand } from "../../kit/demands.ts";
@@ -14,13 +15,14 @@ import { decode, encode, struct } from "../../kit/shape.ts";
 import type { Entry, NodeId } from "../message.ts";
 import { jsonState, type StateCodec, toJson } from "../replica-json.ts";
 import { type StateMachine, UnstorableStateError } from "../state-machine.ts";
-import type { CallOptions } from "./call-options.ts";
+import type { CallOptions, SubmitOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { applyPartEntry, ENVELOPE_VERSION, hasMagic, loadParts, MAGIC, type Part, unwrap, wrap } from "./envelope.ts";
 import { GroupRecord, RESTORED_RECORD } from "./group-record.ts";
 import type { ReplicaOptions } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
+import { Sessions } from "./sessions.ts";
 import { isLargerThan } from "./state-size.ts";
 import { Throws } from "./throws.ts";
 import { Versions } from "./versions.ts";
@@ -45,8 +47,9 @@ export class Machine<State, Command> implements StateMachine {
   readonly record: GroupRecord = new GroupRecord((bytes, version) => this.#takeFirstState(bytes, version));
   readonly versions: Versions;
   readonly throws: Throws = new Throws();
+  readonly #sessions = new Sessions();
   /** The parts of the library's replicated state that belong to the user's data, and so are also kept in backups. */
-  readonly parts: Part[] = [];
+  readonly parts: Part[] = [this.#sessions];
   readonly #rosterPart: Part = {
     name: "roster",
     save: () => (this.roster.version === 0 ? null : encode(STORED_ROSTER, this.roster)),
@@ -101,8 +104,12 @@ export class Machine<State, Command> implements StateMachine {
     return definition.stateCodec === undefined ? JSON.parse(toJson(first)) : this.#codec.decode(this.#encode(first));
   }
 
-  submit<Result>(command: Command, options: CallOptions): Promise<Result> {
-    return this.#calls.submit((number) => this.#encoder.encode(toJson({ from: this.id, number, command })), options);
+  submit<Result>(command: Command, options: SubmitOptions): Promise<Result> {
+    const { client, sequence } = options;
+    return this.#calls.submit((number) => {
+      const fields = { from: this.id, number, command };
+      return this.#encoder.encode(toJson(client === undefined ? fields : { ...fields, client, sequence }));
+    }, options);
   }
 
   /**
@@ -117,9 +124,13 @@ export class Machine<State, Command> implements StateMachine {
     const { data } = entry;
     if (data[0] === ENVELOPE_VERSION) return applyPartEntry(this.#allParts(), entry);
     if (data[0] !== OPENING_BRACE) return this.#applyRoster(decode(ROSTER_ENTRY, data));
-    const { from, number, command } = JSON.parse(this.#decoder.decode(data));
-    const outcome = this.#execute(entry, command);
-    this.watchers.push(entry, outcome);
+    const { from, number, command, client, sequence } = JSON.parse(this.#decoder.decode(data));
+    const earlier = client === undefined ? null : this.#sessions.recall(client, sequence);
+    const outcome = earlier ?? this.#execute(entry, command);
+    if (earlier === null) {
+      if (client !== undefined) this.#sessions.record(client, sequence, outcome);
+      this.watchers.push(entry, outcome);
+    }
     if (from === this.id) this.#calls.finish(number, () => resultOf(outcome));
     return 0;
   }

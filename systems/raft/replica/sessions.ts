@@ -1,0 +1,127 @@
+/**
+ * The replicated records of the commands that carry a client id, so that a repeated command is not applied again (Raft
+ * thesis, section 6.3). Clients choose their own ids and do not register, unlike those of systems/kv/sessions.ts.
+ *
+ * An expired record raises its client's floor, and a command without a record is applied only if its sequence number
+ * is above that floor. A forgotten client passes its floor on to a bucket that the hash of its id selects. A repeat is
+ * therefore never applied, at the price of refusing some new clients that start with a low number.
+ *
+ * All members must expire the same records, so the limits are a part of the format and not options. The size of an
+ * outcome decides only whether that outcome is kept, because an error's message may differ between members.
+ */
+import { crc32 } from "../../kit/checksum.ts";
+import { withVersion } from "../../kit/sealed.ts";
+import { converted, decode, encode, TEXT } from "../../kit/shape.ts";
+import { ReplicaError } from "./calls.ts";
+import type { Part } from "./envelope.ts";
+import type { Outcome } from "./outcome.ts";
+import { loadOutcome, storeOutcome } from "./stored-outcome.ts";
+
+/** The record of an applied command. Its stored outcome is empty once that has been dropped to save space. */
+type CommandRecord = [sequence: number, outcome: string];
+/** A client's highest sequence number that may have lost its record (-1 if none), and its records, oldest first. */
+type Session = [floor: number, records: CommandRecord[]];
+type Stored = [sessions: [string, Session][], buckets: [number, number][]];
+
+const RECORDS_PER_CLIENT = 128;
+/** Number of records, and also of clients, that remain after an expiry. */
+const COUNT_KEPT = 100_000;
+/** Total length of the stored outcomes that remain after an expiry, in characters. */
+const LENGTH_KEPT = 8_388_608;
+/** Factor by which a limit is exceeded before an expiry. Expiring in batches avoids a scan for each command. */
+const SLACK = 1.125;
+const BUCKETS = 65_536;
+const STORED = withVersion(1, converted<Stored, string>(TEXT, JSON.stringify, JSON.parse));
+
+export class Sessions implements Part {
+  readonly name: string = "sessions";
+  /** The sessions by client id. The client whose latest command is the oldest comes first. */
+  #sessions: Map<string, Session> = new Map();
+  /** The highest floor of the forgotten clients, by the bucket of their ids. */
+  #buckets: Map<number, number> = new Map();
+  #recordCount = 0;
+  /** The total length of the stored outcomes. */
+  #length = 0;
+
+  /**
+   * Returns the outcome for a command that must not be applied: that of its first application, or an "indeterminate"
+   * error if its record may have expired. Returns null for a new command.
+   */
+  recall(client: string, sequence: number): Outcome | null {
+    const [floor, records] = this.#sessionOf(client);
+    const record = records.find(([recorded]) => recorded === sequence);
+    if (record === undefined && sequence > floor) return null;
+    if (record !== undefined && record[1] !== "") return loadOutcome(record[1]);
+    const doubt = `may have been applied earlier. Records up to the sequence number ${floor} may have expired`;
+    const reason =
+      record === undefined
+        ? `${doubt}, so a new command of this client needs a higher number`
+        : "was applied earlier, but its result has expired";
+    return { error: new ReplicaError("indeterminate", `The command ${reason}.`) };
+  }
+
+  /** Records the outcome of a command for which `recall` has returned null. */
+  record(client: string, sequence: number, outcome: Outcome): void {
+    const session = this.#sessionOf(client);
+    const text = storeOutcome(outcome);
+    this.#sessions.delete(client);
+    this.#sessions.set(client, session);
+    this.#recordCount += 1;
+    this.#length += text.length;
+    if (session[1].push([sequence, text]) > RECORDS_PER_CLIENT) this.#expireOldest(session);
+    if (Math.max(this.#recordCount, this.#sessions.size) > SLACK * COUNT_KEPT) this.#expireIdle();
+    if (this.#length > SLACK * LENGTH_KEPT) this.#dropOutcomes();
+  }
+
+  #sessionOf(client: string): Session {
+    return this.#sessions.get(client) ?? [this.#buckets.get(bucketOf(client)) ?? -1, []];
+  }
+
+  #expireOldest(session: Session): void {
+    const [sequence, text] = session[1].shift()!;
+    session[0] = Math.max(session[0], sequence);
+    this.#recordCount -= 1;
+    this.#length -= text.length;
+  }
+
+  /** Expires the records of the clients that have been idle longest, and forgets the clients beyond the limit. */
+  #expireIdle(): void {
+    for (const [client, session] of this.#sessions) {
+      const isForgotten = this.#sessions.size > COUNT_KEPT;
+      if (!isForgotten && this.#recordCount <= COUNT_KEPT) return;
+      while (session[1].length > 0) this.#expireOldest(session);
+      if (!isForgotten) continue;
+      this.#sessions.delete(client);
+      const bucket = bucketOf(client);
+      this.#buckets.set(bucket, Math.max(this.#buckets.get(bucket) ?? -1, session[0]));
+    }
+  }
+
+  /** Drops the stored outcomes of the clients that have been idle longest, but keeps their records. */
+  #dropOutcomes(): void {
+    for (const [, records] of this.#sessions.values()) {
+      for (const record of records) {
+        if (this.#length <= LENGTH_KEPT) return;
+        this.#length -= record[1].length;
+        record[1] = "";
+      }
+    }
+  }
+
+  save(): Uint8Array | null {
+    return this.#sessions.size === 0 ? null : encode(STORED, [[...this.#sessions], [...this.#buckets]]);
+  }
+
+  load(bytes: Uint8Array | null): void {
+    const [sessions, buckets] = bytes === null ? [[], []] : decode(STORED, bytes);
+    const records = sessions.flatMap(([, session]) => session[1]);
+    this.#sessions = new Map(sessions);
+    this.#buckets = new Map(buckets);
+    this.#recordCount = records.length;
+    this.#length = records.reduce((length, [, text]) => length + text.length, 0);
+  }
+}
+
+function bucketOf(client: string): number {
+  return (crc32(new TextEncoder().encode(client)) >>> 0) % BUCKETS;
+}
