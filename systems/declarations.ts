@@ -18,6 +18,7 @@ import { DECLARATION as raft } from "./raft/declaration.ts";
 import { DECLARATION as crdt } from "./crdt/declaration.ts";
 import { DECLARATION as transactions } from "./transactions/declaration.ts";
 import { DECLARATION as organizer } from "./organizer/declaration.ts";
+import { DECLARATION as kv } from "./kv/declaration.ts";
 
 export type Declaration = {
   /** The name of the system's folder. */
@@ -92,4 +93,5 @@ export const DECLARATIONS: readonly Declaration[] = [
   crdt,
   transactions,
   organizer,
+  kv,
 ];

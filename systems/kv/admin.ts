@@ -4,12 +4,23 @@
  */
 import type { Address, DatagramSocket, Host, HostRandom } from "../../sim/host.ts";
 import type { ChangeRefusal, MembershipChange } from "../raft/changes.ts";
+import type { Configuration } from "../raft/configuration.ts";
+import type { NodeId } from "../raft/message.ts";
 import type { KvAdminReply, KvAdminRequest } from "./admin-protocol.ts";
 import { type KvMessage, kvCodec } from "./protocol.ts";
 import { datagrams, type KvTransport } from "./transport.ts";
 
 /** A server's report of its id, its term, whether it leads, and its configuration. */
-export type GroupView = Omit<KvAdminReply & { readonly kind: "group-reply" }, "kind" | "request">;
+export type GroupView = {
+  /** The server's member id. It belongs to the server's disk, so a server that has lost its disk gets a new id. */
+  readonly member: NodeId;
+  /** True if the server believes that it leads the group. */
+  readonly isLeader: boolean;
+  /** The server's current Raft term. */
+  readonly term: number;
+  /** The latest configuration in the server's log, which may not be committed yet. */
+  readonly configuration: Configuration;
+};
 
 /** An operator's client, which reads and changes the membership of the group. */
 export type KvAdmin = {
@@ -20,6 +31,8 @@ export type KvAdmin = {
    * "no-answer" (a timeout), the change may have begun too.
    */
   change(server: Address, change: MembershipChange): Promise<ChangeRefusal | "no-answer" | null>;
+  /** Closes the client's port. */
+  close(): void;
 };
 
 type Waiting = { readonly request: number; readonly answer: (reply: KvAdminReply | null) => void };
@@ -56,11 +69,14 @@ export function createKvAdmin(
   return {
     group: async (server) => {
       const reply = await ask(server, { kind: "group", request: nextRequest++ });
-      return reply?.kind === "group-reply" ? reply : null;
+      if (reply?.kind !== "group-reply") return null;
+      const { member, isLeader, term, configuration } = reply;
+      return { member, isLeader, term, configuration };
     },
     change: async (server, { add = [], promote = [], remove = [] }) => {
       const reply = await ask(server, { kind: "change", request: nextRequest++, change: { add, promote, remove } });
       return reply?.kind === "change-reply" ? reply.refusal : "no-answer";
     },
+    close: () => socket.close(),
   };
 }

@@ -41,7 +41,7 @@ export type KvClient = {
    * is in progress.
    */
   transferLeadership(to: NodeId): Promise<TransferOutcome>;
-  /** Closes the client's port. */
+  /** Closes the client's port, and ends an operation in progress. Later operations fail. */
   close(): void;
 };
 
@@ -83,6 +83,7 @@ class Client implements KvClient {
   #nextRequest: number;
   #waiting: Waiting | null = null;
   #isBusy = false;
+  #isClosed = false;
   /** The index of the server to try next, which is the presumed leader. */
   #target: number;
   /** The number of consecutive attempts to which the current server has not replied. */
@@ -105,7 +106,10 @@ class Client implements KvClient {
   }
 
   close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#socket.close();
+    this.#endAttempt(null);
     const host = this.#host;
     Reflect.set(host.net, FIRST_UNUSED, Math.max(this.#nextRequest, firstUnusedOn(host)));
   }
@@ -114,7 +118,7 @@ class Client implements KvClient {
     const budget = this.#begin();
     const outcome = operation.f === "get" ? await this.#get(operation, budget) : await this.#write(operation, budget);
     this.#isBusy = false;
-    return outcome;
+    return this.#isClosed && outcome.type !== "ok" ? { type: outcome.type, error: "the client is closed" } : outcome;
   }
 
   async transferLeadership(to: NodeId): Promise<TransferOutcome> {
@@ -132,7 +136,9 @@ class Client implements KvClient {
 
   #begin(): Budget {
     if (this.#isBusy)
-      throw new RangeError("The client already has an operation in progress. Use one client per process.");
+      throw new RangeError(
+        "The client already has an operation in progress. Give each concurrent caller its own client.",
+      );
     this.#isBusy = true;
     const { operationTimeoutUs, attemptsMax } = this.#options.settings;
     return { deadlineUs: this.#host.clock.monotonicUs() + operationTimeoutUs, attemptsLeft: attemptsMax };
@@ -195,7 +201,7 @@ class Client implements KvClient {
   }
 
   #hasBudget(budget: Budget): boolean {
-    return budget.attemptsLeft > 0 && this.#host.clock.monotonicUs() < budget.deadlineUs;
+    return !this.#isClosed && budget.attemptsLeft > 0 && this.#host.clock.monotonicUs() < budget.deadlineUs;
   }
 
   /** Sends one attempt, and resolves with the reply, or with null after a timeout. */

@@ -1,5 +1,6 @@
 /** The operations that clients of the KV store invoke, and their outcomes. */
 
+/** An operation on one key. Keys and values are strings. */
 export type KvOperation =
   /** Reads a key. With `isStaleOk`, any server replies from its local state, so the read is not linearizable. */
   | { readonly f: "get"; readonly key: string; readonly isStaleOk?: boolean }
@@ -8,6 +9,7 @@ export type KvOperation =
   /** Compare-and-set: writes `to` if the key has the value `from`. A `from` of null requires that the key is absent. */
   | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: string | null, to: string] };
 
+/** The outcome of an operation, in the form that a scenario's client returns. */
 export type Outcome =
   /**
    * The operation completed. `value` is the result of a get, and is null for an absent key and for writes. `result` is

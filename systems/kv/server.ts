@@ -55,11 +55,15 @@ export type KvServerOptions = {
   readonly settings: KvServerSettings;
   /** The transport on which the server accepts clients. Default: datagrams. */
   readonly transport?: KvTransport;
+  /** The folder of the server's files. Default: "/raft". */
+  readonly folder?: string;
   /** Called once the port for clients is open. */
   readonly onServing?: (host: Host, node: RaftNode) => void;
 };
 
 const DIRECTORY = "/raft";
+/** The largest member id that messages and files can hold. */
+export const MEMBER_ID_MAX = 0xffff;
 
 /**
  * Returns the program that every server of the KV store runs. The program throws RangeError on a host that is not in
@@ -75,8 +79,10 @@ export function kvServer(options: KvServerOptions): Program {
     const members = options.members
       .slice(0, founders)
       .map((member) => ({ id: member.id, address: raftAddressOf(member) }));
+    const newId = newIdAt(self.id, options.members.length, host.boot.incarnation);
     const admission: Admission = {
-      newId: newIdAt(self.id, options.members.length, host.boot.incarnation),
+      // A function is called only if the disk needs a new id, so a server with an intact disk can always start.
+      newId: newId <= MEMBER_ID_MAX ? newId : () => refuseNewId(host),
       addressOf: (id) => {
         const member = hostOf(options.members, id);
         return member === undefined ? undefined : raftAddressOf(member);
@@ -88,7 +94,7 @@ export function kvServer(options: KvServerOptions): Program {
       members,
       options: raft,
       stateMachine: server.store,
-      directory: DIRECTORY,
+      directory: options.folder ?? DIRECTORY,
       ...(firstPosition && { firstPosition, firstState: server.store.snapshot() }),
       ...(founders === undefined ? {} : { admission }),
     });
@@ -96,6 +102,13 @@ export function kvServer(options: KvServerOptions): Program {
     server.serve(node, self.clientPort);
     options.onServing?.(host, node);
   };
+}
+
+function refuseNewId({ name, boot }: Host): never {
+  throw new RangeError(
+    `${name} needs a new member id, but its incarnation ${boot.incarnation} gives an id above ${MEMBER_ID_MAX}. ` +
+      "After the loss of a directory, use the smallest incarnation that is above all earlier boots.",
+  );
 }
 
 class KvServer {

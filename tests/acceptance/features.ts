@@ -14,6 +14,7 @@ import { until } from "../etcd/servers.ts";
 import { canIsolate } from "../live/live.fixture.ts";
 import { boardExample } from "./board.ts";
 import { gatewayExample } from "./gateway.ts";
+import { kvExample } from "./kv.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
 import { rabbitmqExample } from "./rabbitmq.ts";
@@ -79,6 +80,7 @@ export type FeatureName =
   | "campaign"
   | "start"
   | "raftGroup"
+  | "kv"
   | "busiest"
   | "coverage"
   | "entries"
@@ -134,6 +136,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(output).toContain("npx seedbed replay stack --seed 1");
   },
   raftGroup: raftGroupExample,
+  kv: kvExample,
   board: boardExample,
   busiest: async (project) => {
     const faults = [{ kind: "kill", hosts: ["busiest"], atUs: 1_000_000, forUs: 300_000 }];

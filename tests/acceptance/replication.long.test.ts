@@ -1,4 +1,4 @@
-/** The examples of replication.md, changing-a-group.md and production.md, from the installed package. */
+/** The examples of replication.md, changing-a-group.md and production.md, and examples/kv, from the installed package. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -92,6 +92,8 @@ test(
   600_000,
 );
 
+test("the example of seedbed/kv runs in a campaign and as processes", () => FEATURES.kv(project), 600_000);
+
 test("a running program locks its directory, and a killed one does not", async () => {
   const folder = filesOf("docs/systems/production.md", "boots");
   const booted = async (incarnation: number): Promise<Started> => {
@@ -143,7 +145,7 @@ test("an open host with a periodic timer lets the process end", async () => {
   expect(await folder.expect("node main.mjs")).toBe("0\n");
 });
 
-test("seedbed/host and seedbed/raft load neither the simulator nor any package", async () => {
+test("seedbed/host, seedbed/raft and seedbed/kv load neither the simulator nor any package", async () => {
   const folder = project.at("loading");
   folder.write({
     "hooks.mjs": `import { writeSync } from "node:fs";
@@ -151,11 +153,12 @@ test("seedbed/host and seedbed/raft load neither the simulator nor any package",
     "main.mjs": `import { register } from "node:module";
       register("./hooks.mjs", import.meta.url);
       await import("seedbed/raft");
+      await import("seedbed/kv");
       await (await import("seedbed/host")).runProgram(() => {}, { directory: "state" });`,
   });
   const { code, stdout } = await folder.run("node main.mjs");
   const files = stdout.split("\n").filter((url) => url.startsWith("file:"));
   expect([code, files.length > 20]).toEqual([0, true]);
-  const allowed = /\/seedbed\/dist\/(runtime\/real\/|systems\/(raft|kit)\/|sim\/(host|arguments|behaviours)\.js$)/;
+  const allowed = /\/seedbed\/dist\/(runtime\/real\/|systems\/(raft|kv|kit)\/|sim\/(host|arguments|behaviours)\.js$)/;
   expect(files.filter((url) => !allowed.test(url))).toEqual([]);
 });

@@ -58,15 +58,8 @@ export const PAGES: { readonly [name: string]: Page } = {
   },
   kv: {
     title: "The KV store",
-    intro:
-      "The package does not export `systems/kv`, so this API may change. It is the store that the scenario `kv` tests " +
-      "(docs/guide/kv-store.md). For a store that you can import, see docs/systems/etcd.md.",
-    exports: {
-      "systems/kv/server.ts": "kvServer *",
-      "systems/kv/client.ts": "createKvClient KvClientOptions KvClient",
-      "systems/kv/admin.ts": "createKvAdmin KvAdmin",
-      "systems/kv/options.ts": "*",
-    },
+    intro: "Import these from `seedbed/kv`. docs/systems/kv.md has an example and the limits.",
+    exports: { "systems/kv/index.ts": "kvServer KvOptions createKvClient KvClient createKvAdmin KvAdmin *" },
   },
   crdt: {
     title: "CRDTs",

@@ -19,6 +19,7 @@ const MAIN: { readonly [entryPoint: string]: string } = {
     writeReport scripted cluster compose checkEveryCrash rpc openJournal`,
   "./workloads": ["Definition", ...Object.keys(workloads)].join(" "),
   "./raft": "startReplica JoinOptions ReplicaError",
+  "./kv": "kvServer createKvClient createKvAdmin",
   "./crdt": "CrdtDocument crdtRecord UndoHistory orSet applyValidated mergeValidated Replica",
   "./membership": "startMembership productionOptions MembershipKv",
   "./balancer": "startProxy startDirectory",

@@ -1,0 +1,6 @@
+import type { Declaration } from "../declarations.ts";
+
+export const DECLARATION: Declaration = {
+  name: "kv",
+  entryPoints: { "seedbed/kv": "." },
+};
