@@ -26,10 +26,11 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
   const boot = `${host.boot.incarnation}`;
   const update = (prepare: Prepare) =>
     replica instanceof Replica ? replica.update(prepare) : replica.update(boot, prepare);
-  const add = (tag: unknown, before?: () => void) =>
+  const add = (tag: unknown, inside?: () => void) =>
     update((state, actor) => {
-      before?.();
-      return TAGS.add(state.seen, actor, tag as string);
+      const op = TAGS.add(state.seen, actor, tag as string);
+      inside?.();
+      return op;
     });
   await refuses("a number as text", add(80));
 

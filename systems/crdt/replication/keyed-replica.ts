@@ -35,6 +35,7 @@ import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type Update
 import { Peers, repeatRounds } from "./peers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
+import { UpdateQueue } from "./update-queue.ts";
 import { BASE_NAMES, type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 import { refuse } from "../arguments.ts";
 import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
@@ -65,6 +66,7 @@ export class KeyedReplica<S, O> {
   /** For each object key and peer, the number of this boot's updates to that object that the peer holds durably. */
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #socket: DatagramSocket<KeyedMessage>;
+  readonly #updates: UpdateQueue = new UpdateQueue();
   #waiters: Waiter[] = [];
   #sortedKeys: readonly string[] = [];
   #refusedCount = 0;
@@ -140,10 +142,12 @@ export class KeyedReplica<S, O> {
    * Updates one object. `prepare` receives the object's state, which is empty for a new key, and returns an operation
    * or null. The update is visible immediately. Resolves to its id, which is unique within this object, once it is
    * durable locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError for an
-   * invalid key or operation, with RangeError for an invalid `copies`, and with Error if the host has ended.
+   * invalid key or operation, with RangeError for an invalid `copies`, and with Error if the host has ended. An update
+   * that `prepare` itself makes to the same key is applied directly after this one.
    */
   update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
-    return untilHostEnds(this.#host, () => this.#update(key, prepare, copies), throwHostEnded);
+    const call = (): Promise<UpdateId | null> => this.#updates.run(key, () => this.#update(key, prepare, copies));
+    return untilHostEnds(this.#host, call, throwHostEnded);
   }
 
   async #update(key: string, prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
@@ -151,7 +155,8 @@ export class KeyedReplica<S, O> {
     if (typeof key !== "string") refuse(key, "a string, as a key must be");
     const { type, describe } = this.#options;
     const { actor } = this;
-    const [stored, op] = this.#store.withObject(key, (object) => [object, prepare(object.state, actor)] as const);
+    const stored = this.#store.get(key) ?? newObject(type);
+    const op = prepare(stored.state, actor);
     if (op === null) return null;
     demandFit(type, stored.state, op, false);
     const bytes = encodeState(type, type.deltaOf(stored.state, op));

@@ -23,6 +23,7 @@
  * Records are built only if there is an observer. They are plain data, and may be kept.
  */
 import type { Host, PlainData } from "../../../sim/host.ts";
+import { shown } from "../../kit/demands.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
 
 /** The number of updates per actor, with actors in code point order. Actors without updates are omitted. */
@@ -144,7 +145,7 @@ export function observeUpdate(
       sequence: about.sequence,
       stage: about.stage,
       copies: about.copies,
-      operation: describe(),
+      operation: describeSafely(describe),
     }),
   );
 }
@@ -167,4 +168,16 @@ export function hash64(bytes: Uint8Array): string {
     low = Math.imul(low ^ byte ^ (high >>> 24), 0x01000193);
   }
   return (high >>> 0).toString(16).padStart(8, "0") + (low >>> 0).toString(16).padStart(8, "0");
+}
+
+/**
+ * Returns the description of an operation, or the text of the error that the user's function throws. The update is
+ * already in the state, so an error must not prevent its write: recovery would drop all later updates too.
+ */
+function describeSafely(describe: () => PlainData): PlainData {
+  try {
+    return describe();
+  } catch (error) {
+    return `describe threw ${error instanceof Error ? String(error) : shown(error)}`;
+  }
 }

@@ -37,7 +37,10 @@ export type BaseOptions<S, O> = {
    * snapshot. Default: 4 MiB.
    */
   readonly journalBytesMax: number;
-  /** Converts an update's operation into plain data for the observation "crdt.update". */
+  /**
+   * Converts an update's operation into plain data for the observation "crdt.update". If it throws, the observation has
+   * the text of the error instead.
+   */
   readonly describe?: (op: O) => PlainData;
 };
 

@@ -26,6 +26,7 @@ import { Peers, repeatRounds } from "./peers.ts";
 import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
+import { UpdateQueue } from "./update-queue.ts";
 import { BASE_NAMES, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
@@ -72,6 +73,7 @@ export class Replica<S, O> {
   readonly #outbox: Outbox = new Outbox();
   readonly #inbox: Inbox = new Inbox(STATE_BYTES_MAX);
   readonly #mode: Mode<O>;
+  readonly #updates: UpdateQueue = new UpdateQueue();
   #waiters: Waiter[] = [];
 
   protected constructor(host: Host, options: CommonOptions<S, O>, kind: ModeKind<S, O>, loaded: LoadedContents<S>) {
@@ -173,7 +175,8 @@ export class Replica<S, O> {
 
   /**
    * Applies the operation that `prepare` returns. The update is visible immediately. Resolves to its id once it is
-   * durable locally and on `copies` peers, or to null if `prepare` returned null.
+   * durable locally and on `copies` peers, or to null if `prepare` returned null. An update that `prepare` itself
+   * makes is applied directly after this one.
    *
    * @throws {CrdtError} With the code "out-of-range" for an invalid operation. In operations mode, with "missing-dots"
    * if the operation depends on updates that this replica lacks.
@@ -185,8 +188,13 @@ export class Replica<S, O> {
 
   async #update(prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
-    const { type, state, seen, trimmer } = this.#contents;
+    const { trimmer } = this.#contents;
     if (trimmer?.isCaughtUp === false) await trimmer.whenCaughtUp;
+    return await this.#updates.run("", () => this.#apply(prepare, copies));
+  }
+
+  async #apply(prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
+    const { type, state, seen } = this.#contents;
     const { actor } = this;
     const op = prepare(state, actor);
     if (op === null) return null;
