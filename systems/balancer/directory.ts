@@ -119,11 +119,14 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   const sweeper = new Sweeper({ host, kv, routes, nodeOf: publisherOf, hasLeft: isLeft });
   onForget?.((node) => sweeper.forget(node));
   let isWithdrawn = false;
+  const isRetired = (): boolean => isWithdrawn || isLeft(host.name);
   const poll = async (): Promise<Task[]> => {
     sweeper.poll();
-    if (isWithdrawn || isLeft(host.name)) return [];
+    if (isRetired()) return [];
     // Accept a port given as a string, since it is published as text anyway.
-    return valid(own().map((it) => ({ ...it, port: Number(it?.port) }))).map(taskOf);
+    const registrations = valid(own().map((it) => ({ ...it, port: Number(it?.port) })));
+    // Check again, because `own` may have called `withdraw` or `leave`.
+    return isRetired() ? [] : registrations.map(taskOf);
   };
   const options = { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs };
   const publisher = new Publisher(agent, kv, { poll }, options);

@@ -98,7 +98,10 @@ export type GlobalMembership = {
   record(node: string): MemberRecord | undefined;
   /** All records known, this node's own among them, sorted by node. */
   records(): readonly MemberRecord[];
-  /** Registers a listener that is called synchronously after each record is accepted or trimmed (expired). */
+  /**
+   * Registers a listener that is called synchronously after each record is accepted or trimmed (expired). The listener
+   * must not settle a promise, so start asynchronous work with `host.spawn`.
+   */
   onChange(listener: (change: RecordChange) => void): void;
 };
 
@@ -135,7 +138,7 @@ export type Routes = {
   tree(root?: string): Branch | null;
   /**
    * Registers a listener for changes of the set of reachable nodes. Calls are rate-limited, so several changes may be
-   * reported together.
+   * reported together. The listener must not settle a promise, so start asynchronous work with `host.spawn`.
    */
   onReach(listener: (change: ReachChange) => void): void;
   /**
@@ -165,7 +168,8 @@ export type Multicast = {
   send(topic: string, payload: Uint8Array): string;
   /**
    * Registers a listener for a topic. It is called for each copy of a message that arrives: at most `replication`
-   * times, or once with the option `isDeduplicated`.
+   * times, or once with the option `isDeduplicated`. The listener must not settle a promise, so start asynchronous
+   * work with `host.spawn`.
    */
   subscribe(topic: string, listener: (message: MulticastMessage) => void): void;
 };

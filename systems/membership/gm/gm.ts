@@ -11,6 +11,7 @@
  * epoch, or other nodes would ignore its records forever.
  */
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
+import { Listeners } from "../listeners.ts";
 import { orExit } from "../../kit/files.ts";
 import type { GlobalMembership, MemberRecord, RecordChange, RecordVersion } from "../membership.ts";
 import type { MembershipRecord } from "../../../checkers/membership/record.ts";
@@ -46,7 +47,7 @@ class Members implements GlobalMembership {
   readonly #sync: Sync;
   readonly #ages: Ages;
   readonly #socket: DatagramSocket<GmMessage>;
-  readonly #listeners: ((change: RecordChange) => void)[] = [];
+  readonly #listeners: Listeners<RecordChange>;
   #epoch: number;
   #clock = 0;
   #own: MemberRecord;
@@ -63,6 +64,7 @@ class Members implements GlobalMembership {
 
   constructor(host: Host, overlay: Overlay, options: GmOptions, epoch: number) {
     this.#host = host;
+    this.#listeners = new Listeners(host);
     this.#overlay = overlay;
     this.#options = options;
     this.#epoch = epoch;
@@ -110,7 +112,7 @@ class Members implements GlobalMembership {
   }
 
   onChange(listener: (change: RecordChange) => void): void {
-    this.#listeners.push(listener);
+    this.#listeners.add(listener);
   }
 
   setReachSource(isReachable: (node: string) => boolean): void {
@@ -252,7 +254,7 @@ class Members implements GlobalMembership {
       }),
     );
     if (before !== null && after !== null) this.#checkEvicted(before, after);
-    for (const listener of this.#listeners) listener(change);
+    this.#listeners.notify(change);
   }
 
   /**

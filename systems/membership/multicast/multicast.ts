@@ -10,6 +10,7 @@
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
 import { copyOfBytes, demandLike } from "../../kit/demands.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
+import { Listeners } from "../listeners.ts";
 import type { Branch, Multicast, MulticastMessage, Routes } from "../membership.ts";
 import type { MulticastRecord } from "../../../checkers/membership/record.ts";
 import type { Overlay } from "../overlay/overlay.ts";
@@ -37,7 +38,7 @@ class TreeMulticast implements Multicast {
   readonly #kept: PacketCache;
   readonly #repair: Repair;
   readonly #socket: DatagramSocket<MulticastWire>;
-  readonly #listeners: Map<string, Listener[]> = new Map();
+  readonly #listeners: Map<string, Listeners<MulticastMessage>> = new Map();
   #number = 0;
 
   constructor({ host, overlay, routes }: MulticastParts, options: MulticastOptions) {
@@ -94,9 +95,9 @@ class TreeMulticast implements Multicast {
 
   subscribe(topic: string, listener: Listener): void {
     demandLike("subscribe", { topic, listener }, { topic: "", listener: Function });
-    const listeners = this.#listeners.get(topic);
-    if (listeners === undefined) this.#listeners.set(topic, [listener]);
-    else listeners.push(listener);
+    const listeners = this.#listeners.get(topic) ?? new Listeners(this.#host);
+    this.#listeners.set(topic, listeners);
+    listeners.add(listener);
   }
 
   /** Picks up to `count` distinct random neighbours, whose trees carry the redundant copies of a packet. */
@@ -149,8 +150,7 @@ class TreeMulticast implements Multicast {
     if (listeners === undefined) return;
     this.#observe("delivered", packet);
     const { origin, topic, payload } = packet;
-    const message: MulticastMessage = { origin, id: idOf(packet), topic, payload };
-    for (const listener of listeners) listener(message);
+    listeners.notify({ origin, id: idOf(packet), topic, payload });
   }
 
   #observe(kind: "sent" | "delivered", packet: Packet): void {

@@ -6,6 +6,7 @@
  * messages sent agree with the changes of the view.
  */
 import type { DatagramSocket, Host } from "../../../sim/host.ts";
+import { Listeners } from "../listeners.ts";
 import { Alarm } from "../alarm.ts";
 import type { Detector, DetectorCallbacks, DownReason } from "../detector/detector.ts";
 import type { DetectorOptions } from "../detector/options.ts";
@@ -36,7 +37,7 @@ class OverlayNode implements ClosableOverlay {
   readonly #core: HyParView;
   readonly #file: ViewFile;
   readonly #alarm: Alarm;
-  readonly #listeners: ((change: NeighbourChange) => void)[] = [];
+  readonly #listeners: Listeners<NeighbourChange>;
   #detector: Detector | null = null;
   #socket: DatagramSocket<OverlayMessage> | null = null;
   #sizeSource: () => number = () => 1;
@@ -47,6 +48,7 @@ class OverlayNode implements ClosableOverlay {
   constructor(host: Host, options: OverlayOptions, stored: readonly string[]) {
     this.self = host.name;
     this.#host = host;
+    this.#listeners = new Listeners(host);
     this.#options = options;
     this.#core = new HyParView({ self: host.name, options, random: host.random, stored, nowUs: this.#nowUs() });
     const { views } = this.#core;
@@ -83,7 +85,7 @@ class OverlayNode implements ClosableOverlay {
   }
 
   onChange(listener: (change: NeighbourChange) => void): void {
-    this.#listeners.push(listener);
+    this.#listeners.add(listener);
   }
 
   recommend(peer: string): void {
@@ -157,7 +159,7 @@ class OverlayNode implements ClosableOverlay {
         else this.#detector!.unwatch(peer);
       }
       this.#assertNotified(sends, changes);
-      for (const change of changes) for (const listener of this.#listeners) listener(change);
+      for (const change of changes) this.#listeners.notify(change);
     }
     this.#isSettling = false;
     if (this.#core.views.version !== this.#reportedVersion) this.#reportViews();

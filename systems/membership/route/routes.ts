@@ -6,6 +6,7 @@
  * reflect the current records.
  */
 import type { Host } from "../../../sim/host.ts";
+import { Listeners } from "../listeners.ts";
 import { equalViews } from "../gm/record.ts";
 import type { Branch, GlobalMembership, ReachChange, RecordChange, Routes } from "../membership.ts";
 import type { ReachRecord } from "../../../checkers/membership/record.ts";
@@ -25,7 +26,7 @@ class RouteTable implements Routes {
   readonly #host: Host;
   readonly #gm: GlobalMembership;
   readonly #options: RouteOptions;
-  readonly #listeners: ((change: ReachChange) => void)[] = [];
+  readonly #listeners: Listeners<ReachChange>;
   readonly #throttle: Throttle;
   #graph: Graph = new Graph();
   #reach: Reach;
@@ -41,6 +42,7 @@ class RouteTable implements Routes {
 
   constructor(host: Host, gm: GlobalMembership, options: RouteOptions) {
     this.#host = host;
+    this.#listeners = new Listeners(host);
     this.#gm = gm;
     this.#options = options;
     const { advertiseBurst: burst, advertiseUs: everyUs } = options;
@@ -102,7 +104,7 @@ class RouteTable implements Routes {
   }
 
   onReach(listener: (change: ReachChange) => void): void {
-    this.#listeners.push(listener);
+    this.#listeners.add(listener);
   }
 
   advertisedNodes(): readonly string[] {
@@ -189,7 +191,8 @@ class RouteTable implements Routes {
       () => {
         this.#isTimed = false;
         this.#advertise();
-        if (this.#hasStrays) this.#forgetStrays();
+        // If a listener has changed the graph, its change must be reported first.
+        if (this.#hasStrays && !this.#isTimed) this.#forgetStrays();
       },
       { sync: true },
     );
@@ -212,7 +215,7 @@ class RouteTable implements Routes {
         reachable: this.reachableNodes(),
       }),
     );
-    for (const listener of this.#listeners) listener({ added, removed });
+    this.#listeners.notify({ added, removed });
   }
 
   /**
