@@ -24,6 +24,8 @@ import { benchMysql } from "./mysql.ts";
 import { benchOrganizer } from "./organizer.ts";
 import { writeTable } from "./page.ts";
 import { benchProtocols } from "./protocols.ts";
+import { benchRaftLarge } from "./raft/large.ts";
+import { benchRaftWrites } from "./raft/writes.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchReports, REPORT_FLAGS } from "./reports.ts";
 import { benchScheduler } from "./scheduler.ts";
@@ -62,6 +64,8 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["world", benchWorld],
   ["campaign", () => benchCampaign(values.against)],
   ["membership", benchMembership],
+  ["raft-writes", () => benchRaftWrites(values.against)],
+  ["raft-large", benchRaftLarge],
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
   ["crdt-documents", benchDocuments],
@@ -85,7 +89,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["sql-size", benchSqlSize],
   ["reports", benchAllReports],
 ];
-const COMPARING: readonly string[] = ["campaign", "go", "sql-bulk"];
+const COMPARING: readonly string[] = ["campaign", "go", "raft-writes", "sql-bulk"];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 const reportFlag = Object.keys(REPORT_FLAGS).find((flag) => flag in values);
