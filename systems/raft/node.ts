@@ -350,6 +350,11 @@ export class RaftNode {
     return { logEntries: log.lastIndex - log.baseIndex, logBytes };
   }
 
+  /** The total time for which encoding large snapshots has blocked this node's thread. */
+  get snapshotBlockedUs(): number {
+    return this.#snapshotTurns?.blockedUs ?? 0;
+  }
+
   /** Returns the reason why the leader cannot send its snapshot to a new member, or null if it can. */
   checkSnapshotSendable(): string | null {
     return this.#snapshotLimit.checkSendable();

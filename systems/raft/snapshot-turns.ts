@@ -50,6 +50,8 @@ const CLAIM_SHARE = 0.5;
 const ANNOUNCEMENTS = 2;
 
 export class SnapshotTurns {
+  /** The total time for which encoding large snapshots has blocked the thread. */
+  blockedUs: number = 0;
   readonly #init: TurnsInit;
   readonly #peers: Map<NodeId, Peer> = new Map();
   #phase: "idle" | "waiting" | "granted" | "running" = "idle";
@@ -85,8 +87,10 @@ export class SnapshotTurns {
     this.#phase = "running";
     const result = encode();
     this.#encodeUs = this.#nowUs - startUs;
+    if (!this.#isLong(this.#encodeUs)) return result;
+    this.blockedUs += this.#encodeUs;
     // Storing the snapshot blocks again, so announce a pause even if the state had seemed small.
-    if (this.#isLong(this.#encodeUs)) this.#announce();
+    this.#announce();
     return result;
   }
 

@@ -230,7 +230,7 @@ export class Calls {
       if (data !== null && data.length > commandBytesMax(raft))
         return refuse("too-large", `The command has ${data.length} bytes; the limit is ${commandBytesMax(raft)}.`);
       if (signal?.aborted) return refuse("unavailable", ABORTED);
-      const deadlineUs = host.clock.monotonicUs() + timeoutUs;
+      const deadlineUs = this.#activeUs(node!) + timeoutUs;
       const hasTimeout = options.timeoutUs !== undefined;
       const timer = hasTimeout ? host.timers.after(timeoutUs, () => this.#giveUp(number, call, NO_LEADER)) : null;
       const call: Call = {
@@ -251,6 +251,11 @@ export class Calls {
       this.#attempt(node!, number, call);
       this.#keepTrying(node!);
     });
+  }
+
+  /** Returns the time on the clock of the calls' deadlines, which stands still while a snapshot blocks the thread. */
+  #activeUs(node: RaftNode): number {
+    return this.#host.clock.monotonicUs() - node.snapshotBlockedUs;
   }
 
   #attempt(node: RaftNode, number: number, call: Call): void {
@@ -291,15 +296,17 @@ export class Calls {
   #keepTrying(node: RaftNode): void {
     if (this.#isTicking || this.isEmpty) return;
     this.#isTicking = true;
-    const { timers, clock } = this.#host;
-    timers.after(Math.ceil(this.#settings.raft.heartbeatUs / (node.isLeaderBlocked ? BLOCKED_TICKS : 1)), () => {
-      this.#isTicking = false;
-      for (const [number, call] of this.#calls) {
-        if (clock.monotonicUs() >= call.deadlineUs) this.#giveUp(number, call, NO_LEADER);
-        else this.#attempt(node, number, call);
-      }
-      this.#keepTrying(node);
-    });
+    this.#host.timers.after(
+      Math.ceil(this.#settings.raft.heartbeatUs / (node.isLeaderBlocked ? BLOCKED_TICKS : 1)),
+      () => {
+        this.#isTicking = false;
+        for (const [number, call] of this.#calls) {
+          if (this.#activeUs(node) >= call.deadlineUs) this.#giveUp(number, call, NO_LEADER);
+          else this.#attempt(node, number, call);
+        }
+        this.#keepTrying(node);
+      },
+    );
   }
 }
 

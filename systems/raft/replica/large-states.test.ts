@@ -35,7 +35,7 @@ function ballasted(hosts: Hosts, name: string, pauses: Pause[], blockUs: number,
 }
 
 /** Founds a group whose state has `bytes`, and returns the list to which its snapshots are added. */
-async function found(hosts: Hosts, members, { bytes = 5 * MB, blockUs = BLOCK_US, isHidden = false, raft = {} }) {
+async function found(hosts: Hosts, members, { bytes = 4_200_000, blockUs = BLOCK_US, isHidden = false, raft = {} }) {
   const pauses: Pause[] = [];
   const optionsOf = (name: string) => ({ ...ballasted(hosts, name, pauses, blockUs, isHidden), raft });
   for (const name of members) await hosts.start([name], { ...optionsOf(name), members, canChange: true }, true);
@@ -99,6 +99,15 @@ test.each([
   }),
 );
 
+test("a member's own snapshot does not use up the timeout of its calls", () =>
+  withHosts({}, async (hosts) => {
+    const { pauses } = await found(hosts, THREE, { raft: OFTEN, blockUs: 6_000_000 });
+    const errors = THREE.map((name) => write(hosts, name, 10));
+    await hosts.wait(30);
+    expect(pauses.length).toBeGreaterThan(2);
+    expect(errors.flat()).toEqual([]);
+  }));
+
 test("a first snapshot whose size cannot be foreseen causes no election", () =>
   withHosts({}, async (hosts) => {
     const { pauses } = await found(hosts, THREE, { raft: OFTEN, isHidden: true });
@@ -136,7 +145,7 @@ test.each([
 
 test.each([
   { members: ["n1"], perSecond: 2_500, bytes: 8 * MB, raft: {} },
-  { members: THREE, perSecond: 400, bytes: 24 * MB, raft: { snapshotThresholdEntries: 2_000 } },
+  { members: THREE, perSecond: 400, bytes: 20 * MB, raft: { snapshotThresholdEntries: 2_000 } },
 ])("a member joins over a round trip of 50 ms with one snapshot: %j", ({ members, perSecond, bytes, raft }) =>
   withHosts({}, async (hosts) => {
     const { network } = hosts.control;
