@@ -17,6 +17,7 @@ import type { Request } from "../../systems/raft/replica/decision.ts";
 import { discardStorage } from "../../systems/raft/storage.ts";
 import { orExit } from "../../systems/kit/files.ts";
 import { Callbacks } from "./replica-callbacks.ts";
+import { checkHealth } from "./replica-health.ts";
 import { type Attempt, type Ledger, ledgerOf } from "./replica-ledger.ts";
 import { withoutSizeLimit } from "./replica-snapshots.ts";
 import type { KvContext } from "./settings.ts";
@@ -127,6 +128,7 @@ class Operator<State, Command, Result> {
       // the final repair.
       const isAlert = ledger.isUnderFaults() ? this.replica.status().role === "waiting" : ledger.phase !== "faults";
       await this.#host.timers.sleep(this.#random.between(1, isAlert ? SHORT_PAUSE_US_MAX : PAUSE_US_MAX));
+      checkHealth(ledger, this.#host, this.replica);
       const { role, term } = this.replica.status();
       // A listener has stopped the replica. If its term is 0, erase its disk too: such a learner has acknowledged
       // nothing, so it cannot have become a voter.

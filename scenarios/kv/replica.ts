@@ -11,6 +11,8 @@ import { refuseOperation } from "../../systems/kv/operation.ts";
 import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
 import { type KvFeatures, watchFeatures } from "./features.ts";
 import { ledgerOf, openLedger } from "./replica-ledger.ts";
+import { watchHealth } from "./replica-health.ts";
+import { openLedger } from "./replica-ledger.ts";
 import { withObligations } from "./replica-obligations.ts";
 import { operateReplica } from "./replica-operator.ts";
 import { callOptions, type RecentWrites, type Request, recordWrite, withRetries } from "./replica-retries.ts";
@@ -152,6 +154,7 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
 export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
   const settings = { ...context.settings, snapshotThresholdEntries: Infinity };
   const ledger = openLedger(control, context);
+  watchHealth(control, ledger);
   const isSpare = (host: string): boolean => ledger.isSpare(host);
   const watch = watchFeatures(control, { ...context, settings }, options, settings as KvFeatures, isSpare);
   return withObligations(watch, control, ledger, options);

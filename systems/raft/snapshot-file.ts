@@ -14,7 +14,8 @@ import type { Snapshot } from "./message.ts";
 const MAGIC = 0x5eed5a17;
 const INSTALLED = 1;
 const MARKER = 2;
-const HEADER_BYTES = 28;
+/** The size of the fields before a snapshot's data. */
+export const HEADER_BYTES: number = 28;
 const NAME_DIGITS = 15;
 
 /** Maximum size of one read or write of a snapshot file. */

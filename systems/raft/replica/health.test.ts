@@ -1,4 +1,5 @@
 /** The health figures and the log lines of a replica, and replicas on unusual hosts. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Host } from "../../../sim/host.ts";
 import { onSinglePort } from "../../kit/single-port.ts";
@@ -96,6 +97,30 @@ test("changes and snapshots are logged, at a limited rate", () => {
     expect(lines.join("\n")).toMatch(/n2 info Installed the leader's snapshot.*n2 warn This member has been removed/s);
   });
 });
+
+test("the manual's check allows a restart only once the other members respond and have caught up", () =>
+  withHosts({ members: THREE }, async (hosts) => {
+    const page = readFileSync(new URL("../../../docs/simulation/group-health.md", import.meta.url), "utf8");
+    const source = /```js may-restart.mjs\n(.*?)```/s.exec(page)![1]!.replace("export ", "");
+    const obstacles = new Function(`${source}; return obstacles;`)();
+    await hosts.start(THREE, {}, true);
+    const leader = hosts.leader();
+    const [first, next] = followers(hosts) as [string, string];
+    const check = (at: string, name: string) => hosts.on(at, (counter, host) => obstacles(host, counter, name));
+    expect(await check(first, next)).toEqual([`Ask the leader, which is ${leader}.`]);
+    hosts.control.kill(first);
+    await hosts.wait(0.01);
+    expect([await check(leader, next), await check(leader, first)]).toEqual([[`${first} does not respond.`], []]);
+    await hosts.start([first], {});
+    const fault = { index: 0, kind: "disk-full", effects: 0 } as const;
+    const { disk } = hosts.control.host(first);
+    const heal = disk.setFault({ kind: "disk-full", freeBytes: 0, shrinkBytesPerSecond: 0, fault });
+    await hosts.on(leader, (counter) => counter.submit("1".repeat(20_000) as never));
+    expect(await check(leader, next)).toEqual([`${first} is catching up.`]);
+    heal();
+    await hosts.wait(2);
+    expect([await check(leader, next), await check(leader, leader)]).toEqual([[], []]);
+  }));
 
 test("a member that is stopping has a role that serves no calls", () =>
   withHosts({}, async (hosts) => {

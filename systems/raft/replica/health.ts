@@ -33,8 +33,9 @@ export type MemberHealth = ReplicaMember & {
    */
   readonly lag: number | null;
   /**
-   * The time since this replica last received a message from the member, or null if it has received none. It is 0 for
-   * the replica itself. Followers exchange no messages, so on a follower it is meaningful only for the leader.
+   * The time since this replica last received a message from the member, or null if it has received none. Requests for
+   * votes and forwarded commands do not count. It is 0 for the replica itself. Followers exchange no messages, so on a
+   * follower it is meaningful only for the leader.
    */
   readonly silentUs: number | null;
 };

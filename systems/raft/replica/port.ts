@@ -106,7 +106,7 @@ export class Port {
    */
   readonly #routes: string[] = [];
   readonly #heardUs: Map<NodeId, number> = new Map();
-  /** Like `#heardUs`, but without requests for votes, which a member also sends if it receives nothing. */
+  /** Like `#heardUs`, but only for the messages that count as contact (see `isOneWay`). */
   readonly #contactUs: Map<NodeId, number> = new Map();
   readonly #greetedUs: Map<NodeId, number> = new Map();
   /** The latest request for a vote between each pair of members, which waits for the end of a founding. */
@@ -202,7 +202,7 @@ export class Port {
     else {
       const nowUs = this.#host.clock.monotonicUs();
       this.#heardUs.set(message.from, nowUs);
-      if (message.kind !== "vote" && message.kind !== "pre-vote") this.#contactUs.set(message.from, nowUs);
+      if (!isOneWay(message)) this.#contactUs.set(message.from, nowUs);
       onMessage(message);
     }
   }
@@ -277,4 +277,9 @@ export class Port {
   #isRecent(timeUs: number | undefined): boolean {
     return timeUs !== undefined && this.#host.clock.monotonicUs() - timeUs < 2 * this.#settings.raft.heartbeatUs;
   }
+}
+
+/** Returns true for the messages that a member also sends while it receives nothing. They do not count as contact. */
+function isOneWay({ kind }: Message): boolean {
+  return kind === "vote" || kind === "pre-vote" || kind === "forward";
 }

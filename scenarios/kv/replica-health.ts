@@ -1,0 +1,156 @@
+/**
+ * Checks the figures of `Replica.health` against what the simulator has seen: the inputs of each Raft node, the entries
+ * that leaders have sent, and the files on each disk.
+ */
+import type { RaftRecords, RaftStateRecord, RaftTurnRecord } from "../../checkers/raft/record.ts";
+import { listenTo } from "../../run/monitors.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { membersOf } from "../../systems/raft/configuration.ts";
+import type { MemberHealth, Replica } from "../../systems/raft/index.ts";
+import type { Entry, Message } from "../../systems/raft/message.ts";
+import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
+import { HEADER_BYTES, snapshotName } from "../../systems/raft/snapshot-file.ts";
+import type { Ledger, RosterRecords } from "./replica-ledger.ts";
+
+/** The simulator's knowledge of the Raft node that a host has started last. */
+type Known = {
+  readonly bootUs: number;
+  turn: RaftTurnRecord;
+  seats: readonly Seat[];
+  lastLeader: number;
+  leaderChanges: number;
+  /** The index of the first entry in `checksums`, which has the checksums of the log's entries. */
+  firstIndex: number;
+  checksums: number[];
+  /** The highest index that each member has acknowledged to this node during its current leadership. */
+  readonly acknowledged: Map<number, number>;
+  /** The interval in which each member's last message has arrived, on the node's clock. */
+  readonly contacts: Map<number, { readonly fromUs: number; readonly toUs: number }>;
+};
+
+/** The kinds of messages that do not show that their sender receives anything. */
+const ONE_WAY_KINDS: readonly string[] = ["vote", "pre-vote", "forward"];
+const SERVING_ROLES: readonly string[] = ["leader", "follower", "learner"];
+
+const checks: WeakMap<Ledger, HealthCheck> = new WeakMap();
+
+export function watchHealth(control: Control, ledger: Ledger): void {
+  checks.set(ledger, new HealthCheck(control, ledger));
+}
+
+/** Asserts the property "replica-health" for a host's replica. Call it at the start of an event of that host. */
+export function checkHealth(
+  ledger: Ledger,
+  host: Host,
+  replica: Pick<Replica<never, never, unknown>, "status" | "health">,
+): void {
+  const { role, problem, applied } = replica.status();
+  const details = (): string => `the role is ${role}, and the problem is ${problem}`;
+  host.always(SERVING_ROLES.includes(role) === (problem === null), "replica-health", details);
+  if (problem !== null) return;
+  const actual = replica.health();
+  const expected = { ...actual, applied, ...checks.get(ledger)!.expected(host, actual.members) };
+  host.always(JSON.stringify(actual) === JSON.stringify(expected), "replica-health", () => ({ actual, expected }));
+}
+
+class HealthCheck {
+  readonly #control: Control;
+  readonly #ledger: Ledger;
+  readonly #nodes: Map<string, Known> = new Map();
+  /** The entry that a leader has most recently sent for each index. */
+  readonly #sent: Map<number, Entry> = new Map();
+
+  constructor(control: Control, ledger: Ledger) {
+    this.#control = control;
+    this.#ledger = ledger;
+    listenTo<RaftRecords & RosterRecords>(control, {
+      "raft.turn": (turn, { host }) => this.#observeTurn(host, turn),
+      "raft.state": (state, { host }) => this.#observeLog(this.#nodes.get(host)!, state),
+      "raft.roster": ({ roster }, { host }) => void (this.#nodes.get(host)!.seats = roster.seats),
+    });
+  }
+
+  #observeTurn(host: string, turn: RaftTurnRecord): void {
+    const { input, after, nowUs, sent } = turn;
+    if (input.kind === "boot") {
+      const empty = { lastLeader: 0, leaderChanges: 0, firstIndex: 0, checksums: [] };
+      const { seats } = firstRoster(this.#ledger.founders);
+      this.#nodes.set(host, { ...empty, bootUs: nowUs, turn, seats, acknowledged: new Map(), contacts: new Map() });
+    }
+    const known = this.#nodes.get(host)!;
+    const { acknowledged, contacts } = known;
+    // A fault can suspend the host while it handles a message, so the message may have arrived before `nowUs`.
+    if ("from" in input && !ONE_WAY_KINDS.includes(input.kind))
+      contacts.set(input.from, { fromUs: known.turn.nowUs, toUs: nowUs });
+    if (after.role !== "leader") acknowledged.clear();
+    else if (input.kind === "append-reply" && input.isSuccess && input.term === after.term)
+      acknowledged.set(input.from, Math.max(input.index, acknowledged.get(input.from) ?? 0));
+    if (after.leader !== 0 && after.leader !== known.lastLeader) known.leaderChanges += 1;
+    known.lastLeader = after.leader || known.lastLeader;
+    known.turn = turn;
+    for (const message of sent as readonly Message[])
+      if (message.kind === "append") for (const entry of message.entries) this.#sent.set(entry.index, entry);
+  }
+
+  #observeLog(known: Known, { change }: RaftStateRecord): void {
+    if (change === null) return;
+    if (change.kind !== "suffix") known.firstIndex = change.baseIndex + 1;
+    known.checksums.length = change.kind === "suffix" ? change.from - known.firstIndex : 0;
+    for (const { hash } of change.entries) known.checksums.push(hash);
+  }
+
+  /** Returns the figures that the simulator knows. A reported time of silence is kept if it is possible. */
+  expected(host: Host, members: readonly MemberHealth[]): object {
+    const known = this.#nodes.get(host.name)!;
+    const { commit, baseIndex, lastIndex, snapshotIndex } = known.turn.after;
+    const logBytes = this.#logBytes(known);
+    const snapshotBytes = snapshotIndex === 0 ? 0 : this.#snapshotBytes(host.name, snapshotIndex);
+    return {
+      commit,
+      logEntries: lastIndex - baseIndex,
+      snapshotIndex,
+      leaderChanges: known.leaderChanges,
+      members: members.map((member) => expectedMember(known, member, host.clock.monotonicUs())),
+      ...(logBytes !== null && { logBytes }),
+      ...(snapshotBytes !== null && { snapshotBytes }),
+    };
+  }
+
+  /** Returns the size of the entries in a node's log, or null if the simulator has not seen all of them being sent. */
+  #logBytes({ turn, firstIndex, checksums }: Known): number | null {
+    let bytes = 0;
+    for (let index = turn.after.baseIndex + 1; index <= turn.after.lastIndex; index++) {
+      const entry = this.#sent.get(index);
+      if (entry === undefined || entry.checksum !== checksums[index - firstIndex]) return null;
+      bytes += entry.data.length;
+    }
+    return bytes;
+  }
+
+  /** Returns the size of the data in a snapshot's file, or null if the file was replaced or may be damaged. */
+  #snapshotBytes(host: string, index: number): number | null {
+    const files = this.#ledger.isSound(host) ? this.#control.host(host).disk.fileSizes() : [];
+    const file = files.find(({ path }) => path === `/raft/${snapshotName(index)}`);
+    return file === undefined ? null : file.bytes - HEADER_BYTES;
+  }
+}
+
+function expectedMember(known: Known, member: MemberHealth, nowUs: number): MemberHealth {
+  const { node, after } = known.turn;
+  // A host that is being replaced has several ids. Its entry in the list describes the one that stays, if there is one.
+  const seats = known.seats.filter(({ name }) => name === member.name);
+  const seat = seats.length === 1 ? seats[0] : seats.find(({ isLeaving }) => !isLeaving);
+  if (seat === undefined) return member;
+  const { id } = seat;
+  const acknowledged = membersOf(after.configuration).includes(id) ? (known.acknowledged.get(id) ?? 0) : 0;
+  const stored = id === node ? after.durableIndex : acknowledged;
+  const lag = after.role === "leader" && stored > 0 ? Math.max(0, after.commit - stored) : null;
+  if (id === node) return { ...member, lag, silentUs: 0 };
+  const contact = known.contacts.get(id);
+  const reportedUs = nowUs - (member.silentUs ?? Infinity);
+  // A joining member can receive messages before its node starts.
+  if (contact === undefined) return { ...member, lag, silentUs: reportedUs <= known.bootUs ? member.silentUs : null };
+  const isPossible = reportedUs >= contact.fromUs && reportedUs <= contact.toUs;
+  return { ...member, lag, silentUs: isPossible ? member.silentUs : nowUs - contact.toUs };
+}
