@@ -8,6 +8,7 @@ import { watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { membersOf } from "../../systems/raft/configuration.ts";
+import { hasLeft } from "../../systems/raft/replica/roster.ts";
 import type { Ledger, RosterRecords, Running } from "./replica-ledger.ts";
 
 /**
@@ -95,7 +96,10 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
 
   #observeState({ host, node, incarnation, role, term, durableTerm }: RaftStateRecord): void {
     const running = this.#ledger.running.get(host);
-    if (role === "leader" && running?.incarnation === incarnation)
+    const { roster, configuration } = this.#ledger.newest;
+    // A removed member can still be elected while its own node does not know that the removal is committed. If a peer
+    // has reported the removal, the role in its status is "removed" during that term.
+    if (role === "leader" && running?.incarnation === incarnation && !hasLeft(roster, configuration, node))
       this.#ledTerms.set(running, (this.#ledTerms.get(running) ?? new Set<number>()).add(term));
     const disk = this.#disks.get(node);
     const isErased = this.#ledger.erasedIds.has(node) || (term === 0 && disk?.term !== 0);
@@ -127,7 +131,7 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
 
   /**
    * Describes a status notification that a listener has missed, or returns null. Each listener must be notified of
-   * every term in which its member led, and its last notification must be the current status.
+   * every term in which its member led before its removal, and its last notification must be the current status.
    */
   missingNotice(): string | null {
     for (const [host, running] of this.#ledger.running) {
