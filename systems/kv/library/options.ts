@@ -3,7 +3,7 @@ import type { Host } from "../../../sim/host.ts";
 import { demand, demandLike, isPort, withOverrides } from "../../kit/demands.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import { checkRaftOptions, fittedToTransport, OPTIONAL_NAMES, type RaftOptions } from "../../raft/options.ts";
-import { demandName, MEMBERS_MAX, REPLICA_DEFAULTS } from "../../raft/replica/options.ts";
+import { defaultsFor, demandName, MEMBERS_MAX, REPLICA_DEFAULTS } from "../../raft/replica/options.ts";
 
 /** Describes one store. Pass the same object to its servers and to its clients. */
 export type KvOptions = {
@@ -67,7 +67,7 @@ export function settingsOf(options: KvOptions): KvSettings {
 
 function raftOptionsOf({ raft: overrides = {} }: KvOptions): RaftOptions {
   demandLike("options.raft", overrides, {});
-  const raft = withOverrides<RaftOptions>(REPLICA_DEFAULTS, overrides);
+  const raft = withOverrides<RaftOptions>(defaultsFor(overrides), overrides);
   demandLike("options.raft", raft, REPLICA_DEFAULTS);
   // A datagram cannot hold the largest write.
   demand(raft.transport === "connections", "options.raft.transport", '"connections"', raft.transport);

@@ -126,7 +126,7 @@ const SNAPSHOT_BYTES_PER_ENTRY = 256;
  * Returns the defaults that suit the user's Raft options. A threshold of snapshots grows with the state only if the
  * user has not set it, and chunks in datagrams stay small, because one lost fragment loses the whole chunk.
  */
-function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
+export function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
   return {
     ...REPLICA_DEFAULTS,
     ...(given?.snapshotThresholdEntries === undefined && { snapshotBytesPerEntry: SNAPSHOT_BYTES_PER_ENTRY }),
