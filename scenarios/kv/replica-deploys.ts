@@ -108,7 +108,11 @@ export class Releases {
    * Takes one turn of a host's operator, which may install another release or submit a probe. Returns true if the
    * replica must be restarted.
    */
-  takeTurn(host: Host, replica: Pick<Replica<unknown, unknown, unknown>, "status" | "submit">, random: Random): boolean {
+  takeTurn(
+    host: Host,
+    replica: Pick<Replica<unknown, unknown, unknown>, "status" | "submit">,
+    random: Random,
+  ): boolean {
     const { role, version, divergence } = replica.status();
     const falseAlarm = (): string => `every command had one outcome everywhere, but the status says: ${divergence}`;
     host.always(divergence === null || this.#hasDiverged, "replica-no-false-alarm", falseAlarm);

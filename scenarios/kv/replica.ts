@@ -12,6 +12,7 @@ import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
 import { type KvFeatures, watchFeatures } from "./features.ts";
 import { watchHealth } from "./replica-health.ts";
 import { ledgerOf, openLedger } from "./replica-ledger.ts";
+import { checkFirstState, founderOf, operateGenerations } from "./replica-generations.ts";
 import { withObligations } from "./replica-obligations.ts";
 import { operateReplica } from "./replica-operator.ts";
 import { callOptions, type RecentWrites, type Request, recordWrite, withRetries } from "./replica-retries.ts";
@@ -21,7 +22,7 @@ import { asKv } from "./workload.ts";
 
 type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: Request | Outcome };
 type Command = Request & { readonly throws?: true };
-type State = { values?: { [key: string]: string | null }; overhead?: number; recent?: RecentWrites };
+type State = { values?: { [key: string]: string | null }; overhead?: number; recent?: RecentWrites; founder?: string };
 
 const PORT = 7001;
 const codec = jsonCodec<Message>();
@@ -69,8 +70,15 @@ export function replicaNode(context: KvContext, port: number): Program {
       if (command.client !== undefined) recordWrite(host, (state.recent ??= {}), command);
       return deliver(write(state, command), command);
     };
-    const options = { port, raft: replicaRaftOptions(settings), timeoutUs, initial: (): State => ({}), apply };
+    const options = {
+      port,
+      raft: replicaRaftOptions(settings),
+      timeoutUs,
+      initial: (): State => ({ founder: founderOf(host) }),
+      apply,
+    };
     const node = await operateReplica(host, context, options);
+    operateGenerations(host, context);
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
@@ -93,7 +101,10 @@ export function replicaNode(context: KvContext, port: number): Program {
             return { type: error.code === "indeterminate" ? "info" : "fail", error: reason };
           },
         );
-      const query = ({ values }: State): Outcome => deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
+      const query = ({ values, founder }: State): Outcome => {
+        checkFirstState(host, context, founder);
+        return deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
+      };
       const { replica } = node;
       // Sometimes read through `readLocal`. Directly after a linearizable read, the local state is at least as recent
       // as that read.

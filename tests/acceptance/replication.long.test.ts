@@ -1,6 +1,7 @@
-/** The examples of replication.md, changing-a-group.md and production.md, and examples/kv, from the installed package. */
+/** The manual's examples of Raft groups and the production host, and examples/kv, from the installed package. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { renameSync } from "node:fs";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
@@ -93,6 +94,31 @@ test(
 );
 
 test("the example of seedbed/kv runs in a campaign and as processes", () => FEATURES.kv(project), 600_000);
+
+test("a group is recovered from a survivor, whose old folder is then refused", async () => {
+  const folder = filesOf("docs/simulation/backups.md", "recovery");
+  const base = await stablePort(6);
+  const program = folder.read("recoverable.mjs").replace(/= 700([01]);/g, (_, i) => `= ${base + Number(i)};`);
+  folder.write({ "recoverable.mjs": program });
+  const member = (i: number, ...flags: string[]): Started => start(folder, "recoverable.mjs", `n${i + 1}`, ...flags);
+  const replies = (i: number, line: string, text: string): Promise<void> =>
+    vi.waitFor(async () => expect(await ask(base + 2 * i + 1, line)).toMatch(new RegExp(text)), PATIENCE);
+
+  const members = [0, 1, 2].map((i) => member(i, "--new"));
+  await replies(2, "read", "^0$");
+  expect(["5", expect.stringContaining("indeterminate")]).toContainEqual(await ask(base + 5, "inc 5"));
+  await replies(2, "read", "^5$");
+  await replies(1, "backup", '"index"');
+  for (const { child } of members) child.kill("SIGKILL");
+  await Promise.all(members.map(({ exit }) => exit));
+  expect(await folder.expect("node recoverable.mjs n3 --back-up")).toContain('"index"');
+  for (const name of ["n1", "n2"]) renameSync(`${folder.folder}/data/${name}`, `${folder.folder}/old-${name}`);
+  for (const i of [0, 1]) member(i, "--restore", "n3.backup");
+  await replies(0, "read", "^5$");
+  member(2);
+  await replies(2, "status", '"role":"refused".*another group');
+  await replies(0, "replace n3", '"code":"refused".*another group');
+}, 600_000);
 
 test("a running program locks its directory, and a killed one does not", async () => {
   const folder = filesOf("docs/systems/production.md", "boots");

@@ -55,8 +55,8 @@ export class Affiliation {
   }
 
   /** Returns true if the sender of the hello has a disk that belongs to another group. */
-  isForeign({ id, group, ballot }: Hello): boolean {
-    return ballot === null && (id !== 0 || group !== null) && this.founding === null && !this.admits(group);
+  isForeign({ group, ballot, isFree }: Hello): boolean {
+    return ballot === null && !isFree && this.founding === null && !this.admits(group);
   }
 
   /** Sends a hello to the host `name`, which has or claims the member id `id`. */
@@ -68,6 +68,7 @@ export class Affiliation {
       id: machine.id,
       group: this.group,
       ballot: this.founding?.ballot ?? null,
+      isFree: this.isFree,
       hasLeader: node !== null && node.leader !== 0,
       place: this.#placeOf(name, id),
       isReply,

@@ -42,8 +42,10 @@ export class Founding {
   readonly #startUs: number;
   /** The latest hello of each host, with the time of its arrival. */
   readonly #heard: Map<string, { readonly hello: Hello; readonly atUs: number }> = new Map();
-  /** The time of the latest sign of a group without an identity that has a leader or is just being founded. */
-  #oldGroupUs = -Infinity;
+  /** The time of the latest sign of a group without an identity that has a leader. */
+  #oldLeaderUs = -Infinity;
+  /** The time of the latest sign of a founder that runs an earlier release, and has an empty log. */
+  #oldFounderUs = -Infinity;
   /** True if a greeting or a report has shown that a group with this origin has used this founder's id. */
   #isUsed = false;
   /** The time from which this founder may start a ballot of its own. */
@@ -72,9 +74,10 @@ export class Founding {
 
   /** Takes a Raft message that has no identity. A candidate with a log does not count: it may be a lone survivor. */
   onOldMessage(message: Message): void {
-    const isFounding = (message.kind === "vote" || message.kind === "pre-vote") && message.lastIndex === 0;
-    if (message.to === this.#id && (message.kind === "heartbeat" || isFounding))
-      this.#oldGroupUs = this.#host.clock.monotonicUs();
+    if (message.to !== this.#id || !this.#hasOrigin(null)) return;
+    const nowUs = this.#host.clock.monotonicUs();
+    if (message.kind === "heartbeat") this.#oldLeaderUs = nowUs;
+    if ((message.kind === "vote" || message.kind === "pre-vote") && message.lastIndex === 0) this.#oldFounderUs = nowUs;
   }
 
   /** Resolves with the result of the founding, or with undefined if the replica is stopped first. */
@@ -116,6 +119,9 @@ export class Founding {
     if (own.promised % ROUND === this.#id && own.accepted < own.promised && isPrepared)
       return { ...own, accepted: own.promised, nonce: latest.nonce || drawNonce(this.#host.random) };
     if (this.#host.clock.monotonicUs() < this.#retryUs || !this.#isMajority(this.#ballots(this.#recent()))) return null;
+    // Give a silent founder the time to show that it restores a backup, or runs an earlier release.
+    const isSilent = (name: string): boolean => name !== this.#host.name && !this.#heard.has(name);
+    if (this.#founders.some(isSilent) && !this.#hasWaited()) return null;
     this.#attempts += 1;
     return { ...own, promised: (Math.floor(highest / ROUND) + 1) * ROUND + this.#id };
   }
@@ -126,6 +132,8 @@ export class Founding {
     const recent = this.#recent();
     const isChosen = accepted > 0 && this.#isMajority(this.#ballots().filter((it) => it.accepted === accepted));
     if (isChosen || recent.some(({ group }) => group?.nonce === nonce)) return { origin, nonce };
+    // A founder of an earlier release could not read this release's formats, so found the group in the old ones.
+    if (accepted === 0 && this.#isRecent(this.#oldFounderUs) && !this.#isUsed) return null;
     // A majority of new founders founds its own group, even if a survivor of an earlier group is running.
     if (this.#isMajority(this.#ballots(recent))) return undefined;
     const members = recent.filter(({ group }) => group !== null && this.#hasOrigin(group));
@@ -135,7 +143,7 @@ export class Founding {
     if (!hasWaited) return undefined;
     const led = members.find(({ place, hasLeader }) => place === "used" && hasLeader);
     if (led !== undefined) return this.#canChange ? "used" : led.group;
-    if (!this.#hasOrigin(null) || !this.#isRecent(this.#oldGroupUs)) return undefined;
+    if (!this.#isRecent(this.#oldLeaderUs)) return undefined;
     return this.#canChange && this.#isUsed ? "used" : null;
   }
 

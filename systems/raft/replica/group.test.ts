@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { inProgram } from "../../kit/program.fixture.ts";
 import { REPLICA_DEFAULTS, startReplica } from "../index.ts";
 import { startRaftNode } from "../node.ts";
-import { COUNTER, type Hosts, type Options, startInOldFormat, THREE, withHosts } from "./hosts.fixture.ts";
+import { COUNTER, type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
 
 const JOIN = { join: THREE };
 const failure = (code: string, text: string): object => ({ code, message: expect.stringContaining(text) });
@@ -195,7 +195,7 @@ test("a member with the transport of 0.9.0 prevents the first change, unless it 
     const init = { id: 3, members, options: REPLICA_DEFAULTS, directory: "/raft", stateMachine };
     hosts.control.addHost({ name: "old", program: async (host) => void (await startRaftNode(host, init)) });
     hosts.control.boot("old", true);
-    await hosts.start(["n1", "n2"], { members: names, start: startInOldFormat }, true);
+    await hosts.start(["n1", "n2"], { members: names }, true);
     await hosts.start(["n4"], JOIN);
     expect(await hosts.on("n1", (it) => it.addMember("n4"))).toMatchObject(failure("refused", "restart old"));
     expect(await hosts.on("n2", (it) => it.removeMember("old"))).toMatchObject(failure("refused", "restart old"));

@@ -8,7 +8,12 @@ import { GROUP_ID, type GroupId } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
 
 /** What a member reports about its code and options when the leader polls it. */
-export type Facts = { readonly canChange: boolean; readonly version: number };
+export type Facts = {
+  readonly canChange: boolean;
+  readonly version: number;
+  /** The checksum of the result of the member's `initial`, or null if its state comes from a snapshot. */
+  readonly initial: number | null;
+};
 
 /** A founder's durable state in the agreement on the group's identity (founding.ts). */
 export type Ballot = {
@@ -32,6 +37,8 @@ export type Hello = {
   readonly group: GroupId | null;
   /** The sender's ballot while it is founding a group, and otherwise null. */
   readonly ballot: Ballot | null;
+  /** True if the sender waits to be added, and its disk belongs to no group. */
+  readonly isFree: boolean;
   readonly hasLeader: boolean;
   /**
    * Whether the sender's group has a place for the receiver as a founder, and whether a disk has ever taken that
@@ -45,7 +52,7 @@ export type Hello = {
   readonly facts: Facts | null;
 };
 
-const FACTS: Shape<Facts> = struct({ canChange: FLAG, version: U16 });
+const FACTS: Shape<Facts> = struct({ canChange: FLAG, version: U16, initial: nullable(U32) });
 
 export const BALLOT: Shape<Ballot> = struct({ origin: U32, count: UINT, promised: UINT, accepted: UINT, nonce: U48 });
 
@@ -54,6 +61,7 @@ export const HELLO_FIELDS: Fields<Omit<Hello, "kind">> = {
   id: U16,
   group: nullable(GROUP_ID),
   ballot: nullable(BALLOT),
+  isFree: FLAG,
   hasLeader: FLAG,
   place: oneOf(["none", "free", "used"]),
   isReply: FLAG,

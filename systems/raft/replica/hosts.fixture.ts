@@ -54,14 +54,19 @@ export class Hosts {
     await this.control.run(this.control.nowUs + Math.round(seconds * 1_000_000));
   }
 
-  /** Boots or restarts these hosts, and waits for an election. */
-  async start(names: readonly string[], options: Options, isFirst: boolean = false): Promise<void> {
+  /** Boots or restarts these hosts, and by default waits long enough for an election. */
+  async start(
+    names: readonly string[],
+    options: Options,
+    isFirst: boolean = false,
+    seconds: number = 2,
+  ): Promise<void> {
     for (const name of names) {
       this.#options.set(name, options);
       this.control.kill(name);
       this.control.boot(name, isFirst);
     }
-    await this.wait(2);
+    await this.wait(seconds);
   }
 
   loseDisk(name: string): void {

@@ -8,6 +8,7 @@
  * membership change on. envelope.ts has the later formats.
  */
 import { ByteReader, concatenate } from "../../kit/bytes.ts";
+import { crc32 } from "../../kit/checksum.ts";
 import { copyOfBytes, demand } from "../../kit/demands.ts";
 import { U16, U48 } from "../../kit/fixed-shapes.ts";
 import { withVersion } from "../../kit/sealed.ts";
@@ -43,6 +44,8 @@ export class Machine<State, Command> implements StateMachine {
   roster: Roster = firstRoster([]);
   /** This member's Raft id, which belongs to its disk. It is 0 while the member has none. */
   id: NodeId = 0;
+  /** The CRC-32 of the encoded result of `initial`, or null once a snapshot has replaced the state. */
+  initialChecksum: number | null = null;
   readonly watchers: Watchers = new Watchers();
   readonly record: GroupRecord = new GroupRecord((bytes, version) => this.#takeFirstState(bytes, version));
   readonly versions: Versions;
@@ -101,7 +104,9 @@ export class Machine<State, Command> implements StateMachine {
     demand(typeof first === "object", "the result of options.initial", "an object that apply can change", first);
     // Encode and decode the initial state, so that a state that cannot be stored fails at the first boot and not at the
     // first snapshot. The default is plain JSON, in which an object that `initial` uses twice becomes two objects.
-    return definition.stateCodec === undefined ? JSON.parse(toJson(first)) : this.#codec.decode(this.#encode(first));
+    const bytes = definition.stateCodec === undefined ? this.#encoder.encode(toJson(first)) : this.#encode(first);
+    this.initialChecksum = crc32(bytes);
+    return this.#codec.decode(bytes);
   }
 
   submit<Result>(command: Command, options: SubmitOptions): Promise<Result> {
@@ -218,6 +223,7 @@ export class Machine<State, Command> implements StateMachine {
 
   restore(chunks: readonly Uint8Array[]): void {
     let bytes = concatenate(chunks);
+    this.initialChecksum = null;
     const envelope = hasMagic(bytes) && bytes[MAGIC.length] === ENVELOPE_VERSION ? unwrap(bytes) : null;
     loadParts(this.#allParts(), envelope?.sections ?? []);
     // Older code must not decode a newer state: its codec may throw, which would crash the host at every boot.

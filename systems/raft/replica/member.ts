@@ -112,7 +112,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   get facts(): Facts | null {
-    return this.isRecorded ? { canChange: this.#settings.canChange, version: this.machine.versions.declared } : null;
+    const { versions, initialChecksum: initial } = this.machine;
+    return this.isRecorded ? { canChange: this.#settings.canChange, version: versions.declared, initial } : null;
   }
 
   /** Takes a backup of the state that a linearizable read sees. */

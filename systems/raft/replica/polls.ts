@@ -29,6 +29,9 @@ export type PollListener = (node: RaftNode, facts: ReadonlyMap<NodeId, Facts>) =
 
 /** Size of the pieces in which the first state enters the log. A piece fits in a datagram. */
 const PIECE_BYTES = 32_768;
+const DIFFERENT_INITIALS =
+  "The members of this upgraded group have started from different results of options.initial, so their states may " +
+  "differ. Compare them, and if they do, restore a backup of the right member.";
 
 export class Polls {
   /** Called on the leader, in an event of their own, once the group has left the format of release 0.10.0. */
@@ -126,8 +129,11 @@ export class Polls {
     if (node.applied < this.#proposedIndex || !ids.every((id) => this.#facts.has(id))) return;
     const group = { origin: FROM_UPGRADE, nonce: drawNonce(this.#host.random) };
     this.#proposedIndex = node.propose(recordEntry({ kind: "upgrade", group }));
+    if (this.#proposedIndex === 0) return;
     // The next poll may miss a member, so record now that all have been seen.
-    if (this.#proposedIndex !== 0) this.#proposeSightings(node, true);
+    this.#proposeSightings(node, true);
+    if (new Set([...this.#facts.values()].flatMap(({ initial }) => initial ?? [])).size > 1)
+      this.#host.log(DIFFERENT_INITIALS, undefined, "error");
   }
 
   #proposeSightings(node: RaftNode, followsUpgrade: boolean = false): void {
