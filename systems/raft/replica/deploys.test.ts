@@ -1,6 +1,6 @@
 /** Versions of a replica's state machine, and the detection of commands that threw on only some members. */
 import { expect, test } from "vitest";
-import { type ReplicaStatus, startReplica } from "../index.ts";
+import { backUpFolder, type ReplicaBackup, type ReplicaStatus, startReplica } from "../index.ts";
 import { COUNTER, type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
 
 const GROUP = { members: THREE, canChange: true };
@@ -102,6 +102,42 @@ test.each([
     expect([await read(hosts, "n4"), hosts.membersAt("n1")]).toEqual([24, "n1 n2 n3 n4"]);
   }),
 );
+
+test("a restored group starts at the backup's version, which older code can neither back up nor restore", () =>
+  withHosts(GROUP, async (hosts) => {
+    await hosts.start(THREE, release(1), true);
+    await hosts.add("n1", 1);
+    await hosts.start(THREE, release(2));
+    const backUp = (version: number): Promise<unknown> =>
+      hosts.on("n1", async (counter, host) => {
+        await counter.stop();
+        return backUpFolder(host, { ...COUNTER, ...release(version) });
+      });
+    expect(await backUp(1)).toMatchObject({ code: "refused", message: expect.stringMatching(/code of version 2/) });
+    const { bytes: restore } = (await backUp(2)) as ReplicaBackup;
+    for (const name of THREE) hosts.loseDisk(name);
+    let refusal: unknown;
+    const start = ((host, options) =>
+      startReplica(host, options).catch((error) => (refusal = error))) as typeof startReplica;
+    await hosts.start(["n1"], { ...release(1), restore, start }, true);
+    expect([String(refusal), hosts.filesOf("n1")]).toEqual([expect.stringMatching(/RangeError.*at least 2/), []]);
+    await hosts.start(THREE, { ...release(3), restore }, true);
+    expect([await read(hosts, "n2"), fieldOf(hosts, "version")]).toEqual([200, [3, 3, 3]]);
+  }));
+
+test("a voter that is rolled back between its report and the entry halts, and the others move", () =>
+  withHosts(GROUP, async (hosts) => {
+    await hosts.start(THREE, {}, true);
+    const [follower, ...others] = THREE.toSorted((a, b) => Number(a === hosts.leader()) - Number(b === hosts.leader()));
+    // The leader's trial of the migration shows that all voters have reported.
+    let hasReported = false;
+    for (const name of others) await hosts.start([name], { version: 1, upgrade: () => void (hasReported = true) });
+    await hosts.start([follower!], { version: 1 }, false, 0);
+    while (!hasReported) await hosts.wait(0.0001);
+    expect(statusOf(hosts, follower!).version).toBe(0);
+    await hosts.start([follower!], {});
+    expect([hosts.roleOf(follower!), await hosts.add(others[0]!, 1)]).toEqual(["refused", 1]);
+  }));
 
 test("a migration that throws in the leader's trial leaves the group serving, and can be rolled back", () =>
   withHosts(GROUP, async (hosts) => {
