@@ -1,9 +1,9 @@
 /**
  * Deploys and rolls back releases of the KV store that runs on `startReplica`, and checks the library's response.
  *
- * In a run with versions, release N declares version N - 1. In a run without, the releases differ only in that the
- * first throws for a probe command, so that members really diverge and must report it. A probe changes no key of the
- * store, so the clients' history stays linearizable.
+ * In a run with versions, release N declares version N - 1. In a run with probes, a member may also start with old code
+ * that throws for a probe command, which no version guards. Members then really diverge, and must report it. A probe
+ * changes no key of the store, so the clients' history stays linearizable.
  */
 import type { Eventually } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
@@ -27,11 +27,13 @@ const NEWEST = 3;
 const DEPLOY_PER_MILLION = 250_000;
 const ROLLBACK_PER_MILLION = 50_000;
 const PROBE_PER_MILLION = 100_000;
+const OLD_CODE_PER_MILLION = 400_000;
 const WITHIN_US = 20_000_000;
 
 export class Releases {
   readonly #ledger: Ledger;
-  readonly #mode: "none" | "versions" | "unversioned";
+  readonly #hasVersions: boolean;
+  readonly #hasProbes: boolean;
   /** The release that each host runs at its next start. */
   readonly #installed: Map<string, number> = new Map();
   /** The highest version that each host has ever declared. */
@@ -47,8 +49,9 @@ export class Releases {
   constructor(ledger: Ledger, seed: string) {
     const random = new Random(seed, "releases");
     this.#ledger = ledger;
-    this.#mode = random.pick(["none", "versions", "versions", "unversioned"] as const);
-    this.#first = this.#mode === "versions" ? random.between(1, 2) : 1;
+    this.#hasVersions = random.chance(500_000);
+    this.#hasProbes = random.chance(500_000);
+    this.#first = this.#hasVersions ? random.between(1, 2) : 1;
   }
 
   /** Returns the state machine of the release that is installed on the host, as a wrapper around the store's own. */
@@ -57,11 +60,11 @@ export class Releases {
     store: Definition<State, Command, Result>,
     random: Random,
   ): Definition<State, Command, Result> {
-    if (this.#mode === "none") return store;
     // A host that has crashed may also come back with another release, as after a failed deploy.
     if (this.#running.has(host.name) && this.#ledger.isUnderFaults()) this.#drawRelease(host, random);
     const release = this.#installed.get(host.name) ?? this.#first;
-    const version = this.#mode === "versions" ? release - 1 : 0;
+    const version = release - 1;
+    const throwsForProbes = this.#hasProbes && random.chance(OLD_CODE_PER_MILLION);
     this.#running.set(host.name, release);
     this.#highest.set(host.name, Math.max(version, this.#highest.get(host.name) ?? 0));
     return {
@@ -74,7 +77,7 @@ export class Releases {
         host.always(schema === context.version && schema <= version, "replica-versions", details);
         const { probe } = command as { readonly probe?: number };
         if (probe === undefined) return store.apply(state, command, context);
-        return this.#probe(state as Additions, probe, release === 1) as Result;
+        return this.#probe(state as Additions, probe, throwsForProbes) as Result;
       },
     };
   }
@@ -94,12 +97,12 @@ export class Releases {
     this.#hasDiverged ||= this.#outcomes.get(id) !== throws;
     if (!throws) return;
     state.thrown = `${state.thrown ?? ""} ${id}`;
-    throw new RangeError("This release does not know probes.");
+    throw new RangeError("This code does not know probes.");
   }
 
   #drawRelease(host: Host, random: Random): void {
     const release = this.#installed.get(host.name) ?? this.#first;
-    if (release !== (this.#running.get(host.name) ?? release)) return;
+    if (!this.#hasVersions || release !== (this.#running.get(host.name) ?? release)) return;
     if (release > 1 && random.chance(ROLLBACK_PER_MILLION)) this.#installed.set(host.name, release - 1);
     else if (release < NEWEST && random.chance(DEPLOY_PER_MILLION)) this.#installed.set(host.name, release + 1);
   }
@@ -116,7 +119,6 @@ export class Releases {
     const { role, version, divergence } = replica.status();
     const falseAlarm = (): string => `every command had one outcome everywhere, but the status says: ${divergence}`;
     host.always(divergence === null || this.#hasDiverged, "replica-no-false-alarm", falseAlarm);
-    if (this.#mode === "none") return false;
     const release = this.#running.get(host.name)!;
     if (role === "refused" && version >= release) {
       host.mark("kv.old-code-halted");
@@ -124,7 +126,7 @@ export class Releases {
       return true;
     }
     if (!this.#ledger.isUnderFaults()) return false;
-    if (this.#mode === "unversioned" && random.chance(PROBE_PER_MILLION))
+    if (this.#hasProbes && random.chance(PROBE_PER_MILLION))
       replica.submit({ probe: ++this.#probeCount }).catch((error: unknown) => {
         if (!(error instanceof ReplicaError || error instanceof RangeError)) throw error;
       });
@@ -145,7 +147,7 @@ export class Releases {
     const { roster, configuration } = ledger.newest;
     const voters = roster.seats.filter(({ id }) => [...configuration.voters, ...configuration.outgoing].includes(id));
     const isUp = voters.every(({ id, name }) => ledger.isServing(name) && ledger.ids.get(name) === id);
-    if (this.#mode !== "versions" || !isUp) return null;
+    if (!this.#hasVersions || !isUp) return null;
     const common = Math.min(...voters.map(({ name }) => this.#running.get(name)! - 1));
     const behind = voters.find(({ name }) => ledger.statusOf(name)!.version < common);
     return behind === undefined ? null : `all voters have version ${common}, but ${behind.name} has not moved to it`;
