@@ -1,6 +1,6 @@
 /**
- * Gives the KV store on `startReplica` tiny limits for snapshots, so that its few hundred bytes count as a large state
- * in some runs. Turns, handovers, growing thresholds and the size limit then meet faults.
+ * Gives the KV store on `startReplica` tiny limits for snapshots, so that its small state counts as large in some runs.
+ * Turns, handovers, growing thresholds and the size limit then meet faults.
  *
  * The monitors of checkers/raft/turns check them: an announced pause must not delay an election or a resignation beyond
  * their limits, and no oversized snapshot may be sent.
@@ -13,18 +13,17 @@ import type { KvContext } from "./settings.ts";
 const TURNS_PER_MILLION = 300_000;
 const GROWTH_PER_MILLION = 200_000;
 const SIZE_LIMIT_PER_MILLION = 120_000;
-/** The range of the drawn sizes. The store's snapshots grow through this range during a run. */
-const BYTES_MIN = 60;
-const BYTES_MAX = 400;
+/** The sizes from which the limits are drawn. During a run, the store's snapshots grow through several of them. */
+const SIZES = [100, 200, 400, 800, 1_600, 3_200];
 
 /** Returns the Raft options of a run on `startReplica`. They are the same on every host, and at every boot. */
 export function replicaRaftOptions(settings: KvContext["settings"]): RaftOptions {
   const random = new Random(String(settings.transferDraw), "snapshots");
   return {
     ...raftOptions(settings),
-    ...(random.chance(TURNS_PER_MILLION) && { largeSnapshotBytes: random.between(1, 2 * BYTES_MIN) }),
-    ...(random.chance(GROWTH_PER_MILLION) && { snapshotBytesPerEntry: random.between(4, 32) }),
-    ...(random.chance(SIZE_LIMIT_PER_MILLION) && { snapshotBytesMax: random.between(BYTES_MIN, BYTES_MAX) }),
+    ...(random.chance(TURNS_PER_MILLION) && { largeSnapshotBytes: random.between(1, random.pick(SIZES)) }),
+    ...(random.chance(GROWTH_PER_MILLION) && { snapshotBytesPerEntry: random.between(16, 256) }),
+    ...(random.chance(SIZE_LIMIT_PER_MILLION) && { snapshotBytesMax: random.pick(SIZES) }),
   };
 }
 
