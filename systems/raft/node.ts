@@ -241,9 +241,11 @@ export class RaftNode {
   }
 
   readonly #broadcast = (note: SnapshotNote): void => {
-    const { id, configuration } = this.#core;
+    const { id, configuration, leader } = this.#core;
     if (this.#isStopped) return;
-    for (const to of membersOf(configuration)) if (to !== id) this.#transport.send(messageOfNote(id, to, note));
+    // Include the leader, because a new member has no configuration until it has installed its first snapshot.
+    for (const to of new Set([...membersOf(configuration), leader]))
+      if (to !== id && to !== 0) this.#transport.send(messageOfNote(id, to, note));
   };
 
   #receiveNote(message: ForwardMessage): void {

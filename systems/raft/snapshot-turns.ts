@@ -170,13 +170,16 @@ export class SnapshotTurns {
     }
   }
 
+  #isPeerBusy(): boolean {
+    return [...this.#peers.values()].some(({ note, untilUs }) => note.kind === "busy" && this.#nowUs < untilUs);
+  }
+
   /** Among equally old snapshots the leader's is last, so that its successor already has a new one. */
   #hasPrecedence(): boolean {
     const { core } = this.#init;
+    if (this.#isPeerBusy()) return false;
     for (const [id, { note, untilUs }] of this.#peers) {
-      if (untilUs <= this.#nowUs) continue;
-      if (note.kind === "busy") return false;
-      if (note.kind !== "claim") continue;
+      if (note.kind !== "claim" || untilUs <= this.#nowUs) continue;
       const order = note.index - this.#index || Number(note.isLeader) - Number(core.role === "leader") || id - core.id;
       if (order < 0) return false;
     }
@@ -191,7 +194,9 @@ export class SnapshotTurns {
     const { host, core, options, isNeeded, transferLeadership } = this.#init;
     if (isQuorum(core.configuration, (id) => id === core.id)) return;
     const { commit } = core;
-    const haveCaughtUp = (): boolean => core.responsiveMatches.every(({ index }) => index >= commit);
+    // A follower that installs a snapshot is silent, but has not caught up.
+    const haveCaughtUp = (): boolean =>
+      !this.#isPeerBusy() && core.responsiveMatches.every(({ index }) => index >= commit);
     await this.#claimUntil(haveCaughtUp, this.#pauseUs(this.#bytes));
     const successors = core.responsiveMatches.map(({ node }) => node).filter((id) => isVoter(core.configuration, id));
     if (!isNeeded() || !haveCaughtUp() || !isQuorum(core.configuration, (id) => successors.includes(id))) return;

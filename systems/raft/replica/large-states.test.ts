@@ -164,6 +164,22 @@ test.each([
   }),
 );
 
+test("the leader keeps its log and its role for a new member that is blocked by installing a snapshot", () =>
+  withHosts({}, async (hosts) => {
+    const { join } = await found(hosts, THREE, { raft: OFTEN, blockUs: 0 });
+    await join("n4");
+    const errors = write(hosts, "n1", 200);
+    await hosts.wait(3);
+    hosts.begin("n1", (counter) => counter.addMember("n4"));
+    const { disk } = hosts.control.host("n4");
+    while (!disk.fileSizes().some(({ path }) => path.includes("snapshot-"))) await hosts.wait(0.001);
+    hosts.control.pause("n4");
+    await hosts.wait(4);
+    hosts.control.resume("n4");
+    await hosts.wait(2);
+    expect([hosts.membersAt("n1"), marksOf(hosts, "raft.snapshot-sent"), errors]).toEqual(["n1 n2 n3 n4", 1, []]);
+  }));
+
 const LIMITED = { snapshotThresholdEntries: 20, snapshotKeepEntries: 2, snapshotBytesMax: 80_000 };
 
 test("the size limit is announced, refuses a change at every member, and lifts when the state shrinks", () =>
