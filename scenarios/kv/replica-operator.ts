@@ -123,7 +123,8 @@ class Operator<State, Command, Result> {
 
   async work(): Promise<void> {
     const ledger = this.#ledger;
-    while (ledger.phase !== "done") {
+    // A learner may find only after the repair that its code is too old, and must then still be upgraded.
+    while (ledger.phase !== "done" || this.replica.status().role === "learner") {
       // Poll more often while waiting to join, because the member will be a learner only briefly. Do the same during
       // the final repair.
       const isAlert = ledger.isUnderFaults() ? this.replica.status().role === "waiting" : ledger.phase !== "faults";
