@@ -72,9 +72,10 @@ export class Releases {
       initial: () => ({ ...store.initial(), schema: version }),
       apply: (state, command, context) => {
         const { schema = 0 } = state as Additions;
+        const groupVersion = version > 0 ? context.version : 0;
         const details = (): string =>
-          `code of version ${version} applies a command at version ${context.version} to a state of version ${schema}`;
-        host.always(schema === context.version && schema <= version, "replica-versions", details);
+          `code of version ${version} applies a command at version ${groupVersion} to a state of version ${schema}`;
+        host.always(schema === groupVersion && schema <= version, "replica-versions", details);
         const { probe } = command as { readonly probe?: number };
         if (probe === undefined) return store.apply(state, command, context);
         return this.#probe(state as Additions, probe, throwsForProbes) as Result;

@@ -66,10 +66,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "crdt-tree-remove": {
     subject: catalogued("DECL-1"),
-    cause: [
-      /makes .*: move t2 under t0/,
-      /n1 refuses \(unknown-member\) the call to remove t2.*<- first wrong step/,
-    ],
+    cause: [/makes .*: move t2 under t0/, /n1 refuses \(unknown-member\) the call to remove t2.*<- first wrong step/],
   },
   "crdt-register-delta-omits-sibling": {
     subject: catalogued("CTX-1"),
@@ -81,11 +78,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "crdt-snapshot-counts-too-much": {
     subject: catalogued("DUR-2"),
-    cause: [
-      /n3 writes .*snapshot-2/,
-      "n3 merges n1#1/1",
-      /n3 counts n1#1\/1 as synced, but .*<- first wrong step/,
-    ],
+    cause: [/n3 writes .*snapshot-2/, "n3 merges n1#1/1", /n3 counts n1#1\/1 as synced, but .*<- first wrong step/],
   },
   "crdt-snapshot-empty": {
     subject: subjects.onPatched("crdt-counters"),
@@ -105,12 +98,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "crdt-journal-not-loaded": {
     subject: subjects.onPatched("crdt-maps"),
-    cause: [
-      /n3 merges .*shows 5/,
-      "n3 restarts",
-      /n3 loads .*shows 2/,
-      /shows 2, expected 5.*<- first wrong step/,
-    ],
+    cause: [/n3 merges .*shows 5/, "n3 restarts", /n3 loads .*shows 2/, /shows 2, expected 5.*<- first wrong step/],
   },
   "membership-silent-eviction": {
     subject: catalogued("PUB-27"),

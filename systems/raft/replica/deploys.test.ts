@@ -50,6 +50,12 @@ test("the group moves to the lowest version of its voters, and migrates once for
     expect(await read(hosts, "n3")).toBe(103);
   }));
 
+test("without a version, an optional third parameter of apply keeps its default", () =>
+  withHosts(GROUP, async (hosts) => {
+    await hosts.start(THREE, { apply: (state, amount, factor = 2) => (state.total += amount * factor) }, true);
+    expect(await hosts.add("n1", 3)).toBe(6);
+  }));
+
 test("a new group starts at its founders' version, without a migration", () =>
   withHosts(GROUP, async (hosts) => {
     await hosts.start(THREE, { ...release(2), initial: () => ({ total: 1 }) }, true);
