@@ -33,7 +33,6 @@ type Definition<State, Command> = Pick<
   ReplicaOptions<State, Command, unknown>,
   "initial" | "apply" | "stateCodec" | "version" | "upgrade"
 >;
-type Unversioned<State, Command> = { apply(state: State, command: Command, context?: never): unknown };
 type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };
 
 const OPENING_BRACE = 0x7b;
@@ -144,12 +143,9 @@ export class Machine<State, Command> implements StateMachine {
   /** Calls the user's `apply` for one command. */
   #execute({ index }: Entry, command: Command): Outcome {
     try {
-      const definition = this.#definition;
       // Without `version`, the function may have an optional third parameter of its own, which must keep its default.
-      const result =
-        definition.version === undefined
-          ? (definition as Unversioned<State, Command>).apply(this.state, command)
-          : definition.apply(this.state, command, this.versions.context);
+      const context = this.#definition.version === undefined ? undefined : this.versions.context;
+      const result = this.#definition.apply(this.state, command, context!);
       if (this.isCurrent) this.throws.countSuccess();
       return { result };
     } catch (error) {
