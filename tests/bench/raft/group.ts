@@ -78,7 +78,7 @@ export class Group {
       measures: this.#measures,
       port: this.portOf(name),
       group: isClusterFirst ? { members: FOUNDERS, canChange: true } : { join: FOUNDERS },
-      host: { name, directory: path.join(this.#folder, name), peers, isClusterFirst },
+      host: { name, directory: path.join(this.#folder, name), peers, isClusterFirst, incarnation: 1 },
     };
     const words = [path.join(import.meta.dirname, "member.mjs"), JSON.stringify(config)];
     this.#children.push(spawn(process.execPath, words, { stdio: "ignore" }));
