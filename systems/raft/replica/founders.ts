@@ -117,7 +117,8 @@ async function beginFounding(host: DiskHost, start: Start): Promise<Identity> {
     throw new UntrustedDiskError(
       origin === FROM_INITIAL
         ? "Its disk holds no member of the group."
-        : "Its disk holds no member of the group, and options.restore founds one only with isClusterFirst.",
+        : "Its disk holds no member of the group, and options.restore founds one only with isClusterFirst. " +
+            "That flag counts only at the first start of a host's directory, so repeat a restore in a new directory.",
     );
   start.onFounding();
   const fresh = { origin, count: members.length, promised: 0, accepted: 0, nonce: 0 };
