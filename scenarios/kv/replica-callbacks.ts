@@ -4,11 +4,12 @@
  */
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
-import { type AppliedEvent, type Replica, ReplicaError, type ReplicaOptions } from "../../systems/raft/index.ts";
+import { type AppliedEvent, type Replica, ReplicaError } from "../../systems/raft/index.ts";
+import type { GivenOptions } from "../../systems/raft/replica/options.ts";
 import { jsonState } from "../../systems/raft/replica-json.ts";
 import type { Ledger } from "./replica-ledger.ts";
 
-type Definition<State, Command, Result> = Pick<ReplicaOptions<State, Command, Result>, "apply" | "stateCodec">;
+type Definition<State, Command, Result> = Pick<GivenOptions<State, Command, Result>, "apply" | "stateCodec">;
 /** A call of `apply`: its command as JSON, and the state object that it changed. A snapshot replaces that object. */
 type Applied = { readonly command: string; readonly state: unknown };
 

@@ -8,7 +8,8 @@
 import type { Eventually } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
-import { type Replica, ReplicaError, type ReplicaOptions } from "../../systems/raft/index.ts";
+import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
+import type { GivenOptions } from "../../systems/raft/replica/options.ts";
 import type { Ledger } from "./replica-ledger.ts";
 
 /** The fields that the releases add to the store's state. */
@@ -19,7 +20,7 @@ type Additions = {
   thrown?: string;
 };
 type Definition<State, Command, Result> = Pick<
-  ReplicaOptions<State, Command, Result>,
+  GivenOptions<State, Command, Result>,
   "initial" | "apply" | "version" | "upgrade"
 >;
 

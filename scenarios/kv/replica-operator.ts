@@ -100,7 +100,9 @@ class Operator<State, Command, Result> {
     this.#hasSizeLimit = raft.snapshotBytesMax !== undefined;
     const callbacks = new Callbacks<State, Command, Result>(host, this.#ledger, this.#random);
     const release = this.#ledger.releases.definitionFor(host, this.#options, this.#random);
-    const replica = await startReplica(host, callbacks.wrap({ ...this.#options, ...release, ...group, raft }));
+    const options = callbacks.wrap({ ...this.#options, ...release, ...group, raft });
+    // The run decides whether this release has a version, so the compiler cannot choose an overload.
+    const replica = await startReplica(host, options as ReplicaOptions<State, Command, Result>);
     callbacks.attach(replica);
     this.replica = replica;
     this.#open = new Set();

@@ -8,7 +8,7 @@ export type { ReplicaMember } from "./replica/group.ts";
 export type { MemberHealth, ReplicaHealth } from "./replica/health.ts";
 export type { ReplicaStatus } from "./replica/notices.ts";
 export { type BackupOptions, backUpFolder } from "./replica/offline-backup.ts";
-export { type JoinOptions, REPLICA_DEFAULTS, type ReplicaOptions } from "./replica/options.ts";
+export { type JoinOptions, REPLICA_DEFAULTS, type ReplicaOptions, type VersionOptions } from "./replica/options.ts";
 export type { AppliedEvent } from "./replica/watchers.ts";
 export type { ApplyContext } from "./replica/versions.ts";
 export type { StateCodec } from "./replica-json.ts";

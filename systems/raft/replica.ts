@@ -13,7 +13,13 @@ import type { ReplicaMember } from "./replica/group.ts";
 import { healthOf, type ReplicaHealth } from "./replica/health.ts";
 import { HOST_ENDED, Member } from "./replica/member.ts";
 import type { ReplicaStatus } from "./replica/notices.ts";
-import { type JoinOptions, type ReplicaOptions, settingsOf } from "./replica/options.ts";
+import {
+  type GivenOptions,
+  type JoinOptions,
+  type ReplicaOptions,
+  type WithVersion,
+  settingsOf,
+} from "./replica/options.ts";
 import type { AppliedEvent } from "./replica/watchers.ts";
 
 /** One member of a replicated state machine. Any member accepts commands, reads and membership changes. */
@@ -121,6 +127,13 @@ export type Replica<State, Command, Result> = {
   stop(): Promise<void>;
 };
 
+/** Starts a member whose state machine declares a version, so that a changed `apply` can be deployed safely. */
+export function startReplica<State, Command, Result>(
+  host: Host,
+  options:
+    | WithVersion<ReplicaOptions<State, Command, Result>, State, Command, Result>
+    | WithVersion<JoinOptions<State, Command, Result>, State, Command, Result>,
+): Promise<Replica<State, Command, Result>>;
 /**
  * Starts a member of a replicated state machine: recovers its state from the host's disk, and joins its group. It also
  * resolves if the member cannot participate yet, and `status()` then gives the reason.
@@ -143,9 +156,13 @@ export type Replica<State, Command, Result> = {
  * };
  * ```
  */
-export async function startReplica<State, Command, Result>(
+export function startReplica<State, Command, Result>(
   host: Host,
   options: ReplicaOptions<State, Command, Result> | JoinOptions<State, Command, Result>,
+): Promise<Replica<State, Command, Result>>;
+export async function startReplica<State, Command, Result>(
+  host: Host,
+  options: GivenOptions<State, Command, Result>,
 ): Promise<Replica<State, Command, Result>> {
   const settings = settingsOf(host, options);
   demandTransport(host, settings);

@@ -26,7 +26,7 @@ export type SubmitOptions = CallOptions & {
   readonly sequence?: number | undefined;
 };
 
-export const NO_OPTIONS: CallOptions = {};
+export const NO_OPTIONS: CallOptions = Object.freeze({});
 const CLIENT_LENGTH_MAX = 128;
 
 /**

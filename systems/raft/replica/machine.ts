@@ -20,7 +20,7 @@ import type { CallOptions, SubmitOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { applyPartEntry, ENVELOPE_VERSION, hasMagic, loadParts, MAGIC, type Part, unwrap, wrap } from "./envelope.ts";
 import { GroupRecord, RESTORED_RECORD } from "./group-record.ts";
-import type { ReplicaOptions } from "./options.ts";
+import type { GivenOptions } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
 import { Sessions } from "./sessions.ts";
@@ -30,7 +30,7 @@ import { Versions } from "./versions.ts";
 import { Watchers } from "./watchers.ts";
 
 type Definition<State, Command> = Pick<
-  ReplicaOptions<State, Command, unknown>,
+  GivenOptions<State, Command, unknown>,
   "initial" | "apply" | "stateCodec" | "version" | "upgrade"
 >;
 type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };

@@ -25,7 +25,7 @@ import { Group, type GroupMember, NO_SURVEY } from "./group.ts";
 import type { Facts } from "./hello.ts";
 import { Machine } from "./machine.ts";
 import { Notices, type ReplicaStatus } from "./notices.ts";
-import type { ReplicaOptions, Settings } from "./options.ts";
+import type { GivenOptions, Settings } from "./options.ts";
 import { Polls } from "./polls.ts";
 import { type Requester, Requests } from "./requests.ts";
 import { firstRoster } from "./roster.ts";
@@ -69,7 +69,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   #closed: Promise<void> | null = null;
   #isClosed = false;
 
-  constructor(host: Host, settings: Settings, options: Omit<ReplicaOptions<State, Command, unknown>, "members">) {
+  constructor(host: Host, settings: Settings, options: GivenOptions<State, Command, unknown>) {
     this.#host = host;
     this.#settings = settings;
     this.#absence = { role: "refused", problem: "This member stays out of the cluster. Its disk has failed." };

@@ -9,12 +9,12 @@ import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls, ReplicaError } from "./calls.ts";
 import { readGroup } from "./founders.ts";
 import { Machine } from "./machine.ts";
-import { type ReplicaOptions, type Settings, settingsOf } from "./options.ts";
+import { type GivenOptions, type Settings, settingsOf } from "./options.ts";
 
 /** The options of `backUpFolder`: those of `startReplica` that define the state machine, and the folder. */
 export type BackupOptions<State, Command, Result> = Omit<
-  ReplicaOptions<State, Command, Result>,
-  "members" | "canChange" | "port" | "timeoutUs" | "raft" | "restore"
+  GivenOptions<State, Command, Result>,
+  "members" | "join" | "canChange" | "port" | "timeoutUs" | "raft" | "restore"
 >;
 
 /**

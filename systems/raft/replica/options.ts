@@ -42,20 +42,9 @@ export type ReplicaOptions<State, Command, Result> = {
   /**
    * Applies a command by changing the state in place, and returns a result. It must be synchronous and deterministic,
    * so put times and random values in the command. If it throws, its earlier changes remain, so validate the command
-   * first. The third argument, which has the group's version, is passed only if the option `version` is set.
+   * first.
    */
-  readonly apply: (state: State, command: Command, context: ApplyContext) => Result;
-  /**
-   * The version of this code's state machine, an integer up to 65535. Raise it whenever `apply` changes its behaviour.
-   * The group moves to a version once all voters have it, and a member with a lower version then stops serving. See
-   * docs/simulation/deploying.md. Default: 0.
-   */
-  readonly version?: number;
-  /**
-   * Converts the state in place from version `to - 1` to version `to`, at the log entry with which the group moves. It
-   * must be synchronous and deterministic, and the leader first tries it on a copy. It requires `version`.
-   */
-  readonly upgrade?: (state: State, to: number) => void;
+  readonly apply: (state: State, command: Command) => Result;
   /**
    * Serializes a state that is not JSON data. A decoded state must behave like its original. Beyond JSON, the default
    * codec preserves objects that `apply` has put in several places, objects without a prototype, `undefined` and -0.
@@ -101,6 +90,35 @@ export type JoinOptions<State, Command, Result> = Omit<
    */
   readonly join: readonly string[];
 };
+
+/** The options that `startReplica` and `backUpFolder` take for a state machine that declares a version. */
+export type VersionOptions<State, Command, Result> = {
+  /**
+   * The version of this code's state machine, an integer up to 65535. Raise it whenever `apply` changes its behaviour.
+   * The group moves to a version once all voters have it, and a member with a lower version then stops serving. See
+   * docs/simulation/deploying.md. Code without this option has version 0.
+   */
+  readonly version: number;
+  /**
+   * Converts the state in place from version `to - 1` to version `to`, at the log entry with which the group moves. It
+   * must be synchronous and deterministic, and the leader first tries it on a copy.
+   */
+  readonly upgrade?: (state: State, to: number) => void;
+  /** Applies a command, like the `apply` of ReplicaOptions. Its third argument has the group's version. */
+  readonly apply: (state: State, command: Command, context: ApplyContext) => Result;
+};
+
+/** The type `Options` for a state machine that declares a version. */
+export type WithVersion<Options, State, Command, Result> = Omit<Options, "apply"> &
+  VersionOptions<State, Command, Result>;
+
+/** The options of `startReplica` as the library reads them: a version may be declared or not. */
+export type GivenOptions<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "apply" | "members"> &
+  Partial<VersionOptions<State, Command, Result>> &
+  Pick<VersionOptions<State, Command, Result>, "apply"> & {
+    readonly members?: readonly string[];
+    readonly join?: readonly string[];
+  };
 
 /** The default Raft options of `startReplica`. The transport "connections" is TCP. */
 export const REPLICA_DEFAULTS: RaftOptions = {
@@ -160,13 +178,9 @@ const NAME_LENGTH_MAX = 255;
 /** Validates the options of `startReplica`, and fills in the defaults. Throws RangeError for invalid options. */
 export function settingsOf<State, Command, Result>(
   host: Host,
-  given: ReplicaOptions<State, Command, Result> | JoinOptions<State, Command, Result>,
+  options: GivenOptions<State, Command, Result>,
 ): Settings {
-  demand(Object(given) === given, "options", "an object", given);
-  const options: typeof given &
-    Partial<Pick<ReplicaOptions<State, Command, Result>, "members" | "restore">> & {
-      readonly join?: readonly string[];
-    } = given;
+  demand(Object(options) === options, "options", "an object", options);
   const isJoining = options.join !== undefined;
   demandLike("options", options, { [isJoining ? "join" : "members"]: [""], initial: Function, apply: Function });
   const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
