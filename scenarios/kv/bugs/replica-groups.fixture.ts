@@ -66,7 +66,7 @@ export const witnessRaft22: Witness = witnessOf("dropped-notice", {}, async (hos
     it.subscribe(({ role, problem }) => notices.push(problem === null ? role : `${role} with a problem`));
     return it.stop();
   });
-  return [notices, ["follower", "follower with a problem", "stopped with a problem"]];
+  return [notices, ["follower", "stopped with a problem"]];
 });
 
 export const witnessRaft23: Witness = witnessOf("stolen-notice", {}, async (hosts) => {
