@@ -93,7 +93,7 @@ export type OpenedStorage = {
   readonly entries: readonly Entry[];
 };
 
-const IDENTITY_NAME = "identity";
+export const IDENTITY_NAME: string = "identity";
 const IDENTITY_BYTES = 6;
 const FIRST: RecoveredState = {
   hardState: { term: 0, vote: 0, commit: 0 },

@@ -19,7 +19,7 @@ import { FROM_INITIAL, GROUP_ID, type GroupId } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
 import { segmentOf, UntrustedDiskError } from "../recovery.ts";
 import { decodeImage } from "../snapshot-image.ts";
-import { readOwner, verifyStorage } from "../storage.ts";
+import { IDENTITY_NAME, readOwner, verifyStorage } from "../storage.ts";
 import { BALLOT, type Ballot } from "./hello.ts";
 
 /** The contents of the file `founders`. A folder of release 0.10.0 has neither `group` nor `ballot`. */
@@ -137,6 +137,8 @@ export async function readGroup(host: DiskHost, folder: string): Promise<GroupId
   if (file === undefined || file?.ballot != null) return undefined;
   if (file?.group != null) return file.group;
   const names = (await listFolder(host.disk, folder)) ?? [];
+  // An interrupted erasure can leave segments behind. Without an id and a list of founders, they belong to no member.
+  if (file === null && !names.includes(IDENTITY_NAME)) return undefined;
   return names.some((name) => segmentOf(name) !== null) ? null : undefined;
 }
 

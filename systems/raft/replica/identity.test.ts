@@ -213,3 +213,17 @@ test("three of five founders can remove the other two, once a leader has seen al
     for (const name of ["n4", "n5"]) expect(await hosts.on("n1", (it) => it.removeMember(name))).toBe(undefined);
     expect(hosts.membersAt("n1")).toBe("n1 n2 n3");
   }));
+
+test("a folder whose erasure was interrupted is not taken for the disk of another group", () =>
+  withHosts(GROUP, async (hosts) => {
+    await hosts.start(THREE, {}, true);
+    await hosts.add("n1", 1);
+    await hosts.on("n3", async (counter, { disk }) => {
+      await counter.stop();
+      for (const name of ["identity", "founders"]) await disk.unlink(`/raft/${name}`);
+      await disk.syncDir("/raft");
+    });
+    await hosts.start(["n3"]);
+    expect(await hosts.on("n1", (it) => it.replaceMember("n3"))).toBeUndefined();
+    expect(await read(hosts, "n3")).toBe(1);
+  }));
