@@ -83,7 +83,12 @@ describe.each(["e67b4ad", "5faf6ad"])("the files of %s", (release) => {
     expect(page.operations).toHaveLength(3);
     expect(page.records.event).toHaveLength(read(`${FAILURE}/trace.jsonl`).trim().split("\n").length);
     expect(new Board("store").campaigns()).toMatchObject([
-      { state: "ended", damage: null, scenarios: [{ runs: 2, failed: 1, unknown: 1 }], tasks: [{ state: "kept" }] },
+      {
+        state: "ended",
+        damage: null,
+        scenarios: [{ runs: 2, failed: 1, unknown: 1 }],
+        failureRows: [{ state: "kept" }],
+      },
     ]);
   });
 
