@@ -162,6 +162,14 @@ const CORRECTIONS = {
       hasEdition010: 'The edition "0.10" has its own checks and draws. Otherwise it runs as "0.9" does.',
     },
   },
+  hasFixes011: {
+    release: "0.11.0",
+    isCommon: true,
+    behaviours: {
+      // Behaviours of workloads.
+      hasEdition011: 'The edition "0.11" has its own checks and draws. Otherwise it runs as "0.10" does.',
+    },
+  },
 } as const;
 
 type Corrections = typeof CORRECTIONS;

@@ -113,7 +113,7 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
    * runs are small. "0.9" also requires calls to end and writes to work again after faults, reorders file calls, and
    * varies the length of values. "0.10" also calls a library in the tick in which it was created.
    */
-  readonly edition?: "0.8" | "0.9" | "0.10";
+  readonly edition?: "0.8" | "0.9" | "0.10" | "0.11";
   /**
    * The approximate number of calls that each participant makes in every run. The chaos phase is scaled to match, and
    * no run adds extra load or thousands of operations at once. Default: the workload's usual number; with an `edition`,

@@ -86,11 +86,17 @@ const EDITION_010: Edition = {
   startsOnDemand: true,
 };
 
+const EDITION_011: Edition = {
+  ...EDITION_010,
+  requires: "hasEdition011",
+};
+
 /** The editions by name, oldest first. */
 export const EDITIONS: { readonly [name: string]: Edition } = {
   "0.8": EDITION_08,
   "0.9": EDITION_09,
   "0.10": EDITION_010,
+  "0.11": EDITION_011,
 };
 
 export const NEWEST_EDITION: string = Object.keys(EDITIONS).at(-1)!;
