@@ -89,7 +89,11 @@ export function environmentOf(setup: RunSetup): Omit<ControlOptions, "engine"> {
     callSite: callSites(),
     isDeepChecking: options.isDeepChecking ?? false,
     isBuggified: settings.isBuggified,
-    behaviours: carrying(options.worldBehaviours ? { ...behaviours, ...options.worldBehaviours } : behaviours),
+    behaviours: carrying({
+      ...behaviours,
+      ...(scenario.hasStrictServers === true && behaviours.hasEdition011 && { hasStrictServers: true }),
+      ...options.worldBehaviours,
+    }),
     copyingPerMillion: behaviours.copiesBuffers ? (scenario.copyingRunsPerMillion ?? 1_000_000) : 0,
     loopStepsMax: behaviours.findsStuck ? (limits.loopStepsMax ?? LOOP_STEPS_MAX) : null,
     points: pointsOf(setup),

@@ -415,6 +415,11 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   /** If true, a datagram that UDP or its codec cannot carry fails the run. By default it only causes a warning. */
   readonly hasProductionLimits?: boolean;
   /**
+   * If true, Seedbed's servers, such as Redis and RabbitMQ, behave as with the edition "0.11" of a workload
+   * (docs/reference/editions.md#edition-010). Default: false.
+   */
+  readonly hasStrictServers?: boolean;
+  /**
    * The number of runs per million that copy datagrams and the data of file writes. Default: all. The other runs are
    * faster, but their hosts share memory, so the system must change no message that it has sent or received.
    */

@@ -158,6 +158,7 @@ export function application(definition: Application): Scenario {
       return { ...rest, monitors: [...(rest.monitors ?? []), watchLostUpdates(control, whole, layout, flows)] };
     },
     aimsFaults: whole.aimsFaults ?? false,
+    hasStrictServers: whole.edition !== undefined,
     routes,
     // A monitor may check nothing without making the campaign unknown. The route report and `mustTest` already report
     // what was not tested.

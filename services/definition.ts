@@ -149,6 +149,8 @@ export type Job = {
 export type Application = {
   readonly name: string;
   readonly title?: string;
+  /** Makes the servers as strict as in a workload of this edition (docs/reference/editions.md#edition-010). */
+  readonly edition?: "0.11";
   readonly hosts: { readonly [name: string]: ServerHost | ProgramHost };
   /**
    * Scripts and `.sql` files to run once, in order, before any program starts. Scripts get the `env` and

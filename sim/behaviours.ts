@@ -182,7 +182,10 @@ export type Behaviour = { [Name in SettingName]: keyof Corrections[Name]["behavi
  * Says which release-dependent behaviours are on in a run. A behaviour is off only in a stored repro from an earlier
  * release, or if the scenario does not declare its setting.
  */
-export type Behaviours = { readonly [Name in Behaviour]: boolean };
+export type Behaviours = { readonly [Name in Behaviour]: boolean } & {
+  /** The scenario's field of this name, if the run has `hasEdition011`. Only a world and its hosts carry it. */
+  readonly hasStrictServers?: true;
+};
 
 /** The declarations of settings that are true in every new run, and false in a stored repro that lacks them. */
 type Declarations = {

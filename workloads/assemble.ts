@@ -135,6 +135,7 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     name: parts.workload.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`),
     ...(named && { nodeNames: named.map(([name]) => name) }),
     ...(isCluster && { nodesAreClients: true }),
+    ...(edition.hasStrictServers && { hasStrictServers: true }),
     node: (name, { nodes }) => {
       const program = (programs.get(name) ?? common)?.({ peers: others(nodes, name), servers: nodes });
       return program === undefined ? () => {} : Object.assign((host: Host) => program(viewed(host, false)), program);

@@ -36,6 +36,8 @@ export type Edition = CallChecks & {
   readonly variesLengths: boolean;
   /** If true, in some runs a participant is loaded only when its first call arrives. */
   readonly startsOnDemand: boolean;
+  /** The value of the scenario's field `hasStrictServers`. */
+  readonly hasStrictServers: boolean;
 };
 
 const NO_EDITION: Edition = {
@@ -55,6 +57,7 @@ const NO_EDITION: Edition = {
   variesLengths: false,
   blamesEarlyMistakes: false,
   startsOnDemand: false,
+  hasStrictServers: false,
 };
 
 const EDITION_08: Edition = {
@@ -89,6 +92,7 @@ const EDITION_010: Edition = {
 const EDITION_011: Edition = {
   ...EDITION_010,
   requires: "hasEdition011",
+  hasStrictServers: true,
 };
 
 /** The editions by name, oldest first. */

@@ -36,6 +36,7 @@ const OWN = [
   "settings",
   "limits",
   "hasProductionLimits",
+  "hasStrictServers",
   "copyingRunsPerMillion",
   "checksLeaks",
   "aimsFaults",
@@ -137,6 +138,7 @@ export function compose(composition: Definition): Scenario {
     uncaughtIsFailure: scenarios.some((it) => it.uncaughtIsFailure !== false),
     copyingRunsPerMillion: Math.max(...scenarios.map((it) => it.copyingRunsPerMillion ?? 1_000_000)),
     hasProductionLimits: scenarios.some((it) => it.hasProductionLimits === true),
+    hasStrictServers: scenarios.some((it) => it.hasStrictServers === true),
     checksLeaks: scenarios.some((it) => it.checksLeaks)
       ? (context) => {
           const all = parts.map((part) => resourceBounds(part.scenario, part.context(context)));

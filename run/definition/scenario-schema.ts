@@ -119,6 +119,7 @@ const scenarioSchema = z.strictObject({
   groups: anyFunction.optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),
+  hasStrictServers: z.boolean().optional(),
   copyingRunsPerMillion: z.number().int().min(0).max(1_000_000).optional(),
   checksLeaks: z
     .union(

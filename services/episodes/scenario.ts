@@ -87,6 +87,7 @@ function runsOf(
   const shared: Omit<Scenario, "operations"> = {
     name: random.name,
     title: random.title,
+    hasStrictServers: random.hasStrictServers === true,
     settings: {
       ...random.settings,
       clients: { kind: "choice", of: [1], about: "number of clients" },
