@@ -172,7 +172,7 @@ export function openTransport(host: Host, init: RaftNodeInit, onMessage: (messag
   const port = addressOf(id)?.port;
   if (port === undefined) throw new RangeError(`Node ${id} is not a member of its own cluster.`);
   const connect = options.transport === "datagrams" ? datagramTransport : connectionTransport;
-  return connect({ host, cluster: options.cluster, port, addressOf, onMessage });
+  return connect({ host, cluster: options.cluster, port, heartbeatUs: options.heartbeatUs, addressOf, onMessage });
 }
 
 function repairOf(host: Host, init: RaftNodeInit): Pick<StorageInit, "repair"> {

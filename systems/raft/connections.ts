@@ -5,12 +5,16 @@
  * A broken connection is reopened with exponential backoff, up to `RECONNECT_US_MAX`. Messages for a peer that is not
  * connected, or whose send buffer is full, are dropped: Raft resends what matters, and stale messages should not
  * accumulate.
+ *
+ * On a slow link, one large message can take longer than an election timeout, and heartbeats wait behind it. While its
+ * bytes keep arriving, the receiver therefore repeats an earlier message of the same leader at the heartbeat interval.
+ * Raft tolerates duplicates. The follower resets its election timer and replies, so the leader keeps its quorum too.
  */
 import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import { raftCodec } from "./codec.ts";
-import type { Envelope, NodeId } from "./message.ts";
+import type { Envelope, Message, NodeId } from "./message.ts";
 import { envelopeOf, receive, type Transport, type TransportInit } from "./transport.ts";
 
 const CONNECT_TIMEOUT_US = 200_000;
@@ -62,12 +66,25 @@ export function connectionTransport(init: TransportInit): Transport {
 }
 
 function receiveFrames(init: TransportInit, connection: Connection, onClosed: () => void): ConnectionHandlers {
+  const { clock } = init.host;
   const reader = new StreamFrames();
+  let repeatable: Envelope | null = null;
+  let deliveredUs = 0;
+  const deliver = (envelope: Envelope): void => {
+    deliveredUs = clock.monotonicUs();
+    if (isBetterToRepeat(envelope.message, repeatable?.message)) repeatable = envelope;
+    receive(init, envelope);
+  };
   return {
     sync: true,
     onData: (bytes) => {
       try {
-        for (const payload of reader.push(bytes)) receive(init, raftCodec.decode(payload));
+        const payloads = reader.push(bytes);
+        for (const payload of payloads) deliver(raftCodec.decode(payload));
+        if (payloads.length === 0 && repeatable !== null && clock.monotonicUs() - deliveredUs >= init.heartbeatUs) {
+          init.host.mark("raft.slow-message");
+          deliver(repeatable);
+        }
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
         // Reset the connection, because the start of the next frame is unknown after corrupt data.
@@ -78,6 +95,14 @@ function receiveFrames(init: TransportInit, connection: Connection, onClosed: ()
     onEnd: () => connection.end(),
     onClose: onClosed,
   };
+}
+
+/**
+ * Returns true if `message` should replace `current` as the message to repeat. That is the leader's latest append, or a
+ * heartbeat if its term has had no append. The reply to a heartbeat could make the leader send the large message again.
+ */
+function isBetterToRepeat(message: Message, current: Message | undefined): boolean {
+  return message.kind === "append" || (message.kind === "heartbeat" && message.term !== current?.term);
 }
 
 /** The outgoing connection to one peer. It is connected, connecting, or waiting to reconnect. */

@@ -25,10 +25,12 @@ export type Transport = {
 };
 
 export type TransportInit = {
-  readonly host: Pick<Host, "net" | "timers" | "mark" | "random">;
+  readonly host: Pick<Host, "net" | "clock" | "timers" | "mark" | "random">;
   /** The id of the Raft group. Messages with another id are dropped. */
   readonly cluster: number;
   readonly port: number;
+  /** The time between a leader's heartbeats. */
+  readonly heartbeatUs: number;
   /** Returns a member's address, or undefined if it is unknown. */
   readonly addressOf: (id: NodeId) => Address | undefined;
   /**

@@ -142,7 +142,7 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
     ...(founding === null ? {} : { firstState: founding.firstState }),
     ...(founding?.firstImage === undefined ? {} : { firstImage: founding.firstImage }),
     isNew: !identity.hasLog,
-    transport: (onMessage) => peers.transport(onMessage),
+    transport: (onMessage) => peers.transport(settings.raft.heartbeatUs, onMessage),
     onRefused: (reason) => {
       throw damaged(reason);
     },

@@ -62,8 +62,8 @@ export class PeerPort {
    * Returns Raft's transport, in whose addresses the port number is the member id. No message arrives before `listen`
    * is called.
    */
-  transport(onMessage: (message: RaftMessage) => void): Transport {
-    const { timers, random, net: real } = this.#host;
+  transport(heartbeatUs: number, onMessage: (message: RaftMessage) => void): Transport {
+    const { clock, timers, random, net: real } = this.#host;
     const net: Net = {
       open: (options) => real.open(options),
       listen: (port, accept) => {
@@ -84,8 +84,9 @@ export class PeerPort {
         })),
     };
     const { cluster, id } = this.#init.identity;
-    const host = { net, timers, random, mark: (name: string) => this.#host.mark(name) };
-    return connectionTransport({ host, cluster, port: id, addressOf: (port) => ({ host: "", port }), onMessage });
+    const host = { net, clock, timers, random, mark: (name: string) => this.#host.mark(name) };
+    const addressOf = (port: NodeId) => ({ host: "", port });
+    return connectionTransport({ host, cluster, port: id, heartbeatUs, addressOf, onMessage });
   }
 
   /** Opens a connection for calls to a member. Resolves with null if the member cannot be reached. */

@@ -132,6 +132,7 @@ export class Port {
       host: this.#host,
       cluster: raft.cluster,
       port,
+      heartbeatUs: raft.heartbeatUs,
       addressOf: (route): Address => ({ host: this.#routes[route]!, port }),
       onMessage: (message, group) => this.#receive(message, group ?? null, onMessage),
     });
