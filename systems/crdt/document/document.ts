@@ -25,6 +25,11 @@ import { States, type Watcher } from "./states.ts";
 
 export type DocumentOptions = {
   /**
+   * The format of the bytes that the document writes. Releases up to 0.10.0 read only format 1. A document that has
+   * received format 2 writes it from then on, whatever this option says. Default: 1.
+   */
+  readonly format?: 1 | 2;
+  /**
    * Maximum total size in bytes of the recent updates that the document keeps and includes in saves. A peer that is
    * further behind receives the whole document. Default: 65,536.
    */
@@ -114,22 +119,30 @@ export class CrdtDocument<F extends RecordFields> {
    * @throws {TypeError} If `type` is not a `crdtRecord`, a field's type has no editor, or an option is unknown.
    * @throws {CrdtError} With the code "out-of-range" if `logBytesMax` is not an integer from 0.
    */
-  constructor(type: RecordType<F>, { logBytesMax = 65_536, random, earlier = [], ...rest }: DocumentOptions = {}) {
+  constructor(type: RecordType<F>, options: DocumentOptions = {}) {
+    const { format = 1, logBytesMax = 65_536, random, earlier = [], ...rest } = options;
     if (type?.fields === undefined) throw new TypeError("A document needs the result of crdtRecord({ … }).");
     for (const name of Object.keys(rest))
-      throw new TypeError(`"${name}" is no option: use logBytesMax, random or earlier.`);
+      throw new TypeError(`"${name}" is no option: use format, logBytesMax, random or earlier.`);
+    if (format !== 1 && format !== 2) throw new TypeError(`The option "format" is ${shown(format)}, expected 1 or 2.`);
     assertWhole(logBytesMax, 0, "logBytesMax");
     // biome-ignore lint/style/noRestrictedGlobals: A browser has no Host. Simulated programs pass `random`.
     const name = random ? new Uint8Array(6).map(() => random.uint32()) : crypto.getRandomValues(new Uint8Array(6));
     this.#actor = btoa(String.fromCharCode(...name));
     this.#type = withAnyClock(type) as RecordType;
     this.#schema = new Schema(this.#type, earlier);
+    this.#schema.format = format;
     this.#shape = shapeOf(this.#type);
     this.#log = new ChangeLog(logBytesMax);
     this.#states = new States(this.#type);
     this.fields = editorOf(this.#place()) as Editors<F>;
     attachInternals(this, {
-      committed: new Place(this.#shape, { actor: this.#actor, state: this.#states.committed.state, emit: () => {} }),
+      committed: new Place(this.#shape, {
+        actor: this.#actor,
+        state: this.#states.committed.state,
+        format: () => this.format,
+        emit: () => {},
+      }),
       recorders: this.#recorders,
       isUpdating: () => this.#states.isUpdating,
       update: (edit, origin) => this.#atomically(() => edit(this.#place({ editsHidden: true })), origin),
@@ -148,6 +161,11 @@ export class CrdtDocument<F extends RecordFields> {
     const document = new CrdtDocument(type, options);
     if (!document.receive(saved)) throw new TypeError("These changes need earlier ones. Load the result of save().");
     return document;
+  }
+
+  /** The format in which the document writes now. See the option `format`. */
+  get format(): 1 | 2 {
+    return this.#schema.format;
   }
 
   /** Returns the values of all fields. To read only one, use its editor. */
@@ -183,7 +201,8 @@ export class CrdtDocument<F extends RecordFields> {
       if (isRefused?.()) throw new TypeError(ASYNC_UPDATE);
       this.#atomically(() => this.#edit(op));
     };
-    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden, emit });
+    const format = (): 1 | 2 => this.format;
+    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden, format, emit });
   }
 
   #atomically<R>(work: () => R, origin?: unknown): R {
@@ -310,7 +329,7 @@ export class CrdtDocument<F extends RecordFields> {
       const fields = new Set(merged);
       for (const { ops } of applied) for (const { field } of ops) fields.add(field);
       const changes = merged === null ? encodeChanges(this.#schema, applied) : this.save();
-      event = { fields: [...fields], changes, isLocal };
+      event = { fields: [...fields], changes, isLocal, origin };
     }
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });
   }

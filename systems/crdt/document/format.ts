@@ -20,7 +20,6 @@ export type Snapshot = { readonly version: Clock; readonly heads: Clock; readonl
  */
 export type Save = Snapshot & { readonly log: Encoded[] };
 
-const FORMAT = 1;
 const KIND = { version: 0, changes: 1, snapshot: 2 } as const;
 
 export function changeOf(type: RecordType, dot: Dot, needs: Clock, ops: readonly RecordOp[]): Change {
@@ -95,10 +94,10 @@ function readChange({ type }: Schema, written: RecordType, bytes: Uint8Array): C
   return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes };
 }
 
-function begin({ checksum }: Schema, kind: number): ByteWriter {
+function begin({ checksum, format }: Schema, kind: number): ByteWriter {
   const writer = new ByteWriter();
   writer.skip(CHECKSUM_BYTES);
-  writer.byte(FORMAT);
+  writer.byte(format);
   writer.u32(checksum);
   writer.byte(kind);
   return writer;
@@ -108,8 +107,10 @@ function open(schema: Schema, bytes: Uint8Array | ArrayBuffer): [ByteReader, wri
   if (typeof bytes?.byteLength !== "number") throw new TypeError("Expected a Uint8Array or an ArrayBuffer.");
   const reader = openChecksum(new Uint8Array(bytes));
   const format = reader.byte("the format");
-  if (format !== FORMAT) reader.failBefore(`the document has format ${format}; this library reads format ${FORMAT}.`);
+  if (format !== 1 && format !== 2)
+    reader.failBefore(`the document has format ${format}; this library reads formats 1 and 2.`);
   const written = schema.find(reader.u32());
+  if (written !== null && format === 2) schema.format = 2;
   if (written !== null) return [reader, written];
   return reader.fail(
     `the schema is not ${schema.type.name}. If the writer has more fields, upgrade this application. ` +

@@ -8,7 +8,13 @@ import { copyPlain, type Patch } from "./patch-list.ts";
  * The event that a `subscribe` listener gets: the fields that changed, and the encoded `changes`, which it may store or
  * send to a peer's `receive`.
  */
-export type DocumentEvent<Field = string> = { fields: readonly Field[]; changes: Uint8Array; isLocal: boolean };
+export type DocumentEvent<Field = string> = {
+  fields: readonly Field[];
+  changes: Uint8Array;
+  isLocal: boolean;
+  /** The `origin` option of the `update` or `receive` call that made the change. */
+  origin?: unknown;
+};
 
 /** The event that an `observe` listener gets for one call of `update` or `receive`. */
 export type PatchEvent = {

@@ -29,6 +29,8 @@ const KNOWN_MAX = 1_000;
 export class Schema {
   readonly type: RecordType;
   readonly checksum: number;
+  /** The format in which the document writes. It becomes 2 for good once the document has read that format. */
+  format: 1 | 2 = 1;
   /** A cache of record types by checksum. Null marks a checksum for which the search found no record. */
   readonly #known: Map<number, RecordType | null>;
 
