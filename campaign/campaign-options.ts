@@ -123,6 +123,8 @@ export type CampaignEvent =
       readonly total: number;
       /** Every property that was checked in the run. `line` lists only the properties that are not valid. */
       readonly properties?: RunLine["properties"];
+      /** Set if the campaign has enough failures, and starts no further seed. */
+      readonly isStopping?: true;
     }
   /**
    * Emitted after each replay of a corpus entry, and after each variation of one. An entry has a single `run` event,

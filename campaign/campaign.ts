@@ -256,7 +256,8 @@ export class Campaign {
     const marked = this.#search?.known.mark(task.run, given) ?? given;
     const line = this.#records.write(task, marked, details, this.aggregate.kinds.wants(marked));
     this.#count(task.index, line);
-    this.#options.onEvent?.({ type: "run", line, ...this.#progress, properties });
+    const stopping = this.#hasEnoughFailures && { isStopping: true as const };
+    this.#options.onEvent?.({ type: "run", line, ...this.#progress, properties, ...stopping });
     if (line.verdict !== "failed" || isKnown(line)) return;
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
@@ -274,9 +275,13 @@ export class Campaign {
   }
 
   #stopAtFailures(): void {
+    if (this.#hasEnoughFailures) this.#stop("failures");
+  }
+
+  get #hasEnoughFailures(): boolean {
     const { failuresMax = Number.POSITIVE_INFINITY, scenarios } = this.#options;
-    const areBroken = scenarios.every(({ scenario }) => this.#repeatedError(scenario) !== null);
-    if (this.#failed >= failuresMax || (this.#failed > 0 && areBroken)) this.#stop("failures");
+    const areBroken = (): boolean => scenarios.every(({ scenario }) => this.#repeatedError(scenario) !== null);
+    return this.#failed >= failuresMax || (this.#failed > 0 && areBroken());
   }
 
   #count(index: number, line: RunLine): void {

@@ -274,6 +274,7 @@ export function faultOptions(
     ...(episodes === undefined ? {} : { episodes }),
     ...(clientKinds === undefined ? {} : { clientKinds }),
     ...(spared === undefined ? {} : { spared }),
+    ...(faults.favouredKinds && { favouredKinds: faults.favouredKinds }),
     ...(faults.hasActions && { hasActions: true }),
     killsClients: faults.killsClients ?? false,
   };

@@ -50,7 +50,7 @@ type DiskAction = `disk.${DiskVerb | "mkdir" | "rmdir" | "list" | "syncDir"}`;
 
 type OfHosts = { [A in DiskAction]: { path: string; length: number; ordinal: number; result: string } } & {
   [A in `client.${"invoke" | "ok" | "fail" | "info"}`]: Entry;
-} & { [A in `net.${"refused" | "end" | "drain" | "close" | "reset" | "blackhole"}`]: Connection } & {
+} & { [A in `net.${"refused" | "end" | "drain" | "close" | "reset" | "clean-close" | "blackhole"}`]: Connection } & {
   "host.boot": { incarnation: number; isClusterFirst: boolean; version?: string };
   "host.upgrade": { to: string };
   "host.kill": Crash;

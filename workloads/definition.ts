@@ -65,6 +65,8 @@ export type Survived = {
   readonly participants?: readonly FaultKind[];
   /** Fault kinds to add to the default, such as `{ servers: ["kill"] }` for a server that keeps its data on disk. */
   readonly also?: Pick<Survived, "servers" | "participants">;
+  /** Fault kinds to remove from the default, such as `["clean-close"]` for a system without a proxy. */
+  readonly except?: readonly FaultKind[];
   /** Hosts that faults never target, or for each host the fault kinds that never target it: `{ db: ["kill"] }`. */
   readonly spared?: Spared;
   /**
@@ -203,6 +205,7 @@ const NESTED: { readonly [path: string]: z.ZodRawShape } = {
   faults: {
     ...sides,
     also: z.strictObject(sides).optional(),
+    except: kinds,
     spared: z.unknown().optional(),
     lastingHarmMax: count.optional(),
   },
@@ -275,6 +278,7 @@ function requireKinds(definition: Definition<never>, complain: (path: string, wh
     for (const side of ["servers", "participants"] as const)
       for (const [i, kind] of (named?.[side] ?? []).entries()) {
         const place = `${path}.${side}[${i}]`;
+        if (faults?.except?.includes(kind)) complain(place, `"${kind}" is also in faults.except.`);
         if (kind === "upgrade")
           complain(place, '"upgrade" needs a scenario with an old version (docs/services/upgrades.md).');
         if (side === "participants" && hasServers(definition) && isOnlyForNodes(kind))

@@ -1,6 +1,8 @@
 /** What the newest edition adds, and that it loses nothing of the one before. */
 import { expect, test } from "vitest";
 import { echo, never, outcomeOf, QUICK, SECOND } from "../run/calls/calls.fixture.ts";
+import { resolvePlan } from "../run/resolve.ts";
+import { learnTiming } from "../run/execute.ts";
 import { EDITIONS, editionOf } from "./editions.ts";
 import { keyValue, queue } from "./index.ts";
 
@@ -54,4 +56,35 @@ test("repeatsOnlyAfterFaults fails a visibility timeout that is shorter than a j
   expect((await outcomeWith({})).verdict).toBe("held");
   expect((await outcomeWith(strict)).kinds).toEqual(["at-least-once: a job was handled twice without any fault"]);
   expect((await outcomeWith(strict, [{ kind: "pause", hosts: ["n1"], atUs: 1_000, forUs: 1_000 }])).kinds).toEqual([]);
+});
+
+test("the edition 0.11 closes connections cleanly, and a failure says how to turn that off", async () => {
+  const server = (host) => void host.net.listen(1, (connection) => ({ onData: (bytes) => connection.write(bytes) }));
+  // The bug: only an error ends the wait for the reply.
+  const participant = (host) => ({
+    call: () =>
+      new Promise((resolve, reject) => {
+        const handlers = (connection) => ({ onData: () => resolve(connection.close()), onClose: reject });
+        host.net.connect({ host: "n1", port: 1 }, handlers).then((it) => it.write(Uint8Array.of(1)), reject);
+      }),
+  });
+  const testOf = (more) => echo(never, { edition: "0.11", server, participant, ...more });
+  const has = ({ faults }) => [...faults.kinds, ...faults.clientKinds].includes("clean-close");
+  const others = [{ edition: "0.10" }, { faults: { except: ["clean-close"] } }];
+  expect([{}, ...others].map(testOf).map(has)).toEqual([true, false, false]);
+  expect(() => testOf({ faults: { except: ["kill"], also: { servers: ["kill"] } } })).toThrow("also in faults.except");
+  const { kinds, reason } = await outcomeOf(testOf(), [{ kind: "clean-close", loses: "reply", atUs: 0, forUs: 3e6 }]);
+  expect(kinds[0]).toMatch(/^calls-return/);
+  expect(reason).toContain('faults: { except: ["clean-close"] }');
+});
+
+test("with the edition 0.11, a kind that the test names is in most plans", async () => {
+  const plansWith = async (edition) => {
+    const scenario = await learnTiming(echo(() => 1, { edition, faults: { also: { participants: ["clock-step"] } } }));
+    const plans = Array.from({ length: 30 }, (_, i) =>
+      resolvePlan(scenario, { seed: `${i}`, settings: { hasFaults: true } }),
+    );
+    return plans.filter(({ faults }) => faults.some(({ kind }) => kind === "clock-step")).length;
+  };
+  expect(await plansWith("0.11")).toBeGreaterThan(Math.max(20, await plansWith("0.10")));
 });

@@ -38,6 +38,10 @@ export type Edition = CallChecks & {
   readonly startsOnDemand: boolean;
   /** The value of the scenario's field `hasStrictServers`. */
   readonly hasStrictServers: boolean;
+  /** If true, the default fault kinds include "clean-close". */
+  readonly hasCleanCloses: boolean;
+  /** If true, most plans get additional faults of the kinds that the definition names. */
+  readonly favoursNamedKinds: boolean;
 };
 
 const NO_EDITION: Edition = {
@@ -58,6 +62,8 @@ const NO_EDITION: Edition = {
   blamesEarlyMistakes: false,
   startsOnDemand: false,
   hasStrictServers: false,
+  hasCleanCloses: false,
+  favoursNamedKinds: false,
 };
 
 const EDITION_08: Edition = {
@@ -93,6 +99,8 @@ const EDITION_011: Edition = {
   ...EDITION_010,
   requires: "hasEdition011",
   hasStrictServers: true,
+  hasCleanCloses: true,
+  favoursNamedKinds: true,
 };
 
 /** The editions by name, oldest first. */

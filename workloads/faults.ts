@@ -38,8 +38,9 @@ type Faulted = Pick<
 >;
 
 /** Returns the fault kinds that are injected on participants. */
-export function participantKindsOf({ faults = {}, hasSilentConnections }: Faulted, kills: boolean): FaultKind[] {
-  const usual: readonly FaultKind[] = kills ? [...USUAL_KINDS, "kill"] : USUAL_KINDS;
+export function participantKindsOf(definition: Faulted, kills: boolean): FaultKind[] {
+  const { faults = {}, hasSilentConnections } = definition;
+  const usual = usualOn("participants", definition, kills);
   const silencing: readonly FaultKind[] = hasSilentConnections ? ["blackhole"] : [];
   return [...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? []), ...silencing])];
 }
@@ -49,9 +50,11 @@ export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
   const unnamed = (side: "servers" | "participants"): FaultKind[] =>
     [...usualOn(side, definition), "kill" as const].filter((kind) => !namedKinds(faults, side).includes(kind));
   const clients = unnamed("participants");
+  const named = [...new Set([...namedKinds(faults, "servers"), ...namedKinds(faults, "participants")])];
   return {
     ...reachOf(definition, kills),
     impliedKinds: { nodes: hasServers(definition) ? unnamed("servers") : clients, clients },
+    ...(editionOf(definition).favoursNamedKinds && named.length > 0 && { favouredKinds: named }),
     // The user claims that the system survives disk damage, so Seedbed does not quarantine the damaged node.
     ...(namesDamage(faults) && {
       lastingHarmMax: (settings) => (behavioursOf(settings).injectsNamedDamage ? (faults.lastingHarmMax ?? 1) : 0),
@@ -62,7 +65,7 @@ export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
 }
 
 function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
-  const { servers, also, spared } = definition.faults ?? {};
+  const { servers, also, spared, except } = definition.faults ?? {};
   const participants = participantKindsOf(definition, kills.killsParticipants);
   const { hasLateConditions } = editionOf(definition);
   const optional: { readonly [name in Condition]?: unknown } = {
@@ -74,14 +77,19 @@ function reachOf(definition: Faulted, kills: Kills): FaultPolicy {
   if (!hasServers(definition)) return { kinds: participants, conditions, ...(spared && { spared }) };
   const { isKilled, others } = restartsOf(definition, kills);
   const kinds = [...new Set<FaultKind>([...(servers ?? usualOn("servers", definition)), ...(also?.servers ?? [])])];
-  if (!isKilled || servers !== undefined || kinds.includes("kill"))
+  if (!isKilled || servers !== undefined || kinds.includes("kill") || except?.includes("kill"))
     return { kinds, clientKinds: participants, conditions, ...(spared && { spared }) };
   const all: Spared | undefined = others.length === 0 ? spared : sparingAlso(spared, "kill", others);
   return { kinds: [...kinds, "kill"], clientKinds: participants, conditions, ...(all && { spared: all }) };
 }
 
-function usualOn(side: "servers" | "participants", definition: Faulted): readonly FaultKind[] {
-  return side === "servers" ? [...USUAL_KINDS, ...usualKindsOf(serverKindsOf(definition))] : USUAL_KINDS;
+/** Returns the default fault kinds of one side, without those in `faults.except`. */
+function usualOn(side: "servers" | "participants", definition: Faulted, kills = false): readonly FaultKind[] {
+  const kinds = [...USUAL_KINDS];
+  if (editionOf(definition).hasCleanCloses) kinds.push("clean-close");
+  if (side === "servers") kinds.push(...usualKindsOf(serverKindsOf(definition)));
+  if (kills) kinds.push("kill");
+  return kinds.filter((kind) => !definition.faults?.except?.includes(kind));
 }
 
 /**

@@ -81,7 +81,7 @@ export function stressParts({ isSerial, bulks }: Stressed, hasDatabase: boolean)
   return [
     ...(isSerial ? [] : [{ what: "concurrent calls", unless: "hasBursts" }]),
     ...(bulks ? [{ what: "thousands of items at once", unless: "hasBulk" }] : []),
-    ...(hasDatabase ? [{ what: "restarts of Postgres and etcd" }] : []),
+    ...(hasDatabase ? [{ what: "restarts of the provided servers" }] : []),
   ];
 }
 

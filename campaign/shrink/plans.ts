@@ -85,7 +85,9 @@ export function milderFaults(fault: Fault): readonly Fault[] {
   const milder: Fault[] = [];
   const { forUs } = fault;
   if (fault.kind === "upgrade" && (fault.how ?? "stop") !== "stop") milder.push({ ...fault, how: "stop" });
-  if ((fault.kind === "reset" || fault.kind === "blackhole") && fault.loses === undefined) {
+  if (fault.kind === "clean-close" && fault.keepsPerMille) milder.push({ ...fault, keepsPerMille: 0 });
+  const isOfConnections = fault.kind === "reset" || fault.kind === "clean-close" || fault.kind === "blackhole";
+  if (isOfConnections && fault.loses === undefined) {
     for (let pick = 0; pick < Math.min(PICKS_MAX, fault.pick ?? PICKS_MAX); pick++) milder.push({ ...fault, pick });
   }
   for (const share of [8, 2]) {

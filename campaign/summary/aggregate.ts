@@ -129,6 +129,8 @@ export type ScenarioReport = {
    * Things that could have happened but did in no run, such as a monitor checking something. Absent if there are none.
    */
   readonly never?: NeverReport;
+  /** The fault kinds that the test of a ready workload names. Absent if it names none. */
+  readonly requestedKinds?: readonly string[];
   /** Advisory remarks from the scenario's runs, the most frequent first. Absent if there are none. */
   readonly remarks?: readonly RemarkReport[];
   /**

@@ -1,5 +1,6 @@
 /** Computes the report and the exit code of a finished campaign. */
 import { assertInvariant } from "../../sim/invariant.ts";
+import { namedKindsOf } from "../../run/definition/fault-policy.ts";
 import { EXIT, exitOfVerdict, worstExit } from "../../runtime/command/errors.ts";
 import { toolVersion } from "../../runtime/sources/version.ts";
 import type { Aggregate, ScenarioReport } from "./aggregate.ts";
@@ -56,6 +57,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const scenarios = aggregate
     .scenarios(notRun, (name) => episodesPlanned(plan, name))
     .map((each) => withAccount(withoutAdvice(each, plan), conclusion))
+    .map((each) => withRequestedKinds(each, plan))
     .map((each) => (conclusion.isPlanGiven ? withPlanAdvice(each) : each))
     .map((each) => ({ ...each, gaps: gapsOf(each, conclusion) }));
   const stopReason = conclusion.stopReason ?? (scenarios.some((each) => each.hasRepeatedError) ? "failures" : null);
@@ -157,6 +159,14 @@ function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioRe
   const { never, ...rest } = report;
   const isBuiltIn = entries?.some(({ ref }) => ref.name === report.name && ref.file === null) === true;
   return isBuiltIn && never?.monitors === undefined ? rest : report;
+}
+
+/** Adds the fault kinds that the test of a ready workload names, so that the summary can list each of them. */
+function withRequestedKinds(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
+  const { faults } = entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
+  if (faults?.impliedKinds === undefined) return report;
+  const requestedKinds = [...new Set([...namedKindsOf(faults, "nodes"), ...namedKindsOf(faults, "clients")])];
+  return requestedKinds.length === 0 ? report : { ...report, requestedKinds };
 }
 
 function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {

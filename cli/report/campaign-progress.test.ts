@@ -28,3 +28,9 @@ test("variations of corpus entries are progress, and have their own pace", () =>
   progress.add({ type: "search", done: 0, total: 30, entriesToReplay: 7, nearRuns: 0, nearRunsMax: 30, wallMs: 1 });
   expect(progress.text(3000)).toBe("0 of 30 runs, 7 corpus entries left to replay, 0 failed");
 });
+
+test("a campaign that stops at a failure says what it still does", () => {
+  const progress = new CampaignProgress();
+  progress.add({ type: "run", line: line("kv", "1", "failed"), done: 1, total: 200, isStopping: true });
+  expect(progress.text(9000)).toContain("1 failed, finishing the last runs, and repeating failures for their traces");
+});

@@ -21,6 +21,7 @@ export class CampaignProgress {
     wallMs: 0,
   };
   #failed = 0;
+  #isStopping = false;
   #seeds = 0;
   #seedsMs = 0;
   /** Real durations of the most recent half of the seeds' runs, at most `RECENT_MAX` of them. */
@@ -37,12 +38,18 @@ export class CampaignProgress {
       return;
     }
     const { line } = event;
+    this.#isStopping ||= event.isStopping === true;
     if (line.verdict === "failed" && !isKnown(line)) this.#failed++;
     if (line.isCorpus) return;
     this.#seeds++;
     this.#seedsMs += line.wallMs;
     this.#recentMs.push(line.wallMs);
     if (this.#recentMs.length > Math.min(RECENT_MAX, Math.ceil(this.#seeds / 2))) this.#recentMs.shift();
+  }
+
+  /** True if no further seed will start, so that only repeated runs and those in progress remain. */
+  get isFinishing(): boolean {
+    return this.#isStopping || this.#runs.done >= this.#runs.total;
   }
 
   text(elapsedMs: number): string {
@@ -63,7 +70,7 @@ export class CampaignProgress {
     const limitMs = this.#timeLimitMs - elapsedMs;
     const repeated = this.#failed > 0 ? "failures for their traces" : "a sample to check determinism";
     if (this.#runs.done >= this.#runs.total) return [`repeating ${repeated}`];
-    if (limitMs <= 0) return [`finishing the last runs, and repeating ${repeated}`];
+    if (limitMs <= 0 || this.#isStopping) return [`finishing the last runs, and repeating ${repeated}`];
     const estimateMs = this.#estimateMs(elapsedMs);
     const leftMs = Math.min(estimateMs, limitMs);
     return leftMs >= DAY_MS ? [] : [`${leftMs < limitMs ? "about" : "at most"} ${Math.ceil(leftMs / 1000)} s left`];

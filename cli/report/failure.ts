@@ -8,6 +8,7 @@ import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { delayedText } from "../../explain/story/faults.ts";
 import { familyOf, isFaultKind } from "../../nemesis/index.ts";
+import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
@@ -174,14 +175,14 @@ function cut(line: string): string {
 }
 
 /**
- * Selects the faults to print, in their original order. It prefers the last fault of each disruptive kind that had an
- * effect, and then the most recent faults.
+ * Selects the faults to print, in their original order. Of the faults with an effect, it prefers the last one of each
+ * kind of a server, then of each disruptive kind, and then the most recent faults.
  */
 function mainFaults<T extends FaultWindow>(faults: readonly T[]): T[] {
   const effective = faults.filter(({ isIdle }) => !isIdle).reverse();
-  const breaking = effective.filter(
-    ({ kind }, i) => breaksSomething(kind) && effective.findIndex((other) => other.kind === kind) === i,
-  );
+  const lastOfKinds = effective.filter(({ kind }, i) => effective.findIndex((other) => other.kind === kind) === i);
+  const ofServers = lastOfKinds.filter(({ kind }) => isServerKind(kind));
+  const breaking = [...new Set([...ofServers, ...lastOfKinds.filter(({ kind }) => breaksSomething(kind))])];
   const ranked = [...new Set([...breaking.slice(0, FAULTS_MAX - 1), ...effective, ...faults.toReversed()])];
   return faults.filter((fault) => ranked.indexOf(fault) < FAULTS_MAX);
 }

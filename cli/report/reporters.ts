@@ -4,6 +4,8 @@ import type { CampaignEvent } from "../../campaign/campaign-options.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { isKnown, kindsOfLine, knownReason } from "../../campaign/failures/kinds.ts";
 import { CampaignProgress } from "./campaign-progress.ts";
+import { runAs } from "../../runtime/guards/kit.ts";
+import { type FailedRun, failureLines } from "./failure.ts";
 import { progressPrinter } from "./progress.ts";
 import { formatSummary, type SummaryOptions } from "./summary.ts";
 import { type Origin, runLabel } from "../../campaign/runs/run-name.ts";
@@ -69,12 +71,21 @@ export function makeReporters(names: readonly ReporterName[], terminal: Terminal
   return names.map((name) => make[name]());
 }
 
+/** How long the work after the last seed may take before the first failure is printed ahead of the summary. */
+const PREVIEW_MS = 15_000;
+
 /** Returns a reporter that prints a campaign's progress, but no summary. */
 export function progressReporter(terminal: Terminal, timeLimitMs?: number): Reporter {
   let printer: ReturnType<typeof progressPrinter> | undefined;
   const announce = announcer(terminal, () => printer?.clear());
   const progress = new CampaignProgress(timeLimitMs);
   let isSimulated = true;
+  let first: FailedRun | undefined;
+  let preview: NodeJS.Timeout | undefined;
+  const printFirst = (): void => {
+    printer?.clear();
+    terminal.err(`${failureLines(first!, [], terminal.style).join("\n")}\n`);
+  };
   return {
     onEvent: (event) => {
       if (event.type === "run" && terminal.isVerbose) {
@@ -90,8 +101,14 @@ export function progressReporter(terminal: Terminal, timeLimitMs?: number): Repo
       printer ??= progressPrinter(terminal);
       if (isSimulated) printer.show((elapsedMs) => progress.text(elapsedMs));
       announce(event);
+      if (event.type === "failure") first ??= { ...event.line, ...event.details };
+      if (first !== undefined && progress.isFinishing && isSimulated && !terminal.isQuiet)
+        preview ??= setTimeout(() => runAs(null, printFirst), PREVIEW_MS).unref();
     },
-    onEnd: () => printer?.stop(),
+    onEnd: () => {
+      clearTimeout(preview);
+      printer?.stop();
+    },
   };
 }
 

@@ -88,3 +88,12 @@ test("the last line of an unknown campaign has its reason", () => {
   );
   expect(last([line("mine", "1", "held")])).toMatch(/^unknown: the campaign ended before/);
 });
+
+test("the line of faults always names the kinds of a server, and those that the test has asked for", () => {
+  const report = { ...reportOf([line("mine", "1", "held")]), verdict: "held" };
+  const usual = ["partition", "pause", "delay", "loss", "duplicate", "reorder", "hold", "reset", "disk-slow"];
+  const counts = (effective) => (kind) => [kind, { injected: effective, effective }];
+  const faults = Object.fromEntries([...usual.map(counts(100)), ...["power-loss", "sqs-duplicate"].map(counts(1))]);
+  Object.assign(report.scenarios[0], { faults, requestedKinds: ["power-loss", "stop"] });
+  expect(summaryOf(report)).toMatch(/^faults: 1 power-loss, 1 sqs-duplicate, .* more kinds; without effect: stop$/m);
+});

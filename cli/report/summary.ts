@@ -9,6 +9,7 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
 import type { CampaignFinding } from "../../campaign/summary/episodes.ts";
 import type { MissCode } from "../../nemesis/index.ts";
+import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import { accountLines } from "./account.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
@@ -171,11 +172,19 @@ function testedLine(scenario: ScenarioReport): string {
 }
 
 /**
- * Returns the summary line that lists the fault kinds with an effect, most frequent first, and then the kinds without
- * one.
+ * Returns the summary line that lists the fault kinds with an effect, and then the kinds without one. The kinds that the
+ * test names and those of a server come first, and are always shown. The others follow, most frequent first.
  */
 function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
-  const kinds = [...faultCounts(scenarios)].sort(([, x], [, y]) => y.effective - x.effective);
+  const counts = faultCounts(scenarios);
+  const requested = scenarios.flatMap(({ requestedKinds = [] }) => requestedKinds);
+  // A requested kind may be in no plan. Without any fault, the summary already says that none was injected.
+  if (counts.size > 0)
+    for (const kind of requested) if (!counts.has(kind)) counts.set(kind, { injected: 0, effective: 0 });
+  const rank = (kind: string): number => Number(requested.includes(kind) || isServerKind(kind));
+  const kinds = [...counts].sort(([a, x], [b, y]) => rank(b) - rank(a) || y.effective - x.effective);
+  const shownMin = (hasEffect: boolean): number =>
+    kinds.filter(([kind, { effective }]) => rank(kind) > 0 && effective > 0 === hasEffect).length;
   const named = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? [] : `${grouped(effective)} ${kind}`));
   const idle = kinds.flatMap(([kind, { effective }]) => (effective === 0 ? kind : []));
   // Also list, for each scenario, the fault kinds that had an effect only in other scenarios.
@@ -187,8 +196,8 @@ function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
     .sort((x, y) => y.own.length - x.own.length)
     .flatMap(({ name, own }) => (own.length === 0 ? [] : `without effect in ${name}: ${fitted(own, "kinds")}`));
   const parts = [
-    ...(named.length === 0 ? [] : [fitted(named, "kinds")]),
-    ...(idle.length === 0 ? [] : [`without effect: ${fitted(idle, "kinds")}`]),
+    ...(named.length === 0 ? [] : [fitted(named, "kinds", shownMin(true))]),
+    ...(idle.length === 0 ? [] : [`without effect: ${fitted(idle, "kinds", shownMin(false))}`]),
     ...ofOne.slice(0, IDLE_SCENARIOS_MAX),
     ...(ofOne.length > IDLE_SCENARIOS_MAX ? ["more in report.json"] : []),
   ];
@@ -210,10 +219,10 @@ function checkedLine(
   return parts.length === 0 ? [] : [`checked: ${parts.join("; ")}`];
 }
 
-/** Joins as many items as fit in most of a line, and says how many more there are. */
-function fitted(items: readonly string[], plural: string): string {
+/** Joins as many items as fit in most of a line, but at least `countMin`, and says how many more there are. */
+function fitted(items: readonly string[], plural: string, countMin = 1): string {
   let count = items.length;
-  while (count > 1 && items.slice(0, count).join(", ").length > WIDTH_MAX - 30) count--;
+  while (count > Math.max(1, countMin) && items.slice(0, count).join(", ").length > WIDTH_MAX - 30) count--;
   const more = items.length - count;
   return more < 2 ? items.join(", ") : `${items.slice(0, count).join(", ")} and ${grouped(more)} more ${plural}`;
 }

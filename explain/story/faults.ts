@@ -218,18 +218,19 @@ function faultText(strike: Strike, outcome: RunOutcome): string {
  * may wait for data.
  */
 export function variantOf(fault: Fault): { readonly remarks: string; readonly lasts: "instant" | "span" | "forever" } {
-  const isRefusing = fault.kind === "reset" && fault.refuses === true;
+  const isEnding = fault.kind === "reset" || fault.kind === "clean-close";
+  const isRefusing = isEnding && fault.refuses === true;
   const isSilent = fault.kind === "blackhole" && fault.isSilent === true;
   const { on, name = "", delayUs = 0 } = fault.when ?? {};
   const remarks = [
     delayedText(fault),
-    isRefusing && "new connections are refused",
+    isRefusing && `new connections are ${fault.kind === "reset" ? "refused" : "closed before their first byte"}`,
     isSilent && "the connection stays open, and never delivers again",
     fault.kind === "disk-slow" && fault.minUs !== undefined && `each operation takes at least ${ms(fault.minUs)}`,
     on === "code" && delayUs === 0 && (name === "clock" ? "after a reading of the clock" : `at a goroutine in ${name}`),
     on === "command" && delayUs === 0 && `between the commands ${name.replace(" > ", " and ")}`,
   ].filter(Boolean);
-  const lasts = isSilent ? "forever" : fault.kind === "reset" && !isRefusing ? "instant" : "span";
+  const lasts = isSilent ? "forever" : isEnding && !isRefusing ? "instant" : "span";
   return { remarks: remarks.length === 0 ? "" : ` (${remarks.join("; ")})`, lasts };
 }
 
@@ -248,7 +249,8 @@ function effectsText(effects: Trace): string {
   if (effects.length === 0) return "";
   const count = (some: readonly unknown[], noun: string): string =>
     `${effects.length >= EFFECTS_TRACED_MAX ? "at least " : ""}${counted(some.length, noun)}`;
-  const sortOf = ({ action }: TraceRecord): string => (/^(net\.(drop|reset)|disk\.|host\.)/.test(action) ? action : "");
+  const sortOf = ({ action }: TraceRecord): string =>
+    /^(net\.(drop|reset|clean-close)|disk\.|host\.)/.test(action) ? action : "";
   const texts = [...groupedBy(effects, sortOf)].flatMap(([action, all]) => {
     const drops = recordsOf(all, "net.drop");
     if (drops.length > 0) {
@@ -265,7 +267,7 @@ function effectsText(effects: Trace): string {
       const links = drops.map(({ host, data }) => `${host}→${data.to}`);
       return [`dropped ${count(all, "packet")}${what && ` (${what})`} on ${listed(links, 3)}`];
     }
-    const ends = recordsOf(all, "net.reset").map(({ host, data }) => `${host} to ${data.peer}`);
+    const ends = recordsOf(all, "net.reset", "net.clean-close").map(({ host, data }) => `${host} to ${data.peer}`);
     if (ends.length > 0) return [`ended ${count(all, "connection")} (${listed(ends, 3)})`];
     const paths = listed(
       all.flatMap((each) =>

@@ -19,6 +19,7 @@ const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null, l
   "net.deliver": ({ type, from, isCopy }) => `receives ${type} from ${from}${isCopy === true ? " (duplicate)" : ""}`,
   "net.drop": ({ type, to, reason }) => `loses ${message(type)} to ${to}${because(DROP_REASONS[reason] ?? reason)}`,
   "net.reset": ({ peer }) => `has its connection to ${peer} reset`,
+  "net.clean-close": ({ peer }) => `has its connection to ${peer} closed, as by a proxy`,
   "net.blackhole": ({ peer }) => `loses its connection to ${peer} without notice`,
   "net.segment": ({ segment, from, length }) =>
     `receives ${segment}${length === 0 ? "" : ` of ${length} bytes`} from ${from}`,

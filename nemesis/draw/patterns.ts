@@ -21,7 +21,7 @@ import { onClients } from "./client-faults.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
 import { lateMessages, lateWithRetries, minorityFailover } from "./fitted/late.ts";
-import { drawFitted, drawPermanentDamage, longAbsence } from "./fitted/fitted.ts";
+import { drawFavoured, drawFitted, drawPermanentDamage, longAbsence } from "./fitted/fitted.ts";
 import { isMesh } from "./fitted/hosts.ts";
 import { drawLastLoss } from "./last-loss.ts";
 import {
@@ -125,6 +125,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
   { name: "job-kills", needs: (it) => it.hasJobKills, draw: jobKills },
   BROKER_FAULTS,
+  { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds !== undefined, draw: drawFavoured },
   // A storm displaces the crashes that expose earlier disk damage, so some plans draw the damage again after the storm.
   { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawPermanentDamage, stream: "fitted" },
 

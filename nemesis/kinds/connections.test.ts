@@ -13,15 +13,21 @@ const HOSTS = { nodes: ["n1"], clients: ["c1", "c2"] };
  * Each client opens `count` connections to an echo server, 1 ms apart. On each it sends a byte every 100 ms until
  * `quietUs`, and once more at `againUs`. The ends are named as "c1/0" and "n1<c1/0".
  */
-function echo(faults, { count = 1, startUs = 10_000, quietUs = 1_000_000, againUs, keepAlive, runUs = 20e6 } = {}) {
+function echo(
+  faults,
+  { count = 1, startUs = 10_000, quietUs = 1_000_000, againUs, keepAlive, length = 1, runUs = 20e6 } = {},
+) {
   return withNodeEngine({}, async (engine) => {
     const network = { link: { latency: { shape: "constant", minUs: 100, meanUs: 100 } } };
     const control = new Control({ seed: "echo", engine, network, clocks: { driftPpmMax: 0 } });
-    const [read, closed, closedUs, failed] = [{}, {}, {}, {}];
+    const [read, ended, closed, closedUs, failed] = [{}, {}, {}, {}, {}];
     const handlers = (name, onData = () => {}) => ({
       onData: (bytes) => {
         read[name] = (read[name] ?? 0) + bytes.length;
         onData(bytes);
+      },
+      onEnd: () => {
+        ended[name] = control.nowUs;
       },
       onClose: (error) => {
         closed[name] = error?.code;
@@ -39,7 +45,7 @@ function echo(faults, { count = 1, startUs = 10_000, quietUs = 1_000_000, againU
       if (againUs !== undefined)
         host.timers.after(againUs - control.nowUs, () => void connection.write(Uint8Array.of(1)));
       while (control.nowUs < quietUs) {
-        connection.write(Uint8Array.of(1));
+        connection.write(new Uint8Array(length));
         await host.timers.sleep(100_000);
       }
     };
@@ -59,12 +65,44 @@ function echo(faults, { count = 1, startUs = 10_000, quietUs = 1_000_000, againU
     await control.run(runUs);
     const { connectionsOpened: opened, connectionsBroken: broken } = control.network;
     const hit = Object.keys(closed).filter((name) => !name.startsWith("n1"));
-    return { read, closed, closedUs, failed, hit, opened, broken, stats: nemesis.stats(), plan: nemesis.resolved() };
+    return {
+      read,
+      ended,
+      closed,
+      closedUs,
+      failed,
+      hit,
+      opened,
+      broken,
+      stats: nemesis.stats(),
+      plan: nemesis.resolved(),
+    };
   });
 }
 
 const reset = (fields) => ({ kind: "reset", atUs: 250_000, forUs: 500_000, ...fields });
 const blackhole = (fields) => reset({ kind: "blackhole", hosts: ["c1"], ...fields });
+
+describe("clean-close", () => {
+  const close = (fields) => reset({ kind: "clean-close", hosts: ["c1"], ...fields });
+
+  test("ends both streams without an error, and only the second write fails", async () => {
+    const seen = await echo([close()]);
+    expect(seen.ended).toEqual({ "c1/0": 250_000, "n1<c1/0": 250_000 });
+    expect([seen.closed, seen.closedUs]).toEqual([{ "c1/0": "EPIPE" }, { "c1/0": 410_200 }]);
+    expect(seen).toMatchObject({ broken: 1, stats: { "clean-close": { effective: 1 } } });
+  });
+
+  test("with refuses, accepts a new connection and closes it before its first byte", async () => {
+    const seen = await echo([close({ atUs: 1_000, refuses: true })]);
+    expect([seen.failed, Object.keys(seen.ended), Object.keys(seen.read)]).toEqual([{}, ["c1/0"], ["n1<c2/0", "c2/0"]]);
+  });
+
+  test("with keepsPerMille, delivers the beginning of a reply", async () => {
+    const { read, ended } = await echo([close({ loses: "reply", keepsPerMille: 500 })], { length: 100 });
+    expect([read["n1<c1/0"], read["c1/0"], "c1/0" in ended]).toEqual([400, 350, true]);
+  });
+});
 
 describe("reset", () => {
   test("ends both sides of a host's connections at once", async () => {

@@ -23,6 +23,11 @@ export type ConnectionFaults = {
   /** Resets connections. With `refuses`, new connections are refused too, until the fault ends. */
   reset: OnConnections & { readonly refuses?: boolean };
   /**
+   * Closes connections with FIN and no error, as a proxy does. With `refuses`, new connections are closed before their
+   * first byte, until the fault ends. With `loses`, `keepsPerMille` thousandths of the lost packet still arrive.
+   */
+  "clean-close": OnConnections & { readonly refuses?: boolean; readonly keepsPerMille?: number };
+  /**
    * Drops the packets of connections. With `isSilent`, data is instead acknowledged and discarded, and the connection
    * stays open until one side closes it.
    */
@@ -43,10 +48,18 @@ function draw(random: Random, context: DrawContext, allPerMillion: number): OnCo
   return { ...scope, ...(loses === null ? {} : { loses }), pick: random.below(PICKS) };
 }
 
-type AnyFault = CommonFields & ConnectionFaults["reset"] & ConnectionFaults["blackhole"];
+/** Draws a proxy without a backend, or else one that closes a connection, often in the middle of a message. */
+function drawClose(random: Random, context: DrawContext): ConnectionFaults["clean-close"] {
+  if (random.chance(350_000)) return { ...draw(random, context, 1_000_000), refuses: true };
+  const fields = draw(random, context, 150_000);
+  const isPartial = fields.loses !== undefined && random.chance(600_000);
+  return isPartial ? { ...fields, keepsPerMille: random.between(1, 999) } : fields;
+}
+
+type AnyFault = CommonFields & ConnectionFaults["clean-close"] & ConnectionFaults["blackhole"];
 
 const inject: Executor<AnyFault & { readonly kind: keyof ConnectionFaults }> = (
-  { kind, loses, pick, refuses, isSilent },
+  { kind, loses, pick, refuses, isSilent, keepsPerMille },
   where,
   active,
   { control },
@@ -56,7 +69,7 @@ const inject: Executor<AnyFault & { readonly kind: keyof ConnectionFaults }> = (
       ? where.links.includes(`${host}>${peer}`)
       : where.hosts.length === 0 || where.hosts.includes(host);
   const { connection } = where;
-  const options = { how: kind, isBetween, loses, pick, connection, refuses, isSilent };
+  const options = { how: kind, isBetween, loses, pick, connection, refuses, isSilent, keepsPerMille };
   return control.network.breakConnections({ ...options, fault: active });
 };
 
@@ -76,6 +89,7 @@ const ofConnections = {
   inject,
 } as const;
 
+/** The kinds that break connections without a proxy between the hosts. */
 export const CONNECTION_KINDS = ["reset", "blackhole"] as const;
 
 export const connectionKinds: RecordsOf<ConnectionFaults> = {
@@ -87,6 +101,22 @@ export const connectionKinds: RecordsOf<ConnectionFaults> = {
     // A reset is instantaneous, so its duration only limits how long the fault waits for data.
     frequency: { perMille: 2_000, minUs: 500_000, maxUs: 2_000_000 },
     draw: (random, context) => draw(random, context, 250_000),
+  },
+
+  "clean-close": {
+    ...ofConnections,
+    does: "Closes TCP connections as a proxy does. Both ends get FIN and no error, and data in flight is lost.",
+    effective: "a program's connection was closed",
+    fields: () => ({
+      ...fields(),
+      refuses: z.boolean().exactOptional(),
+      keepsPerMille: z.int().min(0).max(999).exactOptional(),
+    }),
+    check: ({ keepsPerMille, loses }, complain) => {
+      if (keepsPerMille !== undefined && loses === undefined) complain("keepsPerMille", "needs the field loses");
+    },
+    frequency: { perMille: 2_000, minUs: 500_000, maxUs: 2_000_000 },
+    draw: drawClose,
   },
 
   blackhole: {

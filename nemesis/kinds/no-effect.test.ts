@@ -26,6 +26,7 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   hold: {},
   "slow-link": { bytesPerSecond: 1, latencyTimes: 100, capacityPackets: 1 },
   reset: {},
+  "clean-close": {},
   blackhole: {},
   kill: { hosts: ["n1"] },
   "power-loss": { hosts: ["n1"] },

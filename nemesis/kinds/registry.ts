@@ -22,7 +22,7 @@ import type {
   RecordsOf,
   Where,
 } from "./record.ts";
-import { isServerKind, type ServerFaults, serverKinds } from "./servers.ts";
+import { DISCONNECTING_KINDS, isServerKind, type ServerFaults, serverKinds } from "./servers.ts";
 
 type FieldsOfKinds = PartitionFaults &
   LinkFaults &
@@ -157,7 +157,11 @@ export function injectFault<Kind extends FaultKind>(
   return KINDS[kind].inject(fault, where, active, cluster);
 }
 
-const BREAKING_KINDS: readonly string[] = ["reset", "blackhole", "kill", "stop", "power-loss", "group-crash", "wipe"];
+const BREAKING_KINDS: readonly string[] = [
+  ...Object.keys(connectionKinds),
+  ...DISCONNECTING_KINDS,
+  ...["kill", "stop", "power-loss", "group-crash", "wipe"],
+];
 const SLOW_DISK_KINDS: readonly string[] = ["disk-slow", "disk-stall"];
 
 /** Whether a fault ends a process or a connection, or fails a disk. Most other kinds only change the timing. */

@@ -168,6 +168,8 @@ export const AWS_KINDS: readonly ServerFaultKind[] = [
   "aws-batch-entry",
 ];
 export const REDIS_KINDS: readonly ServerFaultKind[] = ["redis-failover", "redis-switchover"];
+/** The fault kinds in which the server itself closes connections, or stops answering on them. */
+export const DISCONNECTING_KINDS: readonly ServerFaultKind[] = [...REDIS_KINDS, "rabbitmq-close"];
 /**
  * The default fault kinds for RabbitMQ. A test must ask for "rabbitmq-cancel" explicitly, because a single-node broker
  * does not cancel consumers by itself.

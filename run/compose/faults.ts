@@ -42,6 +42,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     kinds,
     clientKinds: clientKinds.length > 0 ? clientKinds : undefined,
     impliedKinds: some("impliedKinds") && { nodes: allBut(nodes), clients: allBut(clients) },
+    favouredKinds: some("favouredKinds") && policies.flatMap((it) => it.favouredKinds ?? []),
     kindsOfParts: { nodes, clients },
     clientTargets: some("clientTargets") && targetsOf(parts, ({ faults }) => faults.clientTargets),
     spared: some("spared") && unite(policies.map(({ spared = [] }) => byHost(spared))),

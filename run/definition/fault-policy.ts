@@ -78,6 +78,11 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    * be tested.
    */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
+  /**
+   * The fault kinds of which most plans get additional faults, with `timing: "auto"`. A ready workload with the edition
+   * "0.11" sets it to the kinds that the test names.
+   */
+  readonly favouredKinds?: readonly FaultKind[];
   /** If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */
   readonly hasActions?: boolean;
   /**

@@ -39,6 +39,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   lastingHarmMax: anyFunction.optional(),
   selfQuarantined: kinds.optional(),
   mayRefuseDamage: z.boolean().optional(),
+  favouredKinds: kinds.optional(),
   hasShares: z.boolean().optional(),
   hasActions: z.boolean().optional(),
   impliedKinds: z.strictObject({ nodes: kinds, clients: kinds }).optional(),

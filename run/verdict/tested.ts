@@ -2,6 +2,7 @@
  * Collects one run's contribution to the statistics on what a campaign has tested. campaign/summary/ sums
  * these contributions, and decides what is enough.
  */
+import { DISCONNECTING_KINDS } from "../../nemesis/kinds/servers.ts";
 import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
@@ -269,16 +270,19 @@ function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }
   };
 }
 
-function faultReach({ scenario, control, context: { clients } }: Run): Happened {
+function faultReach({ scenario, control, nemesis, context: { clients } }: Run): Happened {
   const injected = injectedFaults(control);
   const { connectionsOpened, connectionsBroken } = control.network;
   const hasConnections = injected.length > 0 ? connectionsOpened > 0 : connectionsBroken > 0;
+  const isDisconnecting = ({ kind }: { readonly kind: string }): boolean =>
+    DISCONNECTING_KINDS.some((it) => it === kind);
+  const connectionBroke = connectionsBroken > 0 || nemesis.windows({ isEffective: true }).some(isDisconnecting);
   // Skip the clients of a service scenario, which are Seedbed's own and not under test.
   const areSpared = acceptsGap(scenario, "clients") || scenario.service !== undefined;
   const hasClients = clients.length > 0 && !areSpared && injected.length > 0;
   const isHit = injected.some(({ hosts }) => hosts.some((host) => clients.includes(host)));
   return {
-    ...(hasConnections && scenario.faults.kinds.length > 0 && { connectionBroke: connectionsBroken > 0 }),
+    ...(hasConnections && scenario.faults.kinds.length > 0 && { connectionBroke }),
     ...(hasClients && { clientWasHit: isHit }),
   };
 }

@@ -1,13 +1,14 @@
 /**
- * Breaks established connections for the faults `reset` and `blackhole`, and counts how connections ended.
- * docs/simulation/faults.md describes both faults. Loopback connections are neither broken nor counted.
+ * Breaks established connections for the faults `reset`, `clean-close` and `blackhole`, and counts how connections
+ * ended. docs/simulation/faults.md describes these faults. Loopback connections are neither broken nor counted.
  */
 import type { ActiveFault, Kernel } from "../kernel.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { Flow } from "./link.ts";
+import type { Segment } from "./segment.ts";
 
 export type BreakOptions = {
-  readonly how: "reset" | "blackhole";
+  readonly how: "reset" | "clean-close" | "blackhole";
   /**
    * Returns true if the fault may affect connections between these two hosts. It is tried with both orders of the
    * arguments.
@@ -27,8 +28,13 @@ export type BreakOptions = {
    * If set, the fault affects only the connection with this number, provided that it is open and passes `isBetween`.
    */
   readonly connection?: number | undefined;
-  /** If true, new connections between hosts that pass `isBetween` are refused until the fault ends. */
+  /**
+   * If true, new connections between hosts that pass `isBetween` are refused until the fault ends. "clean-close"
+   * accepts them, and closes them before their first byte.
+   */
   readonly refuses?: boolean | undefined;
+  /** For "clean-close": the share of the packet chosen by `loses` that still arrives, in thousandths. Default: 0. */
+  readonly keepsPerMille?: number | undefined;
   /**
    * For "blackhole": if true, data is acknowledged and discarded, even after the fault ends, until one side closes the
    * connection.
@@ -43,6 +49,8 @@ type Established = {
   readonly ends: readonly [connecting: Endpoint, accepting: Endpoint];
   isBroken: boolean;
   blackhole: Break | null;
+  /** The "clean-close" fault that has ended the connection. No later segment reaches either end. */
+  closedBy?: ActiveFault;
 };
 
 type Break = BreakOptions & {
@@ -83,6 +91,8 @@ export class Breaks {
     const connection: Established = { number: ++this.openedCount, ends, isBroken: false, blackhole: null };
     for (const end of ends) this.#byFlow.set(end.start.flow, connection);
     this.#open.add(connection);
+    const closing = this.#refuser("clean-close", connecting.start.host.name, accepting.start.host.name);
+    if (closing !== undefined) this.#hit(closing, connection);
   }
 
   closed(end: Endpoint): void {
@@ -121,7 +131,7 @@ export class Breaks {
       this.#refusing.delete(fault);
       if (this.#waiting.delete(fault)) this.#hitIdle(fault, options.pick ?? 0);
       fault.isOver = true;
-      if (options.isSilent) return;
+      if (options.isSilent || options.how === "clean-close") return;
       // Reset the ends that use keep-alive. They would detect the dead connection eventually, but the default interval
       // of two hours is longer than any run.
       for (const end of fault.hit.flatMap(({ ends }) => ends)) {
@@ -135,27 +145,36 @@ export class Breaks {
 
   /** Whether a fault refuses a new connection between these hosts. */
   refuses(host: string, peer: string): boolean {
-    for (const { isBetween, fault } of this.#refusing) {
-      if (host === peer || !(isBetween(host, peer) || isBetween(peer, host))) continue;
-      this.#kernel.effect(fault);
-      return true;
-    }
-    return false;
+    const refuser = this.#refuser("reset", host, peer);
+    if (refuser !== undefined) this.#kernel.effect(refuser.fault);
+    return refuser !== undefined;
+  }
+
+  /** Returns the active fault of this kind that has `refuses` and applies to new connections between these hosts. */
+  #refuser(how: Break["how"], host: string, peer: string): Break | undefined {
+    if (host === peer) return undefined;
+    for (const fault of this.#refusing)
+      if (fault.how === how && (fault.isBetween(host, peer) || fault.isBetween(peer, host))) return fault;
+    return undefined;
   }
 
   /**
    * Checks an arriving segment against the connection faults. Returns how the segment is dropped, or null if it may be
    * delivered.
    */
-  intercept(flow: Flow, isData: boolean): Interception | null {
+  intercept(flow: Flow, segment: Segment): Interception | null {
     const connection = this.#byFlow.get(flow);
     if (connection === undefined) return null;
-    if (isData && this.#waiting.size > 0) {
+    if (connection.closedBy !== undefined) return { fault: connection.closedBy, isRefused: false };
+    if (segment.kind === "data" && this.#waiting.size > 0) {
       const data = flow === connection.ends[0].start.flow ? "request" : "reply";
       for (const fault of this.#waiting) {
         if ((fault.loses ?? data) !== data || (fault.only ?? connection) !== connection) continue;
         if (!this.#canHit(fault, connection)) continue;
         this.#waiting.delete(fault);
+        const receiver = connection.ends[data === "request" ? 1 : 0];
+        const keptLength = Math.floor((segment.bytes!.length * (fault.keepsPerMille ?? 0)) / 1_000);
+        if (keptLength > 0 && segment.seq === receiver.ack) receiver.receiveClose(segment.bytes!.slice(0, keptLength));
         this.#hit(fault, connection);
         return { fault: fault.fault, isRefused: false };
       }
@@ -164,9 +183,10 @@ export class Breaks {
     return blackhole === null ? null : { fault: blackhole.fault, isRefused: blackhole.isOver };
   }
 
-  #canHit({ isBetween }: BreakOptions, { ends, blackhole }: Established): boolean {
+  #canHit({ isBetween }: BreakOptions, { ends, blackhole, closedBy }: Established): boolean {
     const host = ends[0].start.host.name;
     const peer = ends[0].start.peer.name;
+    if (closedBy !== undefined) return false;
     if (blackhole !== null || !ends.some(isInUse) || ends.some((end) => end.closeError !== undefined)) return false;
     return isBetween(host, peer) || isBetween(peer, host);
   }
@@ -187,14 +207,18 @@ export class Breaks {
   }
 
   #hit(fault: Break, connection: Established): void {
-    if (fault.how === "reset") this.#kernel.effect(fault.fault);
+    if (fault.how !== "blackhole") this.#kernel.effect(fault.fault);
     this.#trace(`net.${fault.how}`, connection.ends[0]);
     this.#kernel.note(connection.number);
     this.#countBroken(connection);
     fault.hit.push(connection);
     if (fault.isSilent) for (const end of connection.ends) end.silencedBy = fault.fault;
     else if (fault.how === "blackhole") connection.blackhole = fault;
-    else for (const end of connection.ends) end.receiveReset();
+    else if (fault.how === "reset") for (const end of connection.ends) end.receiveReset();
+    else {
+      connection.closedBy = fault.fault;
+      for (const end of connection.ends) end.receiveClose(null);
+    }
   }
 
   #trace(action: string, { start }: Endpoint): void {

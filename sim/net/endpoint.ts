@@ -112,6 +112,8 @@ export class Endpoint {
    * write.
    */
   #unnoticed: NetError | null = null;
+  /** True if the next write is discarded without an error, like the first write to a peer that has closed. */
+  #discardsWrite = false;
   #isFlushPending = false;
   /**
    * True if an acknowledgement is pending. It is delayed until the process has handled the data, so that it can be sent
@@ -213,7 +215,9 @@ export class Endpoint {
 
   write(bytes: Uint8Array): boolean {
     if (this.#unnoticed !== null && this.closeError === undefined) {
-      if (bytes.length > 0) this.#close(this.#unnoticed);
+      if (bytes.length === 0) return true;
+      if (!this.#discardsWrite) this.#close(this.#unnoticed);
+      this.#discardsWrite = false;
       return true;
     }
     if (this.#state !== "open" || this.#sendSide.isEnding) return false;
@@ -348,6 +352,25 @@ export class Endpoint {
   receiveReset(): void {
     if (this.#state === "syn-sent") this.#fail("ECONNREFUSED", "was refused");
     else if (this.#state !== "time-wait") this.#fail("ECONNRESET", "was reset by the peer");
+  }
+
+  /**
+   * Ends the connection as if a proxy in place of the peer had closed it. The process reads what has arrived, then
+   * `lastBytes`, and then the end of the stream. Nothing more is sent, and a second write fails.
+   */
+  receiveClose(lastBytes: Uint8Array | null): void {
+    if (this.#state === "closed" || this.#state === "time-wait") return;
+    this.receiveSide.end(this.silencedBy === null ? lastBytes : null);
+    const error = new NetError("EPIPE", `connection to ${this.#peerName()} was closed by the peer`);
+    if (this.process === null) this.vanish();
+    else if (this.#isFull) this.#close(error);
+    else if (this.#sendSide.isEnding) this.#finish(false);
+    else {
+      this.#unnoticed = error;
+      this.#discardsWrite = true;
+      this.#halt();
+      this.#context.wake(this);
+    }
   }
 
   receive(segment: Segment): void {

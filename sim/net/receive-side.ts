@@ -59,6 +59,11 @@ export class ReceiveSide {
     return true;
   }
 
+  /** Ends the stream after `lastBytes`, whatever the peer has sent. */
+  end(lastBytes: Uint8Array | null): void {
+    if (!this.#hasFin) this.#append((lastBytes?.length ?? 0) + 1, lastBytes, true);
+  }
+
   /** Removes and returns all bytes that have arrived in order, as one chunk. */
   read(): Uint8Array {
     const ready = this.#ready;

@@ -372,7 +372,7 @@ export class Streams implements Protocol, EndpointContext {
       this.#wire.dropBy(packet, "damaged", packet.damageFault);
       return;
     }
-    const broken = this.breaks.intercept(packet.flow, segment.kind === "data");
+    const broken = this.breaks.intercept(packet.flow, segment);
     if (broken !== null) {
       // Do not use `dropBy`, which would record a lost packet. The shrinker cannot replace a connection fault by losses
       // of single packets.

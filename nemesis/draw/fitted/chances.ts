@@ -8,6 +8,8 @@ export const CHANCES = {
    * many kinds.
    */
   kindEnabled: 500_000,
+  /** Chance that a plan gets additional faults of the only kind that the test has asked for by name. */
+  favouredKind: 800_000,
   /**
    * Chance that a plan consists of many brief crashes. The window between two steps of a program is narrow, so hitting
    * it takes many tries.

@@ -51,6 +51,8 @@ const STEPS = { min: 3, max: 16 };
 const STEPS_MAX = 40;
 /** Fault intensity for a sequence of permanent damage. It gives the sequence one to four faults. */
 const DAMAGE_INTENSITY_PER_MILLE = 250;
+/** Fault intensity for the sequence of a favoured kind. It gives the sequence two to six faults. */
+const FAVOURED_INTENSITY_PER_MILLE = 375;
 /**
  * Maximum share of the sequence's time during which a fault is active. The rest is left for the programs to recover and
  * to work.
@@ -166,6 +168,24 @@ export function longAbsence(random: Random, stage: Stage): Fault[] {
   const host = random.pick(hosts);
   const time = { atUs: Math.min(atUs, (stage.startUs + stage.busyUntilUs) >> 1), forUs };
   return [kind === "partition" ? offline(host, time)[0]! : ({ kind, hosts: [host], ...time } as Fault)];
+}
+
+/**
+ * Draws a short sequence of faults for some of the kinds that the test has asked for by name. Among all allowed kinds,
+ * each would be rare. A single favoured kind is in four plans of five, and several kinds take turns.
+ */
+export function drawFavoured(random: Random, given: Stage): Fault[] {
+  const stage = { ...given, isMesh: isMesh(given), intensityPerMille: FAVOURED_INTENSITY_PER_MILLE };
+  const possible = candidatesOf(stage).filter(
+    ({ kind }) => given.favouredKinds?.includes(kind) && (KINDS[kind].isPossible?.(stage) ?? true),
+  );
+  const kinds = [...new Set(possible.map(({ kind }) => kind))];
+  const perMillion = Math.floor((2 * CHANCES.favouredKind) / (kinds.length + 1));
+  return kinds.flatMap((kind) => {
+    const draws = random.fork(kind);
+    const candidates = possible.filter((each) => each.kind === kind);
+    return draws.chance(perMillion) ? drawSequence(draws, stage, candidates, stage.busyUntilUs) : [];
+  });
 }
 
 function drawSequence(random: Random, stage: FittedStage, enabled: readonly Candidate[], untilUs: number): Fault[] {

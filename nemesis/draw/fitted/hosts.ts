@@ -17,7 +17,7 @@ export type Cluster = Reach & {
 /** A fault kind together with the hosts that it can affect. The hosts are either all nodes or all clients. */
 export type Candidate = { readonly kind: FaultKind; readonly hosts: readonly string[]; readonly isOnClients: boolean };
 
-const ON_CONNECTIONS: readonly FaultKind[] = [...CONNECTION_KINDS, "reader-stall"];
+const ON_CONNECTIONS: readonly FaultKind[] = [...CONNECTION_KINDS, "clean-close", "reader-stall"];
 /** Fault kinds that affect only datagrams, because TCP hides them from the program. */
 const ON_DATAGRAMS: readonly FaultKind[] = ["duplicate"];
 
