@@ -9,6 +9,7 @@ export type { CursorSide } from "./document/cursor.ts";
 export { type ChangeOptions, CrdtDocument, type DocumentOptions } from "./document/document.ts";
 export type { DocumentEvent, PatchEvent } from "./document/listeners.ts";
 export type { MovePatch, Patch, SplicePatch, ValuePatch } from "./document/patch-list.ts";
+export { type EntriesSnapshot, type ItemSnapshot, type SnapshotOf, SnapshotStore } from "./document/snapshot-store.ts";
 export type {
   CounterEditor,
   CursorListEditor,

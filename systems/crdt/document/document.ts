@@ -144,6 +144,7 @@ export class CrdtDocument<F extends RecordFields> {
         emit: () => {},
       }),
       recorders: this.#recorders,
+      follow: (follower) => this.#listeners.follow(follower),
       isUpdating: () => this.#states.isUpdating,
       update: (edit, origin) => this.#atomically(() => edit(this.#place({ editsHidden: true })), origin),
     });

@@ -1,9 +1,10 @@
 /**
- * The private interface between a document and its undo histories. It is separate so that an application without undo
- * does not bundle the undo code.
+ * The private interface between a document and its undo histories and snapshot stores. It is separate so that an
+ * application bundles their code only if it uses them.
  */
 import type { Actor } from "../causal/clock.ts";
 import type { Renaming } from "../undo/step.ts";
+import type { Follower } from "./listeners.ts";
 import type { Place } from "./place.ts";
 import type { Watcher } from "./states.ts";
 
@@ -24,6 +25,8 @@ export type Internals = {
   readonly committed: Place;
   readonly recorders: Set<Recorder>;
   isUpdating(): boolean;
+  /** Adds a follower, and returns the function that removes it. */
+  follow(follower: Follower): () => void;
   /**
    * Runs an atomic update like the document's `update`, but also allows edits of values that a table or movable list
    * hides.

@@ -29,6 +29,12 @@ export type PatchEvent = {
   readonly isLocal: boolean;
 };
 
+/**
+ * A function that gets the patches of each change before any listener does, while the document has exactly the state
+ * that they lead to. It must not edit the document or modify the patches.
+ */
+export type Follower = (patches: readonly Patch[]) => void;
+
 type Observer = { readonly listener: (event: PatchEvent) => void };
 type Delivery = {
   readonly event: DocumentEvent | null;
@@ -43,6 +49,7 @@ type Delivery = {
 export class Listeners {
   readonly #subscribers: Set<(event: DocumentEvent) => void> = new Set();
   readonly #observers: Set<Observer> = new Set();
+  readonly #followers: Set<Follower> = new Set();
   readonly #queue: Delivery[] = [];
 
   get hasSubscribers(): boolean {
@@ -50,7 +57,7 @@ export class Listeners {
   }
 
   get hasObservers(): boolean {
-    return this.#observers.size > 0;
+    return this.#observers.size > 0 || this.#followers.size > 0;
   }
 
   subscribe(listener: (event: DocumentEvent) => void): () => void {
@@ -64,12 +71,18 @@ export class Listeners {
     return () => void this.#observers.delete(observer);
   }
 
+  follow(follower: Follower): () => void {
+    this.#followers.add(follower);
+    return () => void this.#followers.delete(follower);
+  }
+
   /**
    * Delivers the events to subscribers and observers, or queues them if a delivery is in progress. If any listener
    * throws, throws AggregateError after all have been called.
    */
   notify(event: DocumentEvent | null, patched: PatchEvent | null): void {
     if (event === null && patched === null) return;
+    if (patched !== null) for (const follower of this.#followers) follower(patched.patches);
     if (this.#queue.push({ event, patched, observers: patched === null ? [] : [...this.#observers] }) > 1) return;
     const errors: unknown[] = [];
     for (const delivery of this.#queue) this.#deliver(delivery, errors);
@@ -98,7 +111,7 @@ function call<E>(listener: (event: E) => void, event: E, errors: unknown[]): voi
   }
 }
 
-function demandFunction<F>(listener: F): F {
+export function demandFunction<F>(listener: F): F {
   if (typeof listener !== "function") throw new TypeError("A listener must be a function.");
   return listener;
 }

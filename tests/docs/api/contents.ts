@@ -76,7 +76,7 @@ export const PAGES: { readonly [name: string]: Page } = {
         textCodec integerCodec numberCodec booleanCodec bytesCodec Clock DotContext ReadContext CrdtError DecodeError
         checkLaws CrdtDocument crdtRecord jsonValueCodec ListEditor CounterEditor ValueEditor SetEditor MapEditor
         CursorListEditor Patch SplicePatch MovePatch ValuePatch crdtTable TableEditor movableList MovableListEditor
-        UndoHistory`,
+        UndoHistory SnapshotStore SnapshotOf ItemSnapshot EntriesSnapshot`,
     },
   },
   membership: {

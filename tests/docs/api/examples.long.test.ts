@@ -20,7 +20,7 @@ const MAIN: { readonly [entryPoint: string]: string } = {
   "./workloads": ["Definition", ...Object.keys(workloads)].join(" "),
   "./raft": "startReplica JoinOptions ReplicaError",
   "./kv": "kvServer createKvClient createKvAdmin",
-  "./crdt": "CrdtDocument crdtRecord UndoHistory orSet applyValidated mergeValidated Replica",
+  "./crdt": "CrdtDocument crdtRecord UndoHistory SnapshotStore orSet applyValidated mergeValidated Replica",
   "./membership": "startMembership productionOptions MembershipKv",
   "./balancer": "startProxy startDirectory",
 };

@@ -1,0 +1,192 @@
+/**
+ * Builds the immutable snapshot of a document's value, and derives the next snapshot from the patches of a change. A
+ * new snapshot copies only the records and arrays on the paths of those patches, and shares everything else.
+ */
+import type { Causal } from "../causal/dot-store.ts";
+import type { MovableList } from "../lists/movable-state.ts";
+import type { RecordState } from "../types/record.ts";
+import { compareKeys, copyOut, type ValueKey } from "../value-codec.ts";
+import { tableOf } from "./container.ts";
+import { copyPlain, type Patch, type SplicePatch } from "./patch-list.ts";
+import { type AnyMap, type MapShape, type MovableShape, plainOf, type Shape, type TableShape } from "./shape.ts";
+
+type Item = { readonly id: string; readonly value: unknown };
+type Entry = { readonly key: unknown; readonly value: unknown };
+type KeyedShape = MapShape | TableShape;
+
+/** The patches of one value and of the values inside it. */
+type Changes = {
+  /** The patches whose path ends at this value, in order. */
+  readonly own: Patch[];
+  /** The changes of the inner values, by field, key or item id. */
+  readonly inner: Map<ValueKey, Changes>;
+};
+
+/** Each splice copies the text, so a text with more splices than this in one change is read again instead. */
+const TEXT_SPLICES_MAX = 64;
+
+/** Returns the snapshot of a state. */
+export function snapshotOf(shape: Shape, state: unknown): unknown {
+  switch (shape.kind) {
+    case "causal":
+      return snapshotOf(shape.inner, (state as Causal<unknown>).store);
+    case "record": {
+      const record = { ...shape.blank };
+      for (const [field, inner] of shape.fields) record[field] = snapshotOf(inner, (state as RecordState)[field]);
+      return Object.freeze(record);
+    }
+    case "movable": {
+      const list = state as MovableList<unknown>;
+      const itemOf = (id: string): Item => ({ id, value: snapshotOf(shape.inner, shape.type.get(list, id)) });
+      return Object.freeze(list.ids().map((id) => Object.freeze(itemOf(id))));
+    }
+    case "map":
+    case "table": {
+      const { type, inner } = shape;
+      const entryOf = (key: unknown): Entry =>
+        Object.freeze({ key: freezeDeeply(key), value: snapshotOf(inner, type.get(state as never, key)) });
+      return freezeEntries(shape, type.keys(state as never).map(entryOf));
+    }
+    default:
+      return freezeDeeply(plainOf(shape, state));
+  }
+}
+
+/** Returns the snapshot of `state`, given the snapshot `before` and all patches that led from there to `state`. */
+export function nextSnapshot(shape: Shape, state: unknown, before: unknown, patches: readonly Patch[]): unknown {
+  const root: Changes = { own: [], inner: new Map() };
+  for (const patch of patches) changesAt(shape, root, patch).own.push(patch);
+  return update(shape, state, before, root);
+}
+
+/** Returns the node of the tree `root` at a patch's path, and creates it if needed. Items are filed by their ids. */
+function changesAt(rootShape: Shape, root: Changes, { path, ids }: Patch): Changes {
+  let [shape, changes, idCount] = [rootShape, root, 0];
+  for (const step of path) {
+    if (shape.kind === "causal") shape = shape.inner;
+    const name = shape.kind === "movable" ? ids![idCount++]! : step;
+    shape = shape.kind === "record" ? shape.fields.get(step as string)! : (shape as KeyedShape | MovableShape).inner;
+    if (!changes.inner.has(name)) changes.inner.set(name, { own: [], inner: new Map() });
+    changes = changes.inner.get(name)!;
+  }
+  return changes;
+}
+
+function update(shape: Shape, state: unknown, before: unknown, changes: Changes): unknown {
+  const isReplaced = changes.own.some((patch) => !("position" in patch || "from" in patch));
+  if (isReplaced) return snapshotOf(shape, state);
+  switch (shape.kind) {
+    case "causal":
+      return update(shape.inner, (state as Causal<unknown>).store, before, changes);
+    case "record": {
+      const record = { ...(before as RecordState) };
+      for (const [field, inner] of changes.inner as Map<string, Changes>)
+        record[field] = update(shape.fields.get(field)!, (state as RecordState)[field], record[field], inner);
+      return Object.freeze(record);
+    }
+    case "movable":
+      return updateItems(shape, state as MovableList<unknown>, before as readonly Item[], changes);
+    case "map":
+    case "table":
+      return updateEntries(shape, state, before as readonly Entry[], changes);
+    default: {
+      const splices = changes.own as SplicePatch[];
+      if (typeof before !== "string") return updateArray(before as readonly unknown[], splices);
+      return splices.length > TEXT_SPLICES_MAX ? plainOf(shape, state) : splices.reduce(spliceText, before);
+    }
+  }
+}
+
+function spliceText(text: string, { position, deleteCount, insert }: SplicePatch): string {
+  return text.slice(0, position) + insert + text.slice(position + deleteCount);
+}
+
+function updateArray(before: readonly unknown[], splices: readonly SplicePatch[]): readonly unknown[] {
+  // A spread copies a frozen array twenty times as fast as `slice` does.
+  const values = [...before];
+  // The inserted values are copied, because observers get the same patches and may modify them.
+  for (const patch of splices) splice(values, patch, freezeDeeply(copyPlain(patch.insert as unknown[])));
+  return Object.freeze(values);
+}
+
+function updateItems(
+  { type, inner }: MovableShape,
+  list: MovableList<unknown>,
+  before: readonly Item[],
+  changes: Changes,
+): readonly Item[] {
+  const items: unknown[] = [...before];
+  const inserted = new Set<string>();
+  for (const patch of changes.own) {
+    if ("from" in patch) items.splice(patch.to, 0, ...items.splice(patch.from, 1));
+    else if ("position" in patch) {
+      // A patch lacks the ids inside its new items, so their ids only reserve the positions until the loop below.
+      splice(items, patch, patch.insertedIds!);
+      for (const id of patch.insertedIds!) inserted.add(id);
+    }
+  }
+  for (const id of new Set([...inserted, ...(changes.inner.keys() as Iterable<string>)])) {
+    const position = list.positionOf(id);
+    if (position === null) continue;
+    const state = type.get(list, id);
+    const value = inserted.has(id)
+      ? snapshotOf(inner, state)
+      : update(inner, state, (items[position] as Item).value, changes.inner.get(id)!);
+    items[position] = Object.freeze({ id, value });
+  }
+  return Object.freeze(items as Item[]);
+}
+
+function updateEntries(shape: KeyedShape, state: unknown, before: readonly Entry[], changes: Changes): unknown {
+  const { type, codec, inner } = shape;
+  const stored = shape.kind === "map" ? (state as AnyMap).entries : tableOf(state);
+  const entries = [...before];
+  for (const [name, ofKey] of changes.inner) {
+    const [position, old] = search(shape, entries, name);
+    const key = stored.get(name)?.key;
+    const value = stored.has(name) ? type.get(state as never, key) : undefined;
+    if (value === undefined) entries.splice(position, old === undefined ? 0 : 1);
+    else if (old !== undefined)
+      entries[position] = Object.freeze({ key: old.key, value: update(inner, value, old.value, ofKey) });
+    else {
+      const entry = { key: freezeDeeply(copyOut(codec, key)), value: snapshotOf(inner, value) };
+      entries.splice(position, 0, Object.freeze(entry));
+    }
+  }
+  return freezeEntries(shape, entries);
+}
+
+/** Adds the method `get` to sorted entries, and freezes them. The method is not enumerable, so they stay plain data. */
+function freezeEntries(shape: KeyedShape, entries: Entry[]): readonly Entry[] {
+  const get = (key: unknown): unknown => search(shape, entries, shape.codec.keyOf(key))[1]?.value;
+  return Object.freeze(Object.defineProperty(entries, "get", { value: get }));
+}
+
+/** Returns the position at which a key belongs in sorted entries, and its entry if it is present. */
+function search({ codec }: KeyedShape, entries: readonly Entry[], name: ValueKey): [number, Entry | undefined] {
+  let [low, high] = [0, entries.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const order = compareKeys(codec.keyOf(entries[middle]!.key), name);
+    if (order === 0) return [middle, entries[middle]];
+    if (order < 0) low = middle + 1;
+    else high = middle;
+  }
+  return [low, undefined];
+}
+
+/** Like `Array.prototype.splice`, but `insert` may have more values than a call can have arguments. */
+function splice(array: unknown[], { position, deleteCount }: SplicePatch, insert: readonly unknown[]): void {
+  const argumentsMax = 10_000;
+  array.splice(position, deleteCount);
+  for (let at = 0; at < insert.length; at += argumentsMax)
+    array.splice(position + at, 0, ...insert.slice(at, at + argumentsMax));
+}
+
+/** Freezes the arrays and plain objects in a value. Byte arrays and instances of other classes stay as they are. */
+function freezeDeeply<T>(value: T): T {
+  if (typeof value !== "object" || value === null || Object.isFrozen(value)) return value;
+  if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value;
+  for (const inner of Object.values(value)) freezeDeeply(inner);
+  return Object.freeze(value);
+}
