@@ -30,6 +30,8 @@ export class RealConnection implements Connection {
   #isClosed = false;
   #isPaused = false;
   #wantsDrain = false;
+  /** Which events have written in the current iteration of the event loop: none, only the first, or later ones too. */
+  #batch: "none" | "first" | "later" = "none";
   /** Handler calls that are deferred until the connection resumes. Incoming data is buffered by Node itself. */
   readonly #held: (() => void)[] = [];
 
@@ -73,16 +75,31 @@ export class RealConnection implements Connection {
   write(bytes: Uint8Array): boolean {
     const socket = this.#socket;
     if (!socket.writable || !this.#life.isAlive) return false;
-    // Cork the socket until the next tick, so that the writes of one event share a system call.
-    if (socket.writableCorked === 0) {
-      socket.cork();
-      process.nextTick(uncork, socket);
-    }
+    if (socket.writableCorked === 0) this.#cork();
     // Copy the bytes, because the caller may reuse its array.
     if (bytes.length > 0) socket.write(Buffer.from(bytes));
     if (socket.writableLength < HIGH_WATER_BYTES) return true;
     this.#wantsDrain = true;
     return false;
+  }
+
+  /**
+   * Corks the socket, so that writes share a system call. The first event that writes in an iteration of the event loop
+   * is flushed at its end. All later events are flushed together when the iteration ends, which helps a busy server.
+   */
+  #cork(): void {
+    const socket = this.#socket;
+    socket.cork();
+    if (this.#batch !== "none") {
+      this.#batch = "later";
+      return;
+    }
+    this.#batch = "first";
+    process.nextTick(uncork, socket);
+    setImmediate(() => {
+      this.#batch = "none";
+      socket.uncork();
+    });
   }
 
   end(): void {
@@ -91,7 +108,10 @@ export class RealConnection implements Connection {
 
   reset(): void {
     this.#error = new NetError("ECONNABORTED", "reset by this side");
-    if (!this.#socket.destroyed) resetSocket(this.#socket);
+    if (this.#socket.destroyed) return;
+    // What earlier events wrote is sent before the reset.
+    if (this.#batch === "later") this.#socket.uncork();
+    resetSocket(this.#socket);
   }
 
   pause(): void {
