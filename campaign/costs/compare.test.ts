@@ -1,13 +1,14 @@
 import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
-import { compareCosts, tailOfStudent } from "./compare.ts";
+import { compareCosts } from "./compare.ts";
+import { chanceOfFewFalls, tailOfStudent } from "./significance.ts";
 import { SAMPLES_MAX, Samples } from "./samples.ts";
 
 /** `costsOf(i, isAfter)` gives the costs of one seed. */
-function rowsOf(seeds, costsOf, operationsOf = () => 100) {
+function rowsOf(seeds, costsOf, operationsOf = () => 100, limit = undefined) {
   const sample = (i, isAfter) => ({ seed: `${i}`, operations: operationsOf(isAfter), costs: costsOf(i, isAfter) });
   const pairs = Array.from({ length: seeds }, (_, i) => ({ before: sample(i, false), after: sample(i, true) }));
-  return compareCosts(new Map([["s", pairs]]));
+  return compareCosts(new Map([["s", pairs]]), limit);
 }
 const changesOf = (rows) => Object.fromEntries(rows.flatMap(({ cost, change }) => (change ? [[cost, change]] : [])));
 
@@ -33,6 +34,29 @@ test("finds a change that is small against the differences between seeds, and na
 test("finds a change that only the settings of some seeds have", () => {
   const rows = rowsOf(30, (i, isAfter) => ({ syncs: isAfter && i % 3 === 0 ? 300 : 100 }));
   expect(changesOf(rows)).toEqual({ syncs: "more" });
+});
+
+test("the chance of few falls is twice that of the better of the sign test and the signed-rank test", () => {
+  const rises = Array.from({ length: 19 }, (_, i) => i + 2);
+  expect(chanceOfFewFalls([1, ...rises]) * 2 ** 20).toBe(2);
+  expect(chanceOfFewFalls([-1, ...rises]) * 2 ** 20).toBe(2 * 2);
+  expect(chanceOfFewFalls([-99, ...rises]) * 2 ** 20).toBe(2 * 21);
+  expect(chanceOfFewFalls([1, -1, 2, -2])).toBe(1);
+});
+
+test.each([
+  ["every seed", []],
+  ["all seeds but one, which halves", [0.5]],
+  ["all seeds but two, which fall a little", [0.99, 0.98]],
+])("among 500 noisy costs, finds a rise of very different sizes in %s", (_, falls) => {
+  const random = new Random("among", "costs");
+  const ratios = [...falls, 5.3, 4.6, 4, 3.1, 2.2, ...Array.from({ length: 15 }, (_, i) => 1.03 + i / 60)];
+  const noise = (i) => [`marks ${i}`, random.between(1_000, i < 100 ? 3_000 : 1_300)];
+  const costsOf = (i, isAfter) => ({
+    ...Object.fromEntries(Array.from({ length: 500 }, (_, name) => noise(name))),
+    "messages vote": isAfter ? 1_000 * ratios[i] : 1_000,
+  });
+  expect(changesOf(rowsOf(20, costsOf, undefined, 1.25))).toEqual({ "messages vote": "more" });
 });
 
 test("divides work by the successful operations, but not a time", () => {

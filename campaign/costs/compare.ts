@@ -7,6 +7,7 @@ import { type CostKind, costNamed } from "../../run/costs/kinds.ts";
 import type { Pair } from "./pairs.ts";
 import type { Sample } from "./samples.ts";
 import type { CostRow } from "./cost-report.ts";
+import { chanceOfFewFalls, chanceOfMean, meanOf } from "./significance.ts";
 
 /** Minimum number of seeds for a cost comparison. With fewer, most changes would pass unnoticed. */
 export const SEEDS_MIN = 8;
@@ -14,7 +15,7 @@ export const SEEDS_MIN = 8;
 const DIFFERENCES_MIN = 5;
 /** Significance level: the accepted probability of reporting any change in cost although there is none. */
 const ERROR_MAX = 0.02;
-/** The t-test clamps each seed's log ratio to this bound, so that an outlier neither hides nor fakes a change. */
+/** Each seed's log ratio is clamped to this bound, so that an outlier neither hides nor fakes a change. */
 const LOG_RATIO_MAX = Math.log(4);
 /** Minimum cost ratio that is reported as a change, however significant a smaller ratio is. */
 const RATIO_MIN = 1.05;
@@ -25,10 +26,23 @@ export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, limi
     const names = new Set(pairs.flatMap(({ before, after }) => Object.keys({ ...before.costs, ...after?.costs })));
     return [...names].sort().flatMap((cost) => measure(scenario, cost, pairs) ?? []);
   });
-  // Bonferroni's correction: each cost that is tested is another chance of a false report.
-  const tests = all.filter(({ chance }) => chance < 1).length;
-  const rows = all.map(({ row, chance, isNew }): CostRow => {
-    const isChanged = chance < 1 && chance * tests < ERROR_MAX && sizeOf(row) >= Math.min(RATIO_MIN, limit);
+  const tested = all.filter(({ logs }) => logs.length >= DIFFERENCES_MIN);
+  // Only a cost whose seeds moved this far, in either direction, can exceed the limit. The selection ignores the signs
+  // of the changes, so it does not make chance look like a rise.
+  const far = tested.filter(({ logs, row }) => sumOf(logs.map(Math.abs)) / row.seeds >= Math.log(limit));
+  const ratioMin = Math.min(RATIO_MIN, limit);
+  const isSignificant = (measured: Measured): boolean => {
+    const { logs, grain, row } = measured;
+    // Bonferroni's correction: each test is another chance of a false report. All costs share one half of the risk, and
+    // those that moved far share the other half. Each cost divides its part between two tests.
+    const share = (1 / tested.length + (far.includes(measured) ? 1 / far.length : 0)) / 2;
+    const level = (ERROR_MAX * share) / 2;
+    const hasRisen = sumOf(logs) / row.seeds >= Math.log(ratioMin);
+    return chanceOfMean(logs, grain) < level || (hasRisen && chanceOfFewFalls(logs) < level);
+  };
+  const rows = all.map((measured): CostRow => {
+    const { row, isNew } = measured;
+    const isChanged = tested.includes(measured) && sizeOf(row) >= ratioMin && isSignificant(measured);
     return isChanged ? { ...row, change: isNew ? "new" : row.ratio > 1 ? "more" : "less" } : row;
   });
   // Between costs with equal changes, rank the longer name first, because it is more specific.
@@ -38,7 +52,16 @@ export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, limi
 
 const sizeOf = ({ ratio }: CostRow): number => Math.max(ratio, 1 / ratio);
 
-type Measured = { readonly row: CostRow; readonly chance: number; readonly isNew: boolean };
+const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
+
+type Measured = {
+  readonly row: CostRow;
+  /** The clamped log ratios of the seeds whose cost has changed. A change may affect only some seeds. */
+  readonly logs: readonly number[];
+  /** The mean uncertainty of those ratios that is due to small counts. */
+  readonly grain: number;
+  readonly isNew: boolean;
+};
 
 function measure(scenario: string, cost: string, pairs: readonly Pair[]): Measured | null {
   const kind = costNamed(cost);
@@ -52,9 +75,11 @@ function measure(scenario: string, cost: string, pairs: readonly Pair[]): Measur
   const after = rounded(meanOf(points.map((each) => each.after)));
   const logBefore = meanOf(points.map((each) => each.logBefore));
   const geometric = { before: rounded(Math.exp(logBefore)), after: rounded(Math.exp(logBefore + logRatio)) };
+  const changed = points.filter(({ growth, log }) => growth > 0 && log !== 0);
   return {
     row: { scenario, cost, seeds: points.length, before, after, geometric, ratio: rounded(Math.exp(logRatio)), seed },
-    chance: chanceOf(points.filter(({ growth, log }) => growth > 0 && log !== 0)),
+    logs: changed.map(({ log }) => Math.max(-LOG_RATIO_MAX, Math.min(LOG_RATIO_MAX, log))),
+    grain: meanOf(changed.map(({ grain }) => grain)),
     isNew: before === 0 && kind?.subject !== "",
   };
 }
@@ -90,40 +115,6 @@ export function pointOf({ before, after }: Pair, cost: string, kind: CostKind): 
     grain: kind.floor / floored(Math.min(x, y)),
     growth: Math.abs(y - x),
   };
-}
-
-/**
- * Returns the p-value of a two-sided t-test on the log ratios. The caller omits seeds whose cost is unchanged, because
- * a change may affect only some seeds.
- */
-function chanceOf(points: readonly Point[]): number {
-  const { length } = points;
-  if (length < DIFFERENCES_MIN) return 1;
-  const logs = points.map(({ log }) => Math.max(-LOG_RATIO_MAX, Math.min(LOG_RATIO_MAX, log)));
-  const mean = meanOf(logs);
-  const variance = (meanOf(logs.map((log) => (log - mean) * (log - mean))) * length) / (length - 1);
-  const grain = meanOf(points.map((each) => each.grain));
-  return tailOfStudent(Math.abs(mean) / Math.sqrt(Math.max(variance, grain * grain) / length), length - 1);
-}
-
-/**
- * Returns the two-sided tail probability of Student's t-distribution with `freedom` degrees of freedom (Abramowitz and
- * Stegun, 26.7.3 and 26.7.4).
- */
-export function tailOfStudent(t: number, freedom: number): number {
-  const angle = Math.atan(t / Math.sqrt(freedom));
-  const cosine = Math.cos(angle);
-  const isOdd = freedom % 2 === 1;
-  let sum = 0;
-  for (let power = Number(isOdd), term = isOdd ? cosine : 1; power <= freedom - 2; power += 2) {
-    sum += term;
-    term *= (cosine * cosine * (power + 1)) / (power + 2);
-  }
-  return Math.max(0, 1 - (isOdd ? (2 / Math.PI) * (angle + Math.sin(angle) * sum) : Math.sin(angle) * sum));
-}
-
-function meanOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
 export const rounded = (value: number): number => Number(value.toPrecision(4));
