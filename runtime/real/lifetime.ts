@@ -4,29 +4,34 @@ import type { Life } from "./life.ts";
 
 /** Delay of a callback that is added after the end, so that a caller that retries in a loop does not spin. */
 const LATE_DELAY_MS = 10;
+/** Number of those delays that keep the process alive. A loop that retries forever must not prevent the exit. */
+const HELD_DELAYS = 100;
 
 /** Returns the lifetime of a boot, and the function to call once the boot's ports, files and lock are released. */
 export function realLifetime(life: Life): { readonly lifetime: Lifetime; onReleased(): void } {
-  let waiting: Set<{ readonly callback: () => void }> | null = new Set();
+  const waiting: Set<{ readonly callback: () => void }> = new Set();
+  let isReleased = false;
+  let isDue = false;
+  let delayCount = 0;
+  const callWaiting = (): void => {
+    isReleased = true;
+    isDue = false;
+    for (const entry of [...waiting]) if (waiting.delete(entry)) entry.callback();
+  };
   const lifetime: Lifetime = {
     get hasEnded() {
       return !life.isAlive;
     },
     afterEnd: (callback) => {
-      if (waiting === null) {
-        const timer = setTimeout(callback, LATE_DELAY_MS);
-        return () => clearTimeout(timer);
-      }
-      const callbacks = waiting;
       const entry = { callback };
-      callbacks.add(entry);
-      return () => void callbacks.delete(entry);
+      waiting.add(entry);
+      if (isReleased && !isDue) {
+        isDue = true;
+        const timer = setTimeout(callWaiting, LATE_DELAY_MS);
+        if (++delayCount > HELD_DELAYS) timer.unref();
+      }
+      return () => void waiting.delete(entry);
     },
   };
-  const onReleased = (): void => {
-    const callbacks = waiting ?? [];
-    waiting = null;
-    for (const { callback } of callbacks) callback();
-  };
-  return { lifetime, onReleased };
+  return { lifetime, onReleased: callWaiting };
 }

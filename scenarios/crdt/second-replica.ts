@@ -26,11 +26,10 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
   const boot = `${host.boot.incarnation}`;
   const update = (prepare: Prepare) =>
     replica instanceof Replica ? replica.update(prepare) : replica.update(boot, prepare);
-  const add = (tag: unknown, inside?: () => void) =>
+  const add = (tag: unknown, before?: () => void) =>
     update((state, actor) => {
-      const op = TAGS.add(state.seen, actor, tag as string);
-      inside?.();
-      return op;
+      before?.();
+      return TAGS.add(state.seen, actor, tag as string);
     });
   await refuses("a number as text", add(80));
 

@@ -1,8 +1,12 @@
-/** The CRDT replicas and membership on a production host that has the highest incarnation, and then ends. */
+/**
+ * The CRDT replicas and membership on a production host that has the highest incarnation, and then ends. A valid update
+ * never rejects, so programs need not catch its errors.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { setTimeout as sleep } from "node:timers/promises";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { openHost } from "../../runtime/real/index.ts";
 import { stablePort } from "../../tests/ports.ts";
 import { KeyedReplica, OpReplica, orSet, Replica, textCodec } from "../crdt/index.ts";
@@ -15,7 +19,7 @@ async function open() {
   return { ...opened, directory };
 }
 
-test.each(Object.entries({ Replica, OpReplica, KeyedReplica }))("the updates of %s reject", async (_, kind) => {
+test.each(Object.entries({ Replica, OpReplica, KeyedReplica }))("the updates of %s stay pending", async (_, kind) => {
   const { host, close } = await open();
   const type = orSet(textCodec);
   const options = { type, peers: ["absent"], port: await stablePort() };
@@ -25,12 +29,10 @@ test.each(Object.entries({ Replica, OpReplica, KeyedReplica }))("the updates of 
   expect(await add(0)).toMatchObject({ sequence: 1 });
   const pending = add(1);
   await close();
-  await expect(pending).rejects.toThrow("may or may not have taken effect");
-  await expect(add(0)).rejects.toThrow("has had no effect");
-  await expect(kind.start(host, options)).rejects.toThrow("The host has ended.");
+  expect(await Promise.race([pending, add(0), sleep(30, "pending")])).toBe("pending");
 });
 
-test("the calls of membership settle, and the directory cannot count another boot", async () => {
+test("`leave` settles, an update of membership does not, and the directory cannot count another boot", async () => {
   const { host: real, close, directory } = await open();
   const port = await stablePort();
   const host = onSinglePort(real, { port, name: `127.0.0.1:${port}`, cluster: "test" });
@@ -41,9 +43,22 @@ test("the calls of membership settle, and the directory cannot count another boo
   const pending = update();
   const left = leave(60_000_000);
   await close();
-  await expect(pending).rejects.toThrow("may or may not have taken effect");
-  await expect(update()).rejects.toThrow("has had no effect");
+  expect(await Promise.race([pending, sleep(30, "pending")])).toBe("pending");
   expect([await left, await leave()]).toEqual([false, false]);
-  await expect(startMembership(host, options)).rejects.toThrow("The host has ended.");
   await expect(openHost({ directory })).rejects.toThrow("has the highest incarnation");
+});
+
+test("a loop that retries after the end of the host stops keeping the process alive", async () => {
+  const { host, close } = await open();
+  await close();
+  const start = setTimeout;
+  const spy = vi.spyOn(globalThis, "setTimeout").mockImplementation((callback) => start(callback, 0));
+  onTestFinished(() => spy.mockRestore());
+  const holds = [];
+  for (let round = 0; round < 101; round++) {
+    const calls = [0, 1].map(() => new Promise((resolve) => host.lifetime.afterEnd(resolve)));
+    holds.push(spy.mock.results.at(-1).value.hasRef());
+    await Promise.all(calls);
+  }
+  expect(holds.indexOf(false)).toBe(100);
 });

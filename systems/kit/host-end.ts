@@ -47,8 +47,3 @@ export function inLaterEvent(host: Pick<Host, "lifetime" | "timers">, callback: 
     return callback();
   });
 }
-
-/** Throws the error of a call whose host has ended. Pass it to `untilHostEnds`. */
-export function throwHostEnded(hasBegun: boolean): never {
-  throw new Error(`The host has ended. The call ${hasBegun ? "may or may not have taken" : "has had no"} effect.`);
-}

@@ -2,7 +2,6 @@
 import type { Host } from "../../sim/host.ts";
 import { withFolders } from "../kit/demands.ts";
 import { orExit } from "../kit/files.ts";
-import { throwHostEnded, untilHostEnds } from "../kit/host-end.ts";
 import { startGm } from "./gm/gm.ts";
 import { startProbe } from "./gm/probe.ts";
 import { TagTable } from "./gm/tags.ts";
@@ -41,8 +40,7 @@ export async function startMembership(host: Host, options: MembershipOptions): P
   warnOfUnknown(host, "kv", options.kv, { defaults: sample.kv, names: "pageConfirmUs" });
   for (const layer of ["overlay", "gm", "probe", "routes", "multicast"] as const)
     warnOfUnknown(host, layer, options[layer], { defaults: sample[layer] });
-  const start = (): Promise<Membership> => orExit(host, () => startLayers(host, checked.options));
-  return await untilHostEnds(host, () => withFolders(host, checked.folders, start), throwHostEnded);
+  return await withFolders(host, checked.folders, () => orExit(host, () => startLayers(host, checked.options)));
 }
 
 async function startLayers(host: Host, options: MembershipOptions): Promise<Membership> {

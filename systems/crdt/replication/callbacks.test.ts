@@ -16,7 +16,7 @@ describe.each([Replica, OpReplica, KeyedReplica].map((kind) => [kind.name, kind]
   /** Runs `write` once on n1, cuts its power, and expects this total on all replicas. */
   function expectTotal(total: number, write: (add) => Promise<void>, describeOp?: (add) => unknown): Promise<void> {
     let hasWritten = false;
-    let add: (amount: number, after?: () => unknown) => Promise<unknown>;
+    let add: (amount: number, first?: (state) => unknown) => Promise<unknown>;
     const options = {
       seed: "callbacks",
       faultPerMillion: 0,
@@ -25,12 +25,11 @@ describe.each([Replica, OpReplica, KeyedReplica].map((kind) => [kind.name, kind]
       write: async (replica, host) => {
         if (host.name !== "n1" || hasWritten) return;
         hasWritten = true;
-        // `after` runs inside `prepare`, once the operation has been computed from the state.
-        add = (amount, after = () => {}) => {
+        // `first` runs inside `prepare`, before the operation is computed from the state.
+        add = (amount, first = () => {}) => {
           const prepare = (state, actor) => {
-            const op = gCounterIncrement(state, actor, amount);
-            after();
-            return op;
+            first(state);
+            return gCounterIncrement(state, actor, amount);
           };
           return isKeyed ? replica.update("key", prepare) : replica.update(prepare);
         };
@@ -46,14 +45,18 @@ describe.each([Replica, OpReplica, KeyedReplica].map((kind) => [kind.name, kind]
     });
   }
 
-  it("keeps the updates that prepare makes, in the order of their calls", async () => {
+  it("applies the updates that prepare makes at once, as release 0.10.0 does", async () => {
     const sequences = [];
+    let seen = 0;
     await expectTotal(1_111, async (add) => {
       const nested = [];
-      const outer = add(1, () => nested.push(add(10, () => nested.push(add(100)))));
+      const outer = add(1, (state) => {
+        nested.push(add(10, () => nested.push(add(100))));
+        seen = gCounterValue(state);
+      });
       for (const { sequence } of await Promise.all([outer, ...nested, add(1_000)])) sequences.push(sequence);
     });
-    expect(sequences).toEqual([1, 2, 3, 4]);
+    expect([seen, sequences]).toEqual([110, [3, 1, 2, 4]]);
   });
 
   it("keeps the nested update of a prepare that throws", () =>

@@ -32,13 +32,12 @@ import type { Boots } from "./message.ts";
 import { childrenOf, EMPTY, FANOUT, type KeyDigest, LEVELS } from "./merkle-tree.ts";
 import { type JoinRecord, newObject, ObjectStore } from "./object-store.ts";
 import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type UpdateId } from "./observation.ts";
+import { NestedUpdates } from "./nested-updates.ts";
 import { Peers, repeatRounds } from "./peers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
-import { UpdateQueue } from "./update-queue.ts";
 import { BASE_NAMES, type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 import { refuse } from "../arguments.ts";
-import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 export type KeyedReplicaOptions<S, O> = BaseOptions<S, O>;
@@ -66,8 +65,8 @@ export class KeyedReplica<S, O> {
   /** For each object key and peer, the number of this boot's updates to that object that the peer holds durably. */
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #socket: DatagramSocket<KeyedMessage>;
-  readonly #updates: UpdateQueue = new UpdateQueue();
   #waiters: Waiter[] = [];
+  readonly #nested: NestedUpdates = new NestedUpdates();
   #sortedKeys: readonly string[] = [];
   #refusedCount = 0;
 
@@ -142,29 +141,25 @@ export class KeyedReplica<S, O> {
    * Updates one object. `prepare` receives the object's state, which is empty for a new key, and returns an operation
    * or null. The update is visible immediately. Resolves to its id, which is unique within this object, once it is
    * durable locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError for an
-   * invalid key or operation, with RangeError for an invalid `copies`, and with Error if the host has ended. An update
-   * that `prepare` itself makes to the same key is applied directly after this one.
+   * invalid key or operation, and with RangeError for an invalid `copies`.
    */
-  update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
-    const call = (): Promise<UpdateId | null> => this.#updates.run(key, () => this.#update(key, prepare, copies));
-    return untilHostEnds(this.#host, call, throwHostEnded);
-  }
-
-  async #update(key: string, prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
+  async update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
     if (typeof key !== "string") refuse(key, "a string, as a key must be");
     const { type, describe } = this.#options;
     const { actor } = this;
-    const stored = this.#store.get(key) ?? newObject(type);
-    const op = prepare(stored.state, actor);
+    if (this.#nested.isDescribing) await Promise.resolve();
+    const before = this.#store.get(key)?.seen.get(actor) ?? 0;
+    const [stored, op] = this.#store.withObject(key, (object) => [object, prepare(object.state, actor)] as const);
     if (op === null) return null;
+    if (stored.seen.get(actor) !== before) this.#nested.warn(this.#host);
     demandFit(type, stored.state, op, false);
     const bytes = encodeState(type, type.deltaOf(stored.state, op));
     type.apply(stored.state, op);
     const sequence = stored.seen.get(actor) + 1;
     stored.seen.raise(actor, sequence);
     this.#store.set(key, stored);
-    observeUpdate(this.#host, { key, sequence, stage: "made", copies: 0 }, () => describe?.(op) ?? null);
+    observeUpdate(this.#host, { key, sequence, stage: "made", copies: 0 }, () => this.#nested.describe(describe, op));
     this.#observe("update", key);
     await this.#write([{ kind: "delta", key, actor, from: sequence, through: sequence, bytes }]);
     observeUpdate(this.#host, { key, sequence, stage: "durable", copies: 0 });

@@ -30,6 +30,11 @@ export class ObjectStore<S, O> {
   readonly #sizes: Map<string, number> = new Map();
   /** The keys of objects that have changed since their size and Merkle digest were last computed. */
   readonly #changed: Set<string>;
+  /**
+   * Empty objects that `withObject` has created for new keys, kept while its callback runs. They are stored only if an
+   * update follows.
+   */
+  readonly #drafts: Map<string, StoredObject<S>> = new Map();
 
   private constructor(options: ObjectStoreOptions<S, O>, journal: Journal, objects: Map<string, StoredObject<S>>) {
     this.#options = options;
@@ -57,6 +62,22 @@ export class ObjectStore<S, O> {
 
   get(key: string): StoredObject<S> | undefined {
     return this.#objects.get(key);
+  }
+
+  /**
+   * Calls `use` with the key's object, or with an empty one if the key is new. A nested call for that key gets the same
+   * object.
+   */
+  withObject<R>(key: string, use: (object: StoredObject<S>) => R): R {
+    const known = this.#objects.get(key) ?? this.#drafts.get(key);
+    if (known !== undefined) return use(known);
+    const draft = newObject(this.#options.type);
+    this.#drafts.set(key, draft);
+    try {
+      return use(draft);
+    } finally {
+      this.#drafts.delete(key);
+    }
   }
 
   get size(): number {

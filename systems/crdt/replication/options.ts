@@ -4,7 +4,6 @@
  */
 import type { PlainData } from "../../../sim/host.ts";
 import { shown, withFolders } from "../../kit/demands.ts";
-import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
 import type { CrdtType } from "../crdt.ts";
 import { JOURNAL } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
@@ -72,7 +71,7 @@ export async function startWith<S, O, T, R>(
     roundBytesMax: limitOf("roundBytesMax", options.roundBytesMax ?? 60_000, 1),
     journalBytesMax: limitOf("journalBytesMax", options.journalBytesMax ?? 4 << 20),
   };
-  return await untilHostEnds(host, () => withFolders(host, [folder], () => start(resolved)), throwHostEnded);
+  return await withFolders(host, [folder], () => start(resolved));
 }
 
 /**

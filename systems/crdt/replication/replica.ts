@@ -22,13 +22,12 @@ import { Deltas } from "./deltas.ts";
 import type { Boots, Part } from "./message.ts";
 import type { Mode, ModeKind } from "./mode.ts";
 import { actorOf, observeUpdate, type UpdateId } from "./observation.ts";
+import { NestedUpdates } from "./nested-updates.ts";
 import { Peers, repeatRounds } from "./peers.ts";
 import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
-import { UpdateQueue } from "./update-queue.ts";
 import { BASE_NAMES, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
-import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 /** The options that `Replica` and `OpReplica` share. */
@@ -73,8 +72,8 @@ export class Replica<S, O> {
   readonly #outbox: Outbox = new Outbox();
   readonly #inbox: Inbox = new Inbox(STATE_BYTES_MAX);
   readonly #mode: Mode<O>;
-  readonly #updates: UpdateQueue = new UpdateQueue();
   #waiters: Waiter[] = [];
+  readonly #nested: NestedUpdates = new NestedUpdates();
 
   protected constructor(host: Host, options: CommonOptions<S, O>, kind: ModeKind<S, O>, loaded: LoadedContents<S>) {
     this.actor = actorOf(host);
@@ -175,35 +174,31 @@ export class Replica<S, O> {
 
   /**
    * Applies the operation that `prepare` returns. The update is visible immediately. Resolves to its id once it is
-   * durable locally and on `copies` peers, or to null if `prepare` returned null. An update that `prepare` itself
-   * makes is applied directly after this one.
+   * durable locally and on `copies` peers, or to null if `prepare` returned null. If `prepare` makes another update,
+   * it must compute its own operation after that call.
    *
    * @throws {CrdtError} With the code "out-of-range" for an invalid operation. In operations mode, with "missing-dots"
    * if the operation depends on updates that this replica lacks.
-   * @throws {RangeError} If there are fewer peers than `copies`, and with Error if the host has ended.
+   * @throws {RangeError} If there are fewer peers than `copies`.
    */
-  update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
-    return untilHostEnds(this.#host, () => this.#update(prepare, copies), throwHostEnded);
-  }
-
-  async #update(prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
+  async update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
-    const { trimmer } = this.#contents;
+    const { type, state, seen, trimmer } = this.#contents;
     if (trimmer?.isCaughtUp === false) await trimmer.whenCaughtUp;
-    return await this.#updates.run("", () => this.#apply(prepare, copies));
-  }
-
-  async #apply(prepare: (state: S, actor: Actor) => O | null, copies: number): Promise<UpdateId | null> {
-    const { type, state, seen } = this.#contents;
+    if (this.#nested.isDescribing) await Promise.resolve();
     const { actor } = this;
+    const before = seen.get(actor);
     const op = prepare(state, actor);
     if (op === null) return null;
+    if (seen.get(actor) !== before) this.#nested.warn(this.#host);
     demandFit(type, state, op, this.#isCausal);
     const sequence = seen.get(actor) + 1;
     const record = this.#mode.make(op, sequence);
     this.#contents.add(record);
     const { describe } = this.#options;
-    observeUpdate(this.#host, { key: "", sequence, stage: "made", copies: 0 }, () => describe?.(op) ?? null);
+    observeUpdate(this.#host, { key: "", sequence, stage: "made", copies: 0 }, () =>
+      this.#nested.describe(describe, op),
+    );
     this.#contents.observe("update");
     await this.#contents.write(record);
     observeUpdate(this.#host, { key: "", sequence, stage: "durable", copies: 0 });

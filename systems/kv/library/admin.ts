@@ -1,7 +1,7 @@
 /** The operator's client of `seedbed/kv`, which validates its arguments and runs ../admin.ts on TCP. */
 import type { Address, Host } from "../../../sim/host.ts";
 import { demand, demandLike } from "../../kit/demands.ts";
-import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
+import { untilHostEnds } from "../../kit/host-end.ts";
 import type { ChangeRefusal, MembershipChange } from "../../raft/changes.ts";
 import { createKvAdmin as createAdmin, type GroupView, type KvAdmin as Admin } from "../admin.ts";
 import { MEMBER_ID_MAX } from "../server.ts";
@@ -50,7 +50,9 @@ export function createKvAdmin(host: Host, options: KvOptions): KvAdmin {
       const admin = createAdmin(host, { timeoutUs, random: host.random, transport: dialStreams });
       return request(admin, { host: server, port }).finally(() => admin.close());
     };
-    return untilHostEnds(host, call, throwHostEnded);
+    return untilHostEnds(host, call, () => {
+      throw new Error("The host has ended.");
+    });
   };
   return {
     group: async (server) => await ask(server, (admin, address) => admin.group(address)),

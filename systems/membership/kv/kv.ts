@@ -13,7 +13,6 @@
  */
 import { DecodeError } from "../../kit/decode-error.ts";
 import { demandLike } from "../../kit/demands.ts";
-import { throwHostEnded, untilHostEnds } from "../../kit/host-end.ts";
 import { Journal } from "../../kit/journal.ts";
 import { FILE_KIND, labelled, unlabelled } from "../files.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -140,11 +139,7 @@ class KvStore implements MembershipKv, Receipts {
     return this.#entropy.receiptOf(keys);
   }
 
-  requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {
-    return untilHostEnds(this.#host, () => this.#update(key, context, updates), throwHostEnded);
-  }
-
-  async #update(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {
+  async requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {
     if (typeof key !== "string") refuse("key", "a string", key);
     if (context !== null && typeof context?.equals !== "function")
       refuse("context", "null, or that of a read", context);
