@@ -4,12 +4,11 @@
  */
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
-import { type AppliedEvent, type Replica, ReplicaError } from "../../systems/raft/index.ts";
-import type { GivenOptions } from "../../systems/raft/replica/options.ts";
+import type { AppliedEvent, Replica } from "../../systems/raft/index.ts";
 import { jsonState } from "../../systems/raft/replica-json.ts";
-import type { Ledger } from "./replica-ledger.ts";
+import type { Definition } from "./replica-deploys.ts";
+import { ignoreReplicaError, type Ledger } from "./replica-ledger.ts";
 
-type Definition<State, Command, Result> = Pick<GivenOptions<State, Command, Result>, "apply" | "stateCodec">;
 /** A call of `apply`: its command as JSON, and the state object that it changed. A snapshot replaces that object. */
 type Applied = { readonly command: string; readonly state: unknown };
 
@@ -111,8 +110,4 @@ export class Callbacks<State, Command, Result> {
     else if (kind < 91 && replica.status().term > 0) void replica.stop();
     else if (replica.status().problem === null) replica.readLocal(() => null);
   }
-}
-
-function ignoreReplicaError(error: unknown): void {
-  if (!(error instanceof ReplicaError)) throw error;
 }

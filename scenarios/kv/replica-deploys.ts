@@ -8,8 +8,13 @@
 import type { Eventually } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
-import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
-import type { GivenOptions } from "../../systems/raft/replica/options.ts";
+import {
+  type ApplyContext,
+  type Replica,
+  ReplicaError,
+  type ReplicaOptions,
+  type VersionOptions,
+} from "../../systems/raft/index.ts";
 import type { Ledger } from "./replica-ledger.ts";
 
 /** The fields that the releases add to the store's state. */
@@ -19,10 +24,14 @@ type Additions = {
   /** The ids of the probes that threw in this state's history. */
   thrown?: string;
 };
-type Definition<State, Command, Result> = Pick<
-  GivenOptions<State, Command, Result>,
-  "initial" | "apply" | "version" | "upgrade"
->;
+/** The state machine of a release. The third argument of its `apply` is missing if it declares no version. */
+export type Definition<State, Command, Result> = Pick<
+  ReplicaOptions<State, Command, Result>,
+  "initial" | "stateCodec"
+> &
+  Partial<Pick<VersionOptions<State, Command, Result>, "version" | "upgrade">> & {
+    readonly apply: (state: State, command: Command, context?: ApplyContext) => Result;
+  };
 
 const NEWEST = 3;
 const DEPLOY_PER_MILLION = 250_000;
@@ -44,6 +53,8 @@ export class Releases {
   /** For each probe, whether it threw where it was first applied. */
   readonly #outcomes: Map<number, boolean> = new Map();
   readonly #first: number;
+  /** The highest version that an operator has seen the group at. */
+  #groupVersion = 0;
   #probeCount = 0;
   #hasDiverged = false;
 
@@ -73,12 +84,12 @@ export class Releases {
       initial: () => ({ ...store.initial(), schema: version }),
       apply: (state, command, context) => {
         const { schema = 0 } = state as Additions;
-        const groupVersion = version > 0 ? context.version : 0;
+        const groupVersion = context?.version ?? 0;
         const details = (): string =>
           `code of version ${version} applies a command at version ${groupVersion} to a state of version ${schema}`;
         host.always(schema === groupVersion && schema <= version, "replica-versions", details);
         const { probe } = command as { readonly probe?: number };
-        if (probe === undefined) return store.apply(state, command, context);
+        if (probe === undefined) return store.apply(state, command);
         return this.#probe(state as Additions, probe, throwsForProbes) as Result;
       },
     };
@@ -122,9 +133,13 @@ export class Releases {
     const falseAlarm = (): string => `every command had one outcome everywhere, but the status says: ${divergence}`;
     host.always(divergence === null || this.#hasDiverged, "replica-no-false-alarm", falseAlarm);
     const release = this.#running.get(host.name)!;
-    if (role === "refused" && version >= release) {
-      host.mark("kv.old-code-halted");
-      this.#installed.set(host.name, version + 1);
+    this.#groupVersion = Math.max(this.#groupVersion, version);
+    const hasHalted = role === "refused" && version >= release;
+    if (hasHalted) host.mark("kv.old-code-halted");
+    // The group refuses to add a host with older code.
+    const isTooOld = role === "waiting" && this.#groupVersion >= release;
+    if (hasHalted || (isTooOld && (!this.#ledger.isUnderFaults() || random.chance(DEPLOY_PER_MILLION)))) {
+      this.#installed.set(host.name, this.#groupVersion + 1);
       return true;
     }
     if (!this.#ledger.isUnderFaults()) return false;

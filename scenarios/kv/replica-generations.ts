@@ -8,9 +8,9 @@
 import type { Disk, Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { orExit } from "../../systems/kit/files.ts";
-import { backUpFolder, type Replica, ReplicaError, startReplica } from "../../systems/raft/index.ts";
+import { backUpFolder, type Replica, startReplica } from "../../systems/raft/index.ts";
 import { raftOptions } from "../raft/options.ts";
-import { ledgerOf } from "./replica-ledger.ts";
+import { ignoreReplicaError, ledgerOf } from "./replica-ledger.ts";
 import type { KvContext } from "./settings.ts";
 
 /** The counter. `founder` differs in each call of `initial`, so it shows which first state a member has. */
@@ -205,10 +205,6 @@ class CounterOperator {
   #pause(): Promise<void> {
     return this.#host.timers.sleep(this.#random.between(1, PAUSE_US_MAX));
   }
-}
-
-function ignoreReplicaError(error: unknown): undefined {
-  if (!(error instanceof ReplicaError)) throw error;
 }
 
 /** Returns a view of the host that has this disk and this `isClusterFirst`, and publishes nothing to monitors. */

@@ -8,7 +8,7 @@ import { listenTo } from "../../run/monitors.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Control } from "../../sim/control.ts";
 import { configurationOf, membersOf } from "../../systems/raft/configuration.ts";
-import type { Replica, ReplicaStatus } from "../../systems/raft/index.ts";
+import { type Replica, ReplicaError, type ReplicaStatus } from "../../systems/raft/index.ts";
 import type { Request } from "../../systems/raft/replica/decision.ts";
 import type { RosterRecord } from "../../systems/raft/replica/group.ts";
 import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
@@ -252,4 +252,9 @@ export class Ledger {
     else if (this.running.get(host)?.incarnation === this.#control.host(host).incarnationNumber)
       this.#handover.isDisturbed = true;
   }
+}
+
+/** Handles the rejection of a call whose outcome does not matter. Any error but a ReplicaError is a bug. */
+export function ignoreReplicaError(error: unknown): undefined {
+  if (!(error instanceof ReplicaError)) throw error;
 }

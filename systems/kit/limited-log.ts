@@ -11,6 +11,8 @@ type Line = { readonly level: Level; readonly message: string; readonly details:
 type Topic = {
   /** The time at which the topic may write a whole burst again. Each written line adds `LINE_EVERY_US` to it. */
   restoredUs: number;
+  /** The topic's latest message, whether it was written or not. */
+  latest: string;
   /** The newest line above the limit and the timer that will write it, or null if no line is delayed. */
   delayed: { line: Line; omittedCount: number; readonly timer: Timer } | null;
 };
@@ -33,8 +35,9 @@ export class LimitedLog {
    */
   write(name: string, level: Level, message: string, details?: () => PlainData): void {
     const nowUs = this.#host.clock.monotonicUs();
-    const topic = this.#topics.get(name) ?? { restoredUs: nowUs, delayed: null };
+    const topic = this.#topics.get(name) ?? { restoredUs: nowUs, latest: message, delayed: null };
     this.#topics.set(name, topic);
+    topic.latest = message;
     const line = { level, message, details: details?.() };
     const waitUs = topic.restoredUs - (BURST_LINES - 1) * LINE_EVERY_US - nowUs;
     if (topic.delayed !== null) {
@@ -44,6 +47,11 @@ export class LimitedLog {
       const timer = this.#host.timers.after(waitUs, () => this.#writeDelayed(topic), { sync: true });
       topic.delayed = { line, omittedCount: 0, timer };
     } else this.#emit(topic, line);
+  }
+
+  /** Like `write`, for a condition that is noticed again and again. It skips a repeat of the topic's latest message. */
+  writeIfNew(name: string, level: Level, message: string): void {
+    if (this.#topics.get(name)?.latest !== message) this.write(name, level, message);
   }
 
   /** Writes all delayed lines now, and cancels their timers. */

@@ -1,7 +1,7 @@
 /** The manual's examples of Raft groups and the production host, and examples/kv, from the installed package. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { renameSync } from "node:fs";
+import { existsSync, renameSync } from "node:fs";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
@@ -111,6 +111,12 @@ test("a group is recovered from a survivor, whose old folder is then refused", a
   await replies(1, "backup", '"index"');
   for (const { child } of members) child.kill("SIGKILL");
   await Promise.all(members.map(({ exit }) => exit));
+  const mistyped = start(folder, "recoverable.mjs", "m3", "--back-up");
+  await mistyped.exit;
+  expect([mistyped.stderr(), existsSync(`${folder.folder}/data/m3`)]).toEqual([
+    expect.stringContaining("Check the path"),
+    false,
+  ]);
   expect(await folder.expect("node recoverable.mjs n3 --back-up")).toContain('"index"');
   for (const name of ["n1", "n2"]) renameSync(`${folder.folder}/data/${name}`, `${folder.folder}/old-${name}`);
   for (const i of [0, 1]) member(i, "--restore", "n3.backup");

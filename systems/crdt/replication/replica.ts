@@ -69,11 +69,11 @@ export class Replica<S, O> {
   readonly #isCausal: boolean;
   readonly #contents: Contents<S, O>;
   readonly #peers: Peers;
+  readonly #nested: NestedUpdates = new NestedUpdates();
   readonly #outbox: Outbox = new Outbox();
   readonly #inbox: Inbox = new Inbox(STATE_BYTES_MAX);
   readonly #mode: Mode<O>;
   #waiters: Waiter[] = [];
-  readonly #nested: NestedUpdates = new NestedUpdates();
 
   protected constructor(host: Host, options: CommonOptions<S, O>, kind: ModeKind<S, O>, loaded: LoadedContents<S>) {
     this.actor = actorOf(host);

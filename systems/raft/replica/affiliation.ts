@@ -3,6 +3,7 @@
  * exchanges hellos, and detects that the disk is left over from an earlier group.
  */
 import type { Host } from "../../../sim/host.ts";
+import type { LimitedLog } from "../../kit/limited-log.ts";
 import { isQuorum } from "../configuration.ts";
 import { type GroupId, isRelated, textOfGroup } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
@@ -18,6 +19,7 @@ export type Affiliate = {
   readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "record">;
   readonly group: { readonly port: Port; nameOf(id: NodeId): string | undefined };
   readonly facts: Facts | null;
+  readonly log: LimitedLog;
 };
 
 const REMEDY =
@@ -31,15 +33,13 @@ export class Affiliation {
   founding: Founding | null = null;
   /** True if the replica waits to be added, and its disk belongs to no group, so that any group may take it. */
   isFree = false;
-  /** The reason why this disk is refused, or null. A refusal ends as soon as the disk's own group is back. */
+  /** The reason why this member stays out, or null. A refusal ends as soon as its cause does. */
   refusal: string | null = null;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #member: Affiliate;
   /** The latest hello of each host of another group, since this member last knew a leader. */
   readonly #strangers: Map<string, Hello> = new Map();
-  /** The last warning that was logged about each host. */
-  readonly #warnings: Map<string, string> = new Map();
   /** The time at which this member, without a leader, next sends hellos. It is null while a leader is known. */
   #helloDueUs: number | null = null;
 
@@ -91,17 +91,16 @@ export class Affiliation {
     const { founding } = this;
     // Founders send their ballots to each other anyway, so they need no replies.
     if (!hello.isReply && (founding === null || hello.ballot === null)) this.sendHello(hello, true, hello.poll);
-    const origin = (hello.ballot ?? hello.group)?.origin;
-    if (founding !== null && origin !== undefined && origin !== founding.ballot.origin)
-      this.#warn(hello.name, "has another first state. Give all founders the same option restore, or none.");
-    else if (founding !== null && hello.place === "used")
-      this.#warn(
-        hello.name,
-        "has known an earlier disk of this host. Only a majority of new disks founds a new group.",
-      );
-    else if (this.isForeign(hello))
-      this.#warn(hello.name, `has the disk of another group (${nameOf(hello.group)}, not ${nameOf(this.group)}).`);
-    if (this.isForeign(hello)) this.#strangers.set(hello.name, hello);
+    const isForeign = this.isForeign(hello);
+    const warning = isForeign
+      ? `has the disk of another group (${nameOf(hello.group)}, not ${nameOf(this.group)}).`
+      : (founding?.warningAbout(hello) ?? null);
+    if (warning !== null) {
+      // Hosts outside the group share a topic, because the number of topics must be bounded.
+      const seat = this.#member.machine.roster.seats.find(({ name }) => name === hello.name);
+      this.#member.log.writeIfNew(`hello ${seat?.id}`, "warn", `${hello.name} ${warning}`);
+    }
+    if (isForeign) this.#strangers.set(hello.name, hello);
     else this.#strangers.delete(hello.name);
     this.#review();
   }
@@ -117,12 +116,13 @@ export class Affiliation {
     const nowUs = this.#host.clock.monotonicUs();
     const { electionTimeoutUsMin } = this.#settings.raft;
     this.#helloDueUs ??= nowUs + electionTimeoutUsMin;
-    if (nowUs < this.#helloDueUs || this.founding !== null) return;
+    if (nowUs < this.#helloDueUs) return;
     this.#helloDueUs = nowUs + electionTimeoutUsMin;
-    for (const seat of this.#member.machine.roster.seats) this.sendHello(seat, false);
+    if (this.founding !== null) this.#review();
+    else for (const seat of this.#member.machine.roster.seats) this.sendHello(seat, false);
   }
 
-  /** Makes this replica a member of the group that has assigned it an id. */
+  /** Makes this replica's disk belong to a group, and forgets what it has heard of others. */
   join(group: GroupId | null): void {
     this.group = group;
     this.isFree = false;
@@ -130,29 +130,29 @@ export class Affiliation {
     this.#strangers.clear();
   }
 
-  /**
-   * Refuses this disk if hosts of another group, which has a leader, leave its own group no quorum. A member that can
-   * still work is therefore never refused. A damaged disk knows no quorum, and is refused if such a group expects it.
-   */
   #review(): void {
+    const reason = this.founding === null ? this.#foreignDisk() : this.founding.conflict();
+    if (reason === null) this.refusal = null;
+    else if (this.refusal === null) {
+      this.refusal = `This member stays out of the cluster. ${reason}`;
+      if (this.founding === null) this.#host.mark("raft.foreign-disk-refused");
+      this.#member.log.writeIfNew("refusal", "error", this.refusal);
+    }
+  }
+
+  /**
+   * Returns the reason to refuse this disk if hosts of another group, which has a leader, leave its own group no quorum.
+   * A member that can still work is therefore never refused. A damaged disk knows no quorum, and is refused if such a
+   * group expects it.
+   */
+  #foreignDisk(): string | null {
     const { node, group } = this.#member;
     const strangers = [...this.#strangers.values()];
     const led = strangers.find(({ hasLeader, place }) => hasLeader && (node !== null || place !== "none"));
     const mayBeOwn = (id: NodeId): boolean => !this.#strangers.has(group.nameOf(id) ?? "");
-    if (led === undefined || (node !== null && (node.leader !== 0 || isQuorum(node.configuration, mayBeOwn)))) {
-      this.refusal = null;
-    } else if (this.refusal === null) {
-      const groups = `Its disk belongs to another group (${nameOf(this.group)}) than ${led.name} (${nameOf(led.group)}).`;
-      this.refusal = `This member stays out of the cluster. ${groups} ${REMEDY}`;
-      this.#host.mark("raft.foreign-disk-refused");
-      if (this.#warnings.get(this.#host.name) !== this.refusal) this.#host.log(this.refusal, undefined, "error");
-      this.#warnings.set(this.#host.name, this.refusal);
-    }
-  }
-
-  #warn(name: string, text: string): void {
-    if (this.#warnings.get(name) !== text) this.#host.log(`${name} ${text}`, undefined, "warn");
-    this.#warnings.set(name, text);
+    if (led === undefined || (node !== null && (node.leader !== 0 || isQuorum(node.configuration, mayBeOwn))))
+      return null;
+    return `Its disk belongs to another group (${nameOf(this.group)}) than ${led.name} (${nameOf(led.group)}). ${REMEDY}`;
   }
 }
 

@@ -21,6 +21,10 @@ export type Situation = {
    * "old" means that the host runs release 0.9.0, and "foreign" that its disk belongs to another group.
    */
   readonly reports: ReadonlyMap<string, Report | "old" | "foreign">;
+  /** The group's version of the state machine. */
+  readonly version: number;
+  /** The version that each host's code has declared since this version of the roster was applied, by host name. */
+  readonly versions: ReadonlyMap<string, number>;
   /** True once every running host has had enough time to reply to the status query. */
   readonly isSurveyOver: boolean;
   /** The roster's `nextId` at the time when the call first saw its change in progress, or 0 before that. */
@@ -87,6 +91,13 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
     return refuse(
       `${name} waits for a group with ${report.contacts.join(" or ")}, but this has ${namesOf(seats)}. ` +
         "Start it with one of these in the option join.",
+    );
+  const { version, versions } = situation;
+  const declared = versions.get(name);
+  if (version > 0 && declared === undefined) return wait(silence);
+  if (declared !== undefined && declared < version)
+    return refuse(
+      `${name} has code of version ${declared}. Restart it with the group's version, ${version}, or a later one.`,
     );
   if (roster.nextId > ID_MAX) return refuse(`The group has used all of its ${ID_MAX} ids.`);
   if (seat === undefined && seats.length >= MEMBERS_MAX) return refuse(`A group has at most ${MEMBERS_MAX} members.`);

@@ -89,24 +89,34 @@ test.each([
 test.each([
   ["the log", {}],
   ["a snapshot", OFTEN],
-])("a joiner with older code halts on %s, never decodes the state, and gets no vote", (_, raft) =>
-  withHosts({ raft }, async (hosts) => {
-    await hosts.start(THREE, { ...GROUP, ...release(1) }, true);
-    await hosts.start(THREE, { ...GROUP, ...release(2) });
-    await addZeros(hosts, "n1");
-    const stateCodec = {
-      encode: (state: unknown) => new TextEncoder().encode(JSON.stringify(state)),
-      decode: (bytes: Uint8Array) => {
-        const state = JSON.parse(new TextDecoder().decode(bytes));
-        return state.total === 0 ? state : expect.fail("The old codec has received a newer state.");
-      },
-    };
-    await hosts.start(["n4"], { join: THREE, ...release(1), ...(raft === OFTEN && { stateCodec }) });
-    expect(await hosts.on("n1", (counter) => counter.addMember("n4"))).toMatchObject({ code: "indeterminate" });
-    expect([hosts.roleOf("n4"), hosts.membersAt("n1")]).toEqual(["refused", "n1 n2 n3 n4?"]);
-    await hosts.start(["n4"], { join: THREE, ...release(2) });
-    expect([await read(hosts, "n4"), hosts.membersAt("n1")]).toEqual([24, "n1 n2 n3 n4"]);
-  }),
+])(
+  "a joiner with older code is refused. If rolled back later, it halts on %s, never decodes the state, and gets no vote",
+  (_, raft) =>
+    withHosts({ raft }, async (hosts) => {
+      await hosts.start(THREE, { ...GROUP, ...release(1) }, true);
+      await hosts.start(THREE, { ...GROUP, ...release(2) });
+      await addZeros(hosts, "n1");
+      const stateCodec = {
+        encode: (state: unknown) => new TextEncoder().encode(JSON.stringify(state)),
+        decode: (bytes: Uint8Array) => {
+          const state = JSON.parse(new TextDecoder().decode(bytes));
+          return state.total === 0 ? state : expect.fail("The old codec has received a newer state.");
+        },
+      };
+      const old = { join: THREE, ...release(1), ...(raft === OFTEN && { stateCodec }) };
+      await hosts.start(["n4"], old);
+      const refusal = { code: "refused", message: expect.stringMatching(/n4 has code of version 1.* version, 2/) };
+      expect(await hosts.on("n1", (counter) => counter.addMember("n4"))).toMatchObject(refusal);
+      expect([hosts.roleOf("n4"), hosts.membersAt("n1")]).toEqual(["waiting", "n1 n2 n3"]);
+      await hosts.start(["n4"], { join: THREE, ...release(2) });
+      const adding = hosts.begin("n1", (counter) => counter.addMember("n4"));
+      while (hosts.roleOf("n4") === "waiting") await hosts.wait(0.0001);
+      await hosts.start(["n4"], old, false, 6);
+      expect(adding.outcome).toMatchObject({ code: "indeterminate" });
+      expect([hosts.roleOf("n4"), hosts.membersAt("n1")]).toEqual(["refused", "n1 n2 n3 n4?"]);
+      await hosts.start(["n4"], { join: THREE, ...release(2) });
+      expect([await read(hosts, "n4"), hosts.membersAt("n1")]).toEqual([24, "n1 n2 n3 n4"]);
+    }),
 );
 
 test("a restored group starts at the backup's version, which older code can neither back up nor restore", () =>

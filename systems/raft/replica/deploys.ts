@@ -39,14 +39,14 @@ export class Deploys {
     this.#owner = owner;
   }
 
-  /** Proposes a new version if all voters have it. Called on the leader with the replies to its current poll. */
-  readonly onFacts = (node: RaftNode, facts: ReadonlyMap<NodeId, Facts>): void => {
+  /** Proposes a new version if all voters have it. A leader that is in office calls it with the replies to its poll. */
+  onFacts(node: RaftNode, facts: ReadonlyMap<NodeId, Facts>): void {
     const { voters, outgoing } = node.configuration;
     const to = Math.min(...[...voters, ...outgoing].map((id) => facts.get(id)?.version ?? 0));
-    if (to <= this.#owner.machine.versions.current || node.appliedTerm !== node.term) return;
+    if (to <= this.#owner.machine.versions.current) return;
     if (to <= this.#proposal.to && node.term === this.#proposal.term) return;
     if (this.#passesTrial(to) && node.propose(versionEntry(to)) !== 0) this.#proposal = { to, term: node.term };
-  };
+  }
 
   /**
    * Tries the migration on a copy of the state. A migration that throws at the committed entry halts every member,

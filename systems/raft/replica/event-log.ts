@@ -14,6 +14,11 @@ import type { Settings } from "./options.ts";
 
 /** Number of election timeouts without contact after which an outage is logged. A normal election takes less. */
 const OUTAGE_TIMEOUTS = 2;
+/** Time without a quorum after which the outage is logged again, with the remedy for lost disks. */
+const LONG_OUTAGE_US = 60_000_000;
+const RESTORE_ADVICE =
+  "If the disks of half the voters are lost, the group cannot recover. Found a new one from a backup, with " +
+  "backUpFolder and the option restore (docs/simulation/backups.md).";
 
 export class EventLog {
   readonly #host: Host;
@@ -27,7 +32,8 @@ export class EventLog {
   #expectedUs: Map<NodeId, number> = new Map();
   /** The last time at which this member is known to have been in contact with a leader that had a quorum. */
   #availableUs: number;
-  #isInOutage = false;
+  /** How often the current outage has been logged: once when it has begun, and again when it has become long. */
+  #outageLines = 0;
   #nextCheckUs = 0;
   /** The last term whose leader has been logged. */
   #term = 0;
@@ -67,7 +73,8 @@ export class EventLog {
 
   #logElection(): void {
     const { term } = this.#node;
-    const leader = this.#nameOf(this.#node.leader);
+    const [leader] = this.#namesOf([this.#node.leader]);
+    if (leader === undefined) return;
     this.#term = term;
     this.#expectedUs.clear();
     this.#member.log.write("election", "info", `${leader} was elected leader in term ${term}.`, () => ({
@@ -79,11 +86,14 @@ export class EventLog {
   #logConfiguration(): void {
     const { appliedConfiguration, applied: index } = this.#node;
     const before = this.#configuration;
+    // A new member may apply a configuration before the roster that has its names.
+    const ids = membersOf(appliedConfiguration);
+    if (this.#namesOf(ids).length < ids.length) return;
     this.#configuration = appliedConfiguration;
     // A snapshot brings a new object for the same configuration. A joint configuration is followed by the final one.
     if (isJoint(appliedConfiguration) || JSON.stringify(before) === JSON.stringify(appliedConfiguration)) return;
-    const voters = appliedConfiguration.voters.map((id) => this.#nameOf(id));
-    const learners = appliedConfiguration.learners.map((id) => this.#nameOf(id));
+    const voters = this.#namesOf(appliedConfiguration.voters);
+    const learners = this.#namesOf(appliedConfiguration.learners);
     const lists = `Voters: ${voters.join(", ")}.${learners.length === 0 ? "" : ` Learners: ${learners.join(", ")}.`}`;
     this.#member.log.write("group", "info", `The group has changed. ${lists}`, () => ({ voters, learners, index }));
   }
@@ -100,10 +110,11 @@ export class EventLog {
   #checkPeers(nowUs: number): void {
     const { id: self, isLeader, configuration } = this.#node;
     const { group, log } = this.#member;
-    const peers = membersOf(configuration).filter((id) => id !== self);
+    const peers = membersOf(configuration).filter((id) => id !== self && group.nameOf(id) !== undefined);
     for (const [id, sinceUs] of this.#lostPeers) {
       const isBack = (group.port.lastContactUs(id) ?? 0) > sinceUs;
-      if (isBack) log.write("peer", "info", `${this.#nameOf(id)} responds again after ${seconds(nowUs - sinceUs)}.`);
+      if (isBack && peers.includes(id))
+        log.write("peer", "info", `${group.nameOf(id)} responds again after ${seconds(nowUs - sinceUs)}.`);
       if (isBack || !peers.includes(id)) this.#lostPeers.delete(id);
     }
     this.#expectedUs = new Map(isLeader ? peers.map((id) => [id, this.#expectedUs.get(id) ?? nowUs]) : []);
@@ -111,7 +122,7 @@ export class EventLog {
       const sinceUs = Math.max(expectedUs, group.port.lastContactUs(id) ?? 0);
       if (nowUs - sinceUs < this.#outageUs || this.#lostPeers.has(id)) continue;
       this.#lostPeers.set(id, sinceUs);
-      const message = `${this.#nameOf(id)} has not responded for ${seconds(nowUs - sinceUs)}.`;
+      const message = `${group.nameOf(id)} has not responded for ${seconds(nowUs - sinceUs)}.`;
       log.write("peer", "warn", `${message}${this.#addressProblems([id])}`);
     }
   }
@@ -125,26 +136,28 @@ export class EventLog {
       id === self || nowUs - (group.port.lastContactUs(id) ?? -Infinity) < electionTimeoutUsMax;
     const duration = seconds(nowUs - this.#availableUs);
     if (isLeader ? isQuorum(configuration, isInContact) : isInContact(leader)) {
-      if (this.#isInOutage) log.write("quorum", "info", `The group has a quorum again after ${duration}.`);
-      this.#isInOutage = false;
+      if (this.#outageLines > 0) log.write("quorum", "info", `The group has a quorum again after ${duration}.`);
+      this.#outageLines = 0;
       this.#availableUs = nowUs;
-    } else if (!this.#isInOutage && nowUs - this.#availableUs >= this.#outageUs) {
-      this.#isInOutage = true;
+    } else if (nowUs - this.#availableUs >= ([this.#outageUs, LONG_OUTAGE_US][this.#outageLines] ?? Infinity)) {
       const silent = membersOf(configuration).filter((id) => !isInContact(id));
-      const names = silent.length === 0 ? "" : ` No contact with ${silent.map((id) => this.#nameOf(id)).join(", ")}.`;
-      const message = `This member has had no leader with a quorum for ${duration}.`;
-      log.write("quorum", "warn", `${message}${names}${this.#addressProblems(silent)}`);
+      const names = this.#namesOf(silent).join(", ");
+      const contact = names === "" ? "" : ` No contact with ${names}.`;
+      const message = `This member has had no leader with a quorum for ${duration}.${contact}`;
+      if (++this.#outageLines === 1) log.write("quorum", "warn", `${message}${this.#addressProblems(silent)}`);
+      else log.write("quorum", "error", `${message} ${RESTORE_ADVICE}`);
     }
   }
 
   /** Returns sentences to append to a message, about those of the members for which this host has no address. */
   #addressProblems(ids: readonly NodeId[]): string {
-    const names = ids.flatMap((id) => this.#member.group.nameOf(id) ?? []);
-    return ["", ...names.flatMap((name) => addressProblem(this.#host, this.#settings, name) ?? [])].join(" ");
+    const problems = this.#namesOf(ids).flatMap((name) => addressProblem(this.#host, this.#settings, name) ?? []);
+    return ["", ...problems].join(" ");
   }
 
-  #nameOf(id: NodeId): string {
-    return this.#member.group.nameOf(id) ?? `member ${id}`;
+  /** Returns the names of the members with these ids, as far as this member knows them. */
+  #namesOf(ids: readonly NodeId[]): string[] {
+    return ids.flatMap((id) => this.#member.group.nameOf(id) ?? []);
   }
 }
 

@@ -31,6 +31,8 @@ export type FoundingSteps = {
 
 /** A ballot number is a round times this constant, plus the id of the founder that has started the ballot. */
 const ROUND = 0x1_0000;
+const SAME_RESTORE =
+  "Give all founders the same option restore, or none. To change it, a founder needs an empty folder.";
 
 export class Founding {
   ballot: Ballot;
@@ -103,12 +105,35 @@ export class Founding {
     return undefined;
   }
 
+  /** Returns the reason why this founding cannot end while the other hosts run as they do now, or null if it can. */
+  conflict(): string | null {
+    const others = this.#recent().filter((hello) => this.#hasOtherState(hello));
+    const count = this.#founders.length;
+    const left = count - others.filter(({ name }) => this.#founders.includes(name)).length;
+    if (2 * left > count && !others.some((hello) => this.#givesWayTo(hello))) return null;
+    return `Its first state differs from that of ${others.map(({ name }) => name).join(", ")}. ${SAME_RESTORE}`;
+  }
+
+  /** Returns a warning about the sender of a hello, which continues the sender's name, or null if there is none. */
+  warningAbout(hello: Hello): string | null {
+    if (this.#hasOtherState(hello)) return `has another first state. ${SAME_RESTORE}`;
+    if (hello.place !== "used") return null;
+    return "has known an earlier disk of this host. Only a majority of new disks founds a new group.";
+  }
+
+  #hasOtherState({ ballot, group }: Hello): boolean {
+    return ballot === null ? group !== null && !this.#hasOrigin(group) : ballot.origin !== this.ballot.origin;
+  }
+
+  /** A founder without a backup gives way to one that restores, so that a forgotten option founds no empty group. */
+  #givesWayTo({ ballot }: Hello): boolean {
+    return this.ballot.origin === FROM_INITIAL && ballot !== null && ballot.origin !== FROM_INITIAL;
+  }
+
   /** Returns the ballot after this founder's next step of Paxos, or null if it can take none now. */
   #nextBallot(): Ballot | null {
     const own = this.ballot;
-    // A founder without a backup gives way to one that restores, so that a forgotten option founds no empty group.
-    const isRestoring = ({ ballot }: Hello): boolean => ballot !== null && ballot.origin !== FROM_INITIAL;
-    if (own.origin === FROM_INITIAL && this.#recent().some(isRestoring)) return null;
+    if (this.#recent().some((hello) => this.#givesWayTo(hello))) return null;
     const ballots = this.#ballots();
     const latest = ballots.reduce((a, b) => (b.accepted > a.accepted ? b : a));
     if (latest.accepted > own.accepted && latest.accepted >= own.promised)

@@ -33,7 +33,7 @@ export type GroupMember = MemberView & {
   readonly divergence: Pick<Divergence, "onNote">;
   readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster">;
   readonly log: LimitedLog;
-  readonly requests: Pick<Requests, "onReport" | "onOldMember" | "onForeignHost">;
+  readonly requests: Pick<Requests, "onReport" | "onOldMember" | "onHello">;
   readonly affiliation: Affiliation;
   readonly polls: Pick<Polls, "onHello">;
   /**
@@ -92,16 +92,18 @@ export class Group implements PortOwner {
   }
 
   members(): ReplicaMember[] {
+    return this.listed().map(({ name, isVoter }) => ({ name, isVoter }));
+  }
+
+  /** Returns the entries of `members`, each with its member id. */
+  listed(): (ReplicaMember & { readonly id: NodeId })[] {
     const { node, machine } = this.#member;
     if (node === null) return [];
-    const configuration = node.appliedConfiguration;
-    const members = new Map<string, ReplicaMember>();
+    const seats = machine.roster.seats
+      .map((seat) => ({ ...seat, isVoter: isVoter(node.appliedConfiguration, seat.id) }))
+      .filter((seat) => seat.isVoter || !seat.isLeaving);
     // A replacement follows the member that it replaces in the roster, so it overwrites that member's entry here.
-    for (const { id, name, isLeaving } of machine.roster.seats) {
-      const votes = isVoter(configuration, id);
-      if (votes || !isLeaving) members.set(name, { name, isVoter: votes });
-    }
-    return [...members.values()];
+    return [...new Map(seats.map((seat) => [seat.name, seat])).values()];
   }
 
   /**
@@ -128,7 +130,7 @@ export class Group implements PortOwner {
     if (note.kind === "hello") {
       affiliation.onHello(note);
       polls.onHello(note);
-      if (affiliation.isForeign(note)) requests.onForeignHost(note.name);
+      requests.onHello(note);
     } else if (note.kind === "throws") {
       if (affiliation.group !== null && affiliation.admits(group)) this.#member.divergence.onNote(note);
     } else if (affiliation.admits(group) || isOffer) this.#onOwnNote(note, group);

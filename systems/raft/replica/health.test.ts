@@ -49,29 +49,35 @@ test("the leader sees a member fall behind and catch up, and the figures cause n
     expect((await healthAt(hosts, leader)).leaderChanges).toBe(before.leaderChanges + 1);
   }));
 
-test.each([true, false])("with CheckQuorum %s, a long outage is logged once, and so is its end", (hasCheckQuorum) => {
-  const lines: string[] = [];
-  return withHosts({ members: THREE, raft: { hasCheckQuorum }, ...logging(lines) }, async (hosts) => {
-    await hosts.start(THREE, {}, true);
-    const leader = hosts.leader();
-    const [first, second] = followers(hosts) as [string, string];
-    const take = (): string[] => lines.splice(0).filter((line) => line.startsWith(leader));
-    await hosts.wait(10);
-    expect(take()).toEqual([expect.stringContaining(`info ${leader} was elected leader in term`)]);
-    hosts.control.kill(first);
-    await hosts.wait(10);
-    expect(take()).toEqual([expect.stringContaining(`warn ${first} has not responded for 1.`)]);
-    hosts.control.kill(second);
-    await hosts.wait(60);
-    expect(take().filter((line) => line.includes("quorum"))).toEqual([
-      expect.stringMatching(`warn This member has had no leader with a quorum .* No contact with ${first}, ${second}.`),
-    ]);
-    await hosts.start([first, second], {});
-    const text = take().join("\n");
-    expect(text).toMatch(/info The group has a quorum again after (59|6\d)\.\d s/);
-    expect(text).toMatch(`info ${first} responds again after 7`);
-  });
-});
+test.each([true, false])(
+  "with CheckQuorum %s, an outage is logged at its start, after a minute and at its end",
+  (hasCheckQuorum) => {
+    const lines: string[] = [];
+    return withHosts({ members: THREE, raft: { hasCheckQuorum }, ...logging(lines) }, async (hosts) => {
+      await hosts.start(THREE, {}, true);
+      const leader = hosts.leader();
+      const [first, second] = followers(hosts) as [string, string];
+      const take = (): string[] => lines.splice(0).filter((line) => line.startsWith(leader));
+      await hosts.wait(10);
+      expect(take()).toEqual([expect.stringContaining(`info ${leader} was elected leader in term`)]);
+      hosts.control.kill(first);
+      await hosts.wait(10);
+      expect(take()).toEqual([expect.stringContaining(`warn ${first} has not responded for 1.`)]);
+      hosts.control.kill(second);
+      await hosts.wait(130);
+      expect(take().filter((line) => line.includes("quorum"))).toEqual([
+        expect.stringMatching(
+          `warn This member has had no leader with a quorum .* No contact with ${first}, ${second}.`,
+        ),
+        expect.stringMatching(/error This member has had no leader with a quorum for 60.* the option restore/),
+      ]);
+      await hosts.start([first, second], {});
+      const text = take().join("\n");
+      expect(text).toMatch(/info The group has a quorum again after (129|13\d)\.\d s/);
+      expect(text).toMatch(`info ${first} responds again after 14`);
+    });
+  },
+);
 
 test("changes and snapshots are logged, at a limited rate", () => {
   const lines: string[] = [];
@@ -173,3 +179,15 @@ test("on a host of onSinglePort, connections are refused, and datagrams work", (
     await hosts.start(THREE, { members, raft: { transport: "datagrams" }, start }, true);
     expect(await hosts.add("n2", 4)).toBe(4);
   }));
+
+test.each([{}, { snapshotThresholdEntries: 1, snapshotKeepEntries: 0 }])("a new member logs only names: %j", (raft) => {
+  const lines: string[] = [];
+  return withHosts({ canChange: true, raft, ...logging(lines) }, async (hosts) => {
+    await hosts.start(THREE, { members: THREE }, true);
+    await hosts.start(["n4", "n5"], { join: THREE });
+    for (const name of ["n4", "n5"]) await hosts.on("n1", (counter) => counter.addMember(name));
+    await hosts.wait(1);
+    expect(lines.filter((line) => /member \d|undefined/.test(line))).toEqual([]);
+    expect(lines).toContain("n5 info The group has changed. Voters: n1, n2, n3, n4, n5.");
+  });
+});

@@ -1,9 +1,7 @@
 /** Computes the figures of `Replica.health`. They change all the time, so they are not part of the status. */
-import { isVoter } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
 import type { MemberView } from "./calls.ts";
 import type { Group, ReplicaMember } from "./group.ts";
-import type { Machine } from "./machine.ts";
 
 /** The figures that an operator monitors. They are all 0 on a member that has no usable disk. */
 export type ReplicaHealth = {
@@ -42,28 +40,22 @@ export type MemberHealth = ReplicaMember & {
 
 /** The parts of a replica from which its health and its log lines are derived. */
 export type Observed = MemberView & {
-  readonly group: Pick<Group, "members" | "nameOf" | "port" | "isRemoved">;
-  readonly machine: Pick<Machine<unknown, unknown>, "roster">;
+  readonly group: Pick<Group, "listed" | "nameOf" | "port" | "isRemoved">;
 };
 
 const NO_SIZES = { logEntries: 0, logBytes: 0, snapshotIndex: 0, snapshotBytes: 0 };
 
 /** Returns a replica's health at the monotonic time `nowUs`. */
-export function healthOf({ node, problem, group, machine }: Observed, nowUs: number): ReplicaHealth {
+export function healthOf({ node, problem, group }: Observed, nowUs: number): ReplicaHealth {
   if (node === null) return { commit: 0, applied: 0, ...NO_SIZES, leaderChanges: 0, members: [] };
   const { commit, applied, snapshotIndex, snapshotBytes, leaderChanges, matches } = node;
   const lagOf = (id: NodeId): number | null => {
     const stored = id === node.id ? node.durableIndex : (matches?.find((match) => match.node === id)?.index ?? 0);
     return matches === null || stored === 0 ? null : Math.max(0, commit - stored);
   };
-  const listed = machine.roster.seats.filter(
-    ({ id, isLeaving }) => !isLeaving || isVoter(node.appliedConfiguration, id),
-  );
-  const members = (problem === null ? group.members() : []).map((member): MemberHealth => {
-    // A host that is being replaced has two seats. As in `members()`, the later seat counts.
-    const { id } = listed.filter(({ name }) => name === member.name).at(-1)!;
+  const members = (problem === null ? group.listed() : []).map(({ id, name, isVoter }): MemberHealth => {
     const contactUs = id === node.id ? nowUs : group.port.lastContactUs(id);
-    return { ...member, lag: lagOf(id), silentUs: contactUs === undefined ? null : nowUs - contactUs };
+    return { name, isVoter, lag: lagOf(id), silentUs: contactUs === undefined ? null : nowUs - contactUs };
   });
   return { commit, applied, ...node.measureLog(), snapshotIndex, snapshotBytes, leaderChanges, members };
 }

@@ -151,7 +151,24 @@ test("founders without the backup found no empty group beside one that has it", 
     await hosts.start(["n5"], { members: ["n5"], ...startingAt(7) }, true);
     await hosts.start(["n1"], { ...GROUP, restore: await backUp(hosts, "n5") }, true);
     await hosts.start(["n2", "n3"], GROUP, true);
-    expect(await read(hosts, "n2")).toMatchObject({ code: "unavailable" });
+    expect(await read(hosts, "n2")).toMatchObject(failure("unavailable", "first state differs from that of n1"));
+    expect(THREE.map((name) => hosts.roleOf(name))).toEqual(["refused", "refused", "refused"]);
+    hosts.control.kill("n1");
+    await hosts.wait(3);
+    expect(await read(hosts, "n2")).toBe(0);
+  }));
+
+test("a founder that lacks the backup of a restored group says so, and joins once it has it", () =>
+  withHosts({}, async (hosts) => {
+    await hosts.start(["n5"], { members: ["n5"], ...startingAt(7) }, true);
+    const restoring = { ...GROUP, restore: await backUp(hosts, "n5") };
+    await hosts.start(["n1", "n2"], restoring, true);
+    await hosts.start(["n3"], GROUP, true);
+    const problem = expect.stringContaining("option restore");
+    expect(hosts.counters.get("n3")!.status()).toMatchObject({ role: "refused", problem });
+    hosts.loseDisk("n3");
+    await hosts.start(["n3"], restoring, true);
+    expect(await read(hosts, "n3")).toBe(7);
   }));
 
 test("a restore that loses power at any time gives the backup's state, or says what is missing", async () => {

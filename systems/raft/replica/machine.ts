@@ -20,7 +20,7 @@ import type { CallOptions, SubmitOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { applyPartEntry, ENVELOPE_VERSION, hasMagic, loadParts, MAGIC, type Part, unwrap, wrap } from "./envelope.ts";
 import { GroupRecord, RESTORED_RECORD } from "./group-record.ts";
-import type { GivenOptions } from "./options.ts";
+import type { MachineOptions } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
 import { Sessions } from "./sessions.ts";
@@ -29,10 +29,6 @@ import { Throws } from "./throws.ts";
 import { Versions } from "./versions.ts";
 import { Watchers } from "./watchers.ts";
 
-type Definition<State, Command> = Pick<
-  GivenOptions<State, Command, unknown>,
-  "initial" | "apply" | "stateCodec" | "version" | "upgrade"
->;
 type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };
 
 const OPENING_BRACE = 0x7b;
@@ -60,14 +56,14 @@ export class Machine<State, Command> implements StateMachine {
       if (bytes !== null) this.roster = decode(STORED_ROSTER, bytes);
     },
   };
-  readonly #definition: Definition<State, Command>;
+  readonly #definition: MachineOptions<State, Command, unknown>;
   readonly #codec: StateCodec<State>;
   readonly #calls: Calls;
   readonly #encoder = new TextEncoder();
   readonly #decoder = new TextDecoder();
 
   /** Creates the initial state. Throws if that state cannot be serialized. */
-  constructor(definition: Definition<State, Command>, calls: Calls) {
+  constructor(definition: MachineOptions<State, Command, unknown>, calls: Calls) {
     this.#definition = definition;
     this.#codec = definition.stateCodec ?? jsonState();
     this.#calls = calls;
@@ -144,8 +140,10 @@ export class Machine<State, Command> implements StateMachine {
   #execute({ index }: Entry, command: Command): Outcome {
     try {
       // Without `version`, the function may have an optional third parameter of its own, which must keep its default.
-      const context = this.#definition.version === undefined ? undefined : this.versions.context;
-      const result = this.#definition.apply(this.state, command, context!);
+      const result =
+        this.#definition.version === undefined
+          ? this.#definition.apply(this.state, command)
+          : this.#definition.apply(this.state, command, this.versions.context);
       if (this.isCurrent) this.throws.countSuccess();
       return { result };
     } catch (error) {

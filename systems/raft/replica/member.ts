@@ -49,12 +49,12 @@ export class Member<State, Command> implements GroupMember, Requester {
   readonly notices: Notices;
   readonly log: LimitedLog;
   readonly divergence: Divergence;
+  readonly deploys: Deploys;
   node: RaftNode | null = null;
   isRecorded = true;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #storageHost: DiskHost;
-  readonly #deploys: Deploys;
   /** The role and the problem that `status` reports while the replica has no Raft node. */
   #absence: { readonly role: "waiting" | "refused"; readonly problem: string };
   /** The background work on the folder that continues after `start`, such as joining a group. Shutdown waits for it. */
@@ -79,8 +79,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.affiliation = new Affiliation(host, settings, this);
     this.polls = new Polls(host, settings, this);
     this.divergence = new Divergence(host, settings, this);
-    this.#deploys = new Deploys(host, this);
-    this.polls.listeners.push(this.#deploys.onFacts);
+    this.deploys = new Deploys(host, this);
     this.machine.versions.onHalt = (problem) => this.#halt(problem);
     this.group = new Group(host, settings, this);
     this.requests = new Requests(host, settings, this);
@@ -181,7 +180,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.group.follow(node);
     this.affiliation.follow(node);
     this.polls.follow(node);
-    this.#deploys.follow(node);
+    this.deploys.follow(node);
     this.divergence.follow();
   }
 
@@ -311,7 +310,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.#absence = { role: "waiting", problem: `This member waits to join its group. ${reason} ${remedy}` };
     this.#host.log(this.#absence.problem, undefined, "warn");
     this.affiliation.founding = null;
-    this.affiliation.group = group ?? null;
+    this.affiliation.join(group ?? null);
     this.affiliation.isFree = group === undefined;
     this.machine.id = 0;
     this.machine.roster = firstRoster([]);

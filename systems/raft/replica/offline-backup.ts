@@ -9,23 +9,35 @@ import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls, ReplicaError } from "./calls.ts";
 import { readGroup } from "./founders.ts";
 import { Machine } from "./machine.ts";
-import { type GivenOptions, type Settings, settingsOf } from "./options.ts";
+import { type MachineOptions, type ReplicaOptions, type Settings, type WithVersion, settingsOf } from "./options.ts";
 
 /** The options of `backUpFolder`: those of `startReplica` that define the state machine, and the folder. */
-export type BackupOptions<State, Command, Result> = Omit<
-  GivenOptions<State, Command, Result>,
-  "members" | "join" | "canChange" | "port" | "timeoutUs" | "raft" | "restore"
+export type BackupOptions<State, Command, Result> = Pick<
+  ReplicaOptions<State, Command, Result>,
+  "initial" | "apply" | "stateCodec" | "folder"
 >;
 
+/** Returns a backup of a stopped member whose state machine declares a version. */
+export function backUpFolder<State, Command, Result>(
+  host: Host,
+  options: WithVersion<BackupOptions<State, Command, Result>, State, Command, Result>,
+): Promise<ReplicaBackup>;
 /**
  * Returns a backup of the state in a stopped member's folder, for a group that has lost its quorum. It applies the whole
  * log, including entries that the member did not know to be committed, because a leader may have acknowledged them.
  * Rejects with RangeError for invalid options or a folder that is in use, with the ReplicaError "refused" if the folder
  * is damaged or holds no state, and with DiskError if the disk fails.
+ *
+ * Open the host with `isClusterFirst: false` and without `incarnation`. `openHost` then refuses a mistyped directory
+ * instead of creating it.
  */
-export async function backUpFolder<State, Command, Result>(
+export function backUpFolder<State, Command, Result>(
   host: Host,
   options: BackupOptions<State, Command, Result>,
+): Promise<ReplicaBackup>;
+export async function backUpFolder<State, Command, Result>(
+  host: Host,
+  options: MachineOptions<State, Command, Result>,
 ): Promise<ReplicaBackup> {
   demand(Object(options) === options, "options", "an object", options);
   // Accept the member's own options too. Those that concern the network have no effect on a backup.
@@ -44,7 +56,7 @@ export async function backUpFolder<State, Command, Result>(
 async function replay<State, Command>(
   host: Host,
   settings: Settings,
-  options: BackupOptions<State, Command, unknown>,
+  options: MachineOptions<State, Command, unknown>,
 ): Promise<ReplicaBackup> {
   const { folder } = settings;
   const id = await readOwner(host, folder);

@@ -112,13 +112,22 @@ export type VersionOptions<State, Command, Result> = {
 export type WithVersion<Options, State, Command, Result> = Omit<Options, "apply"> &
   VersionOptions<State, Command, Result>;
 
-/** The options of `startReplica` as the library reads them: a version may be declared or not. */
+/** The options that define a state machine, which declares a version or not. */
+export type MachineOptions<State, Command, Result> = Pick<
+  ReplicaOptions<State, Command, Result>,
+  "initial" | "stateCodec"
+> &
+  (
+    | VersionOptions<State, Command, Result>
+    | (Pick<ReplicaOptions<State, Command, Result>, "apply"> & {
+        readonly version?: undefined;
+        readonly upgrade?: undefined;
+      })
+  );
+
+/** The options of any signature of `startReplica`. */
 export type GivenOptions<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "apply" | "members"> &
-  Partial<VersionOptions<State, Command, Result>> &
-  Pick<VersionOptions<State, Command, Result>, "apply"> & {
-    readonly members?: readonly string[];
-    readonly join?: readonly string[];
-  };
+  MachineOptions<State, Command, Result> & { readonly members?: readonly string[]; readonly join?: readonly string[] };
 
 /** The default Raft options of `startReplica`. The transport "connections" is TCP. */
 export const REPLICA_DEFAULTS: RaftOptions = {
@@ -217,7 +226,13 @@ export function settingsOf<State, Command, Result>(
   return { members: isJoining ? null : contacts, contacts, canChange, port, folder, timeoutUs, raft, restore };
 }
 
-function checkVersion({ version, upgrade }: { readonly version?: number; readonly upgrade?: unknown }): void {
+function checkVersion({
+  version,
+  upgrade,
+}: {
+  readonly version?: number | undefined;
+  readonly upgrade?: unknown;
+}): void {
   const isVersion = version === undefined || (Number.isInteger(version) && version >= 0 && version <= VERSION_MAX);
   demand(isVersion, "options.version", `an integer from 0 to ${VERSION_MAX}`, version);
   if (upgrade === undefined) return;

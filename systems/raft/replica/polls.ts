@@ -12,6 +12,7 @@ import type { NodeId } from "../message.ts";
 import type { RaftNode } from "../node.ts";
 import type { Affiliation } from "./affiliation.ts";
 import type { MemberView } from "./calls.ts";
+import type { Deploys } from "./deploys.ts";
 import { recordEntry, type Sighting } from "./group-record.ts";
 import type { Facts, Hello } from "./hello.ts";
 import type { Machine } from "./machine.ts";
@@ -21,11 +22,9 @@ import { presentSeats } from "./roster.ts";
 export type Pollster = MemberView & {
   readonly machine: Pick<Machine<unknown, unknown>, "roster" | "record" | "encodeState" | "versions">;
   readonly affiliation: Affiliation;
+  readonly deploys: Pick<Deploys, "onFacts">;
   readonly facts: Facts | null;
 };
-
-/** Receives the facts of the leader and of the members that have replied to the current poll so far. */
-export type PollListener = (node: RaftNode, facts: ReadonlyMap<NodeId, Facts>) => void;
 
 /** Size of the pieces in which the first state enters the log. A piece fits in a datagram. */
 const PIECE_BYTES = 32_768;
@@ -34,8 +33,6 @@ const DIFFERENT_INITIALS =
   "differ. Compare them, and if they do, restore a backup of the right member.";
 
 export class Polls {
-  /** Called on the leader, in an event of their own, once the group has left the format of release 0.10.0. */
-  readonly listeners: PollListener[] = [];
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #member: Pollster;
@@ -104,7 +101,7 @@ export class Polls {
       // A crash may have prevented the snapshot that follows the upgrade, or a lagging follower the compaction.
       if (affiliation.group.origin === FROM_UPGRADE) node.compactFirstEntry();
       this.#proposeSightings(node);
-      for (const listener of this.listeners) listener(node, this.#facts);
+      this.#member.deploys.onFacts(node, this.#facts);
     }
   }
 

@@ -4,9 +4,11 @@
  */
 import type { Host } from "../../../sim/host.ts";
 import { addressProblem } from "./addresses.ts";
+import type { Affiliation } from "./affiliation.ts";
 import type { CallOptions } from "./call-options.ts";
 import { ABORTED, type Calls, causeOf, type MemberView, ReplicaError } from "./calls.ts";
 import { type Decision, decide, type Request } from "./decision.ts";
+import type { Hello } from "./hello.ts";
 import type { Machine } from "./machine.ts";
 import { demandName, type Settings } from "./options.ts";
 import type { Port, Report } from "./port.ts";
@@ -14,7 +16,8 @@ import { presentSeats, type Roster } from "./roster.ts";
 
 export type Requester = MemberView & {
   readonly calls: Calls;
-  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "record" | "submitRoster">;
+  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "record" | "versions" | "submitRoster">;
+  readonly affiliation: Pick<Affiliation, "isForeign" | "sendHello">;
   readonly group: {
     readonly port: Port;
     readonly isRemoved: boolean;
@@ -29,6 +32,7 @@ type Survey = {
   readonly roster: Roster;
   readonly startUs: number;
   readonly reports: Map<string, Report | "old" | "foreign">;
+  readonly versions: Map<string, number>;
 };
 
 const REQUESTS_MAX = 64;
@@ -54,8 +58,12 @@ export class Requests {
     for (const { reports } of this.#surveys) reports.set(name, "old");
   }
 
-  onForeignHost(name: string): void {
-    for (const { reports } of this.#surveys) reports.set(name, "foreign");
+  onHello(hello: Hello): void {
+    const { name, poll, facts } = hello;
+    for (const { number, reports, versions } of this.#surveys) {
+      if (this.#member.affiliation.isForeign(hello)) reports.set(name, "foreign");
+      if (poll === number && facts !== null) versions.set(name, facts.version);
+    }
   }
 
   /** Adds, removes or replaces a member. Resolves once this member has applied the whole change. */
@@ -83,7 +91,7 @@ export class Requests {
 
   async #carryOut(request: Request, calledUs: number, options: CallOptions): Promise<void> {
     const { clock, timers } = this.#host;
-    const { machine, node, group } = this.#member;
+    const { machine, node, group, affiliation } = this.#member;
     const { raft } = this.#settings;
     const { signal, timeoutUs = this.#settings.timeoutUs } = options;
     const deadlineUs = calledUs + timeoutUs;
@@ -100,11 +108,13 @@ export class Requests {
           this.#surveys.delete(survey);
           survey = this.#beginSurvey();
         }
-        const { roster, reports, startUs } = survey;
+        const { roster, reports, versions, startUs } = survey;
         const configuration = node!.appliedConfiguration;
         const isSurveyOver = clock.monotonicUs() - startUs >= surveyUs;
         const { founders } = machine.record;
-        const decision = decide(request, { roster, configuration, founders, reports, isSurveyOver, begunAt });
+        const version = machine.versions.current;
+        const situation = { roster, configuration, founders, version, reports, versions, isSurveyOver, begunAt };
+        const decision = decide(request, situation);
         if (decision.kind === "done") return;
         if (decision.kind === "refuse") throw failure("refused", decision.reason);
         if (decision.kind === "under-way") begunAt ||= roster.nextId;
@@ -127,6 +137,9 @@ export class Requests {
         }
         const seats = presentSeats(roster, configuration);
         group.ask(new Set([request.name, ...seats.map(({ name }) => name)]), survey.number);
+        // A report has the format of release 0.10.0, so only a hello can carry the version of the host's code.
+        if (version > 0 && request.kind !== "remove")
+          affiliation.sendHello({ name: request.name, id: 0 }, false, survey.number);
         if (roster.version === 0 && this.#member.isLegacy)
           for (const seat of seats) group.port.probeVersion(machine.id, seat);
       }
@@ -150,7 +163,7 @@ export class Requests {
     const { machine, group } = this.#member;
     const number = random.uint32() || 1;
     const reports: Survey["reports"] = new Map([[name, group.reportFor({ id: machine.id, survey: number })]]);
-    const survey = { number, roster: machine.roster, startUs: clock.monotonicUs(), reports };
+    const survey = { number, roster: machine.roster, startUs: clock.monotonicUs(), reports, versions: new Map() };
     this.#surveys.add(survey);
     return survey;
   }
