@@ -38,6 +38,10 @@ import {
   witnessRaft22,
   witnessRaft23,
   witnessRaft24,
+  witnessRaft25,
+  witnessRaft26,
+  witnessRaft27,
+  witnessRaft28,
 } from "./replica-groups.fixture.ts";
 import type { Case } from "../../witness.fixture.ts";
 
@@ -81,4 +85,8 @@ export const CASES: { readonly [id: string]: Case } = {
   "RAFT-22": { witness: witnessRaft22, breaks: ["dropped-notice"] },
   "RAFT-23": { witness: witnessRaft23, breaks: ["stolen-notice"] },
   "RAFT-24": { witness: witnessRaft24, breaks: ["listener-in-call"] },
+  "RAFT-25": { witness: witnessRaft25, breaks: ["applied-twice"] },
+  "RAFT-26": { witness: witnessRaft26, breaks: ["foreign-member"] },
+  "RAFT-27": { witness: witnessRaft27, breaks: ["own-first-state"] },
+  "RAFT-28": { witness: witnessRaft28, breaks: ["silent-divergence"] },
 };

@@ -444,4 +444,48 @@ export const BUGS: readonly Bug[] = [
     checks: ["replica-notifies", "no-uncaught-error"],
     difficulty: "easy",
   },
+  {
+    id: "RAFT-25",
+    title: "A call of the replica inside `apply` applies the command again",
+    source: "Seedbed: a bug in seedbed/raft 0.10.0",
+    mechanism:
+      "An entry counts as applied only after `apply` has returned. A `read` or `submit` inside `apply` makes the node process its outputs at once, which applies that entry a second time.",
+    invariant: "each command is applied exactly once",
+    scenario: "kv",
+    checks: ["replica-applies-once", "raft", "no-uncaught-error"],
+    difficulty: "easy",
+  },
+  {
+    id: "RAFT-26",
+    title: "A member of an earlier group takes part in a new one",
+    source: "Seedbed: a bug in seedbed/raft 0.10.0",
+    mechanism:
+      "Members ignore the identity of the sender's group. A survivor of an earlier founding has the same ids, terms and indexes, so its log seems to match although it has other commands.",
+    invariant: "members accept messages only from their own group",
+    scenario: "kv",
+    checks: ["replica-one-group", "replica-keeps-state", "raft-invariant", "no-uncaught-error"],
+    difficulty: "medium",
+  },
+  {
+    id: "RAFT-27",
+    title: "Each member starts from the result of its own `initial`",
+    source: "Seedbed: a bug in seedbed/raft 0.10.0",
+    mechanism:
+      "A member ignores the group's first state. If its own `initial` returns something else, it applies the same commands to another state.",
+    invariant: "all members start from the same state",
+    scenario: "kv",
+    checks: ["replica-first-state", "replica-one-group", "replica-keeps-state", "replica-versions"],
+    difficulty: "easy",
+  },
+  {
+    id: "RAFT-28",
+    title: "A command that throws on only one member goes unnoticed",
+    source: "Seedbed: a bug in seedbed/raft 0.10.0",
+    mechanism:
+      "A member with older code throws for a new command, and counts it as a success. Its state differs from that of the others, and no member reports that.",
+    invariant: "members report a command that threw on only some of them",
+    scenario: "kv",
+    checks: ["replica-reports-divergence"],
+    difficulty: "medium",
+  },
 ];

@@ -1,4 +1,4 @@
-/** RAFT-19 to RAFT-24: a group on `startReplica` that changes, and its listeners. */
+/** RAFT-19 to RAFT-28: a group on `startReplica` that changes, its listeners, and members that disagree. */
 import type { Hosts, Options } from "../../../systems/raft/replica/hosts.fixture.ts";
 import { expectStep, load, type Verdict, type Witness } from "../../witness.fixture.ts";
 
@@ -87,4 +87,48 @@ export const witnessRaft24: Witness = witnessOf("listener-in-call", {}, async (h
     return count;
   });
   return [during, 0];
+});
+
+function totalAt(hosts: Hosts, name: string): Promise<unknown> {
+  return hosts.on(name, (it) => it.readLocal(({ total }) => total));
+}
+
+export const witnessRaft25: Witness = witnessOf("applied-twice", {}, async (hosts) => {
+  let hasCalled = false;
+  const apply: Options["apply"] = (state, amount) => {
+    state.total += amount;
+    if (amount === 100 && !hasCalled) {
+      hasCalled = true;
+      void hosts.counters.get("n1")!.read(() => null);
+    }
+    return state.total;
+  };
+  await hosts.start(["n1"], { members: THREE, apply });
+  await hosts.add("n1", 100);
+  return [await totalAt(hosts, "n1"), 101];
+});
+
+export const witnessRaft26: Witness = witnessOf("foreign-member", {}, async (hosts) => {
+  hosts.control.kill("n3");
+  for (const name of ["n1", "n2"]) hosts.loseDisk(name);
+  await hosts.start(["n1", "n2"], { members: THREE }, true);
+  await hosts.start(["n3"], { members: THREE }, false, 4);
+  return [hosts.roleOf("n3"), "refused"];
+});
+
+export const witnessRaft27: Witness = witnessOf("own-first-state", {}, async (hosts) => {
+  await hosts.start(["n4"], { join: THREE, initial: () => ({ total: 500 }) });
+  await hosts.on("n1", (it) => it.addMember("n4"));
+  return [await totalAt(hosts, "n4"), 1];
+});
+
+export const witnessRaft28: Witness = witnessOf("silent-divergence", {}, async (hosts) => {
+  const apply: Options["apply"] = (state, amount) => {
+    if (amount < 0) throw new RangeError("The old code cannot subtract.");
+    return (state.total += amount);
+  };
+  await hosts.start(["n3"], { members: THREE, apply });
+  await hosts.add("n1", -1);
+  await hosts.wait(2);
+  return [hosts.counters.get("n3")!.status().divergence !== null, true];
 });
