@@ -112,8 +112,14 @@ export const witnessRaft26: Witness = witnessOf("foreign-member", {}, async (hos
   hosts.control.kill("n3");
   for (const name of ["n1", "n2"]) hosts.loseDisk(name);
   await hosts.start(["n1", "n2"], { members: THREE }, true);
-  await hosts.start(["n3"], { members: THREE }, false, 4);
-  return [hosts.roleOf("n3"), "refused"];
+  await hosts.add("n1", 100);
+  // Without n2, only the vote of the earlier group's n3 could elect a leader.
+  hosts.control.kill("n2");
+  await hosts.start(["n1"], { members: THREE });
+  await hosts.start(["n3"], { members: THREE }, false, 0.1);
+  const hasLeader = (): boolean => ["n1", "n3"].some((name) => hosts.roleOf(name) === "leader");
+  for (let i = 0; i < 20_000 && !hasLeader(); i++) await hosts.wait(0.0001);
+  return [hasLeader(), false];
 });
 
 export const witnessRaft27: Witness = witnessOf("own-first-state", {}, async (hosts) => {
