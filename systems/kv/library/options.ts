@@ -1,9 +1,9 @@
 /** The options of `seedbed/kv`, their defaults for production, and their validation. */
 import type { Host } from "../../../sim/host.ts";
-import { demand, demandLike, isPort, withOverrides } from "../../kit/demands.ts";
+import { demand, demandLike, isPort } from "../../kit/demands.ts";
 import { warnOfUnknown } from "../../kit/unknown-options.ts";
-import { checkRaftOptions, fittedToTransport, OPTIONAL_NAMES, type RaftOptions } from "../../raft/options.ts";
-import { defaultsFor, demandName, MEMBERS_MAX, REPLICA_DEFAULTS } from "../../raft/replica/options.ts";
+import { OPTIONAL_NAMES, type RaftOptions } from "../../raft/options.ts";
+import { demandChangeable, demandNames, REPLICA_DEFAULTS, raftOptionsOf } from "../../raft/replica/options.ts";
 
 /** Describes one store. Pass the same object to its servers and to its clients. */
 export type KvOptions = {
@@ -42,38 +42,25 @@ export function settingsOf(options: KvOptions): KvSettings {
   const { timeoutUs = 5_000_000, attemptTimeoutUs = 1_000_000 } = options;
   const members = [...options.members];
   const count = members.length;
-  demand(count >= 1 && count <= MEMBERS_MAX, "options.members", `from 1 to ${MEMBERS_MAX} names`, count);
-  for (const [i, name] of members.entries()) {
-    demandName(`options.members[${i}]`, name);
+  demandNames("options.members", members);
+  for (const [i, name] of members.entries())
     demand(members.indexOf(name) === i, `options.members[${i}]`, "a name that is listed only once", name);
-  }
   for (const [name, port] of Object.entries({ raftPort, clientPort }))
     demand(isPort(port), `options.${name}`, "an integer from 1 to 65535", port);
   demand(clientPort !== raftPort, "options.clientPort", "another port than raftPort", clientPort);
   for (const [name, value] of Object.entries({ timeoutUs, attemptTimeoutUs }))
     demand(Number.isSafeInteger(value) && value >= 1, `options.${name}`, "whole microseconds from 1", value);
   demand(typeof folder === "string" && /^\/[^/]+$/.test(folder), "options.folder", 'a path such as "/kv"', folder);
-  const raft = raftOptionsOf(options);
+  if (options.raft !== undefined) demandLike("options.raft", options.raft, {});
+  const raft = raftOptionsOf(options.raft);
+  // A datagram cannot hold the largest write.
+  demand(raft.transport === "connections", "options.raft.transport", '"connections"', raft.transport);
   if (founders !== undefined) {
     const isCount = Number.isInteger(founders) && founders >= 1 && founders <= count;
     demand(isCount, "options.founders", `an integer from 1 to ${count}`, founders);
-    // Without PreVote and CheckQuorum, a removed member would keep deposing the leader.
-    demand(raft.hasPreVote, "options.raft.hasPreVote", "true together with founders", false);
-    demand(raft.hasCheckQuorum, "options.raft.hasCheckQuorum", "true together with founders", false);
-    demand(!raft.hasRepair, "options.raft.hasRepair", "false together with founders", true);
+    demandChangeable(raft);
   }
   return { members, raftPort, clientPort, founders, folder, raft, timeoutUs, attemptTimeoutUs };
-}
-
-function raftOptionsOf({ raft: overrides = {} }: KvOptions): RaftOptions {
-  demandLike("options.raft", overrides, {});
-  const raft = withOverrides<RaftOptions>(defaultsFor(overrides), overrides);
-  demandLike("options.raft", raft, REPLICA_DEFAULTS);
-  // A datagram cannot hold the largest write.
-  demand(raft.transport === "connections", "options.raft.transport", '"connections"', raft.transport);
-  demand(raft.cluster <= 0xffff_ffff, "options.raft.cluster", "an integer below 2^32", raft.cluster);
-  checkRaftOptions(raft);
-  return fittedToTransport(raft);
 }
 
 /** Logs a warning for each group of options that contains a misspelt name. */

@@ -79,19 +79,9 @@ export class Notices {
 
   /** Calls the listeners with their queued notifications. Do not call this from a synchronous handler. */
   deliver(): void {
-    const report = (error: unknown): void => logListenerError(this.#host, error);
-    for (const subscription of [...this.#subscriptions]) {
-      const { listener, pending } = subscription;
-      for (const status of pending.splice(0)) {
-        if (!this.#subscriptions.has(subscription)) break;
-        try {
-          const result = listener({ ...status });
-          if (result !== undefined) Promise.resolve(result).catch(report);
-        } catch (error) {
-          report(error);
-        }
-      }
-    }
+    for (const subscription of [...this.#subscriptions])
+      for (const status of subscription.pending.splice(0))
+        if (this.#subscriptions.has(subscription)) void callListener(this.#host, subscription.listener, { ...status });
   }
 
   #schedule(): void {
@@ -104,7 +94,18 @@ export class Notices {
   }
 }
 
-export function logListenerError(host: Host, error: unknown): void {
+/** Calls a listener, and logs its error. If the listener returns a promise, it returns one that never rejects. */
+export function callListener<T>(host: Host, listener: (event: T) => unknown, event: T): Promise<unknown> | null {
+  try {
+    const result = listener(event) as PromiseLike<unknown> | undefined;
+    if (typeof result?.then === "function") return Promise.resolve(result).catch((it) => logListenerError(host, it));
+  } catch (error) {
+    logListenerError(host, error);
+  }
+  return null;
+}
+
+function logListenerError(host: Host, error: unknown): void {
   const text = error instanceof Error ? error.message : "It threw a value that is not an Error.";
   host.log(`A listener of the replica has failed: ${text}`, undefined, "error");
 }

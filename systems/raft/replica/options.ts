@@ -153,13 +153,26 @@ const SNAPSHOT_BYTES_PER_ENTRY = 256;
  * Returns the defaults that suit the user's Raft options. A threshold of snapshots grows with the state only if the
  * user has not set it, and chunks in datagrams stay small, because one lost fragment loses the whole chunk.
  */
-export function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
+function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
   return {
     ...REPLICA_DEFAULTS,
     ...(given?.snapshotThresholdEntries === undefined && { snapshotBytesPerEntry: SNAPSHOT_BYTES_PER_ENTRY }),
     ...(given?.snapshotThresholdBytes !== undefined && { hasGrowingSnapshotThreshold: false }),
     ...(given?.transport === "datagrams" && { chunkBytes: RAFT_DEFAULTS.chunkBytes }),
   };
+}
+
+/** Validates the option `raft`, and fills in the defaults. Throws RangeError for an invalid option. */
+export function raftOptionsOf(given: Partial<RaftOptions> | undefined): RaftOptions {
+  const overridden = withOverrides(defaultsFor(given), given);
+  demandLike("options.raft", overridden, REPLICA_DEFAULTS);
+  const raft = fittedToTransport(overridden);
+  const { cluster, transport } = raft;
+  demand(cluster <= 0xffff_ffff, "options.raft.cluster", "an integer below 2^32", cluster);
+  const isKnown = transport === "datagrams" || transport === "connections";
+  demand(isKnown, "options.raft.transport", '"datagrams" or "connections"', transport);
+  checkRaftOptions(raft);
+  return raft;
 }
 
 /** The validated options of a replica, without those that define its state machine. */
@@ -193,15 +206,11 @@ export function settingsOf<State, Command, Result>(
   const isJoining = options.join !== undefined;
   demandLike("options", options, { [isJoining ? "join" : "members"]: [""], initial: Function, apply: Function });
   const { port, apply, stateCodec = jsonState<State>(), timeoutUs = 5_000_000, folder = "/raft" } = options;
-  const overridden = withOverrides(defaultsFor(options.raft), options.raft);
-  demandLike("options", { stateCodec, raft: overridden }, { stateCodec: jsonState(), raft: REPLICA_DEFAULTS });
+  demandLike("options.stateCodec", stateCodec, jsonState());
+  const raft = raftOptionsOf(options.raft);
   const names = "members join canChange port restore initial apply version upgrade stateCodec timeoutUs folder raft";
   warnOfUnknown(host, "Raft", options, { names });
-  warnOfUnknown(host, "options.raft", overridden, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
-  const raft = fittedToTransport(overridden);
-  const { cluster, transport } = raft;
-  demand(cluster <= 0xffff_ffff, "raft.cluster", "an integer below 2^32", cluster);
-  demand(/^(datagrams|connections)$/.test(transport), "raft.transport", '"datagrams" or "connections"', transport);
+  warnOfUnknown(host, "options.raft", raft, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
   demand(isPort(port), "options.port", "an integer from 1 to 65535", port);
   demand(apply.constructor.name === "Function", "options.apply", "a synchronous function", apply);
   checkVersion(options);
@@ -212,7 +221,6 @@ export function settingsOf<State, Command, Result>(
   }
   if (!Number.isSafeInteger(timeoutUs) || timeoutUs < 1)
     throw new RangeError(`timeoutUs is ${timeoutUs}: it has to be an integer from 1.`);
-  checkRaftOptions(raft);
   const { canChange = isJoining } = options;
   demand(typeof canChange === "boolean", "options.canChange", "a boolean", canChange);
   if (isJoining) {
@@ -221,7 +229,10 @@ export function settingsOf<State, Command, Result>(
       throw new RangeError("options.restore founds a group, so it needs members, not join.");
     demand(canChange, "options.canChange", "true together with join", canChange);
   }
-  if (canChange) checkChangeable(isJoining ? "options.join" : "options.members", contacts, raft);
+  if (canChange) {
+    demandNames(isJoining ? "options.join" : "options.members", contacts);
+    demandChangeable(raft);
+  }
   const restore = options.restore === undefined ? null : decodeBackup(options.restore);
   return { members: isJoining ? null : contacts, contacts, canChange, port, folder, timeoutUs, raft, restore };
 }
@@ -241,14 +252,19 @@ function checkVersion({
   demand(version !== undefined, "options.version", "given together with upgrade", version);
 }
 
-function checkChangeable(what: string, names: readonly string[], raft: RaftOptions): void {
+/** Throws RangeError unless the names can be those of a group's members. */
+export function demandNames(what: string, names: readonly string[]): void {
   const count = names.length;
   demand(count >= 1 && count <= MEMBERS_MAX, what, `from 1 to ${MEMBERS_MAX} names`, count);
   for (const [i, name] of names.entries()) demandName(`${what}[${i}]`, name);
+}
+
+/** Throws RangeError unless a group with these Raft options can change its members. */
+export function demandChangeable(raft: RaftOptions): void {
   // Without PreVote and CheckQuorum, a removed member would keep deposing the leader.
-  demand(raft.hasPreVote, "raft.hasPreVote", "true in a group that can change", false);
-  demand(raft.hasCheckQuorum, "raft.hasCheckQuorum", "true in a group that can change", false);
-  demand(!raft.hasRepair, "raft.hasRepair", "false in a group that can change, which has replaceMember", true);
+  demand(raft.hasPreVote, "options.raft.hasPreVote", "true in a group that can change", false);
+  demand(raft.hasCheckQuorum, "options.raft.hasCheckQuorum", "true in a group that can change", false);
+  demand(!raft.hasRepair, "options.raft.hasRepair", "false in a group that can change, which replaces a damaged member", true);
 }
 
 /** Throws RangeError unless the value can be the name of a member. */

@@ -7,7 +7,7 @@ import { demand } from "../../kit/demands.ts";
 import { inLaterEvent } from "../../kit/host-end.ts";
 import type { Entry } from "../message.ts";
 import { copyOfResult } from "./calls.ts";
-import { logListenerError } from "./notices.ts";
+import { callListener } from "./notices.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
 
 /**
@@ -106,17 +106,8 @@ class Watcher {
     if (this.#hasMissed || this.#queue.length > 0) this.#schedule();
   }
 
-  /** Calls the listener, and logs its error. Returns a promise to wait for if the listener has returned one. */
   #notify(event: AppliedEvent<never, never>): Promise<unknown> | null {
-    const { host, listener } = this.#init;
-    if (this.isCancelled) return null;
-    try {
-      const result = listener(event) as PromiseLike<unknown> | undefined;
-      if (typeof result?.then === "function") return Promise.resolve(result).catch((it) => logListenerError(host, it));
-    } catch (error) {
-      logListenerError(host, error);
-    }
-    return null;
+    return this.isCancelled ? null : callListener(this.#init.host, this.#init.listener, event);
   }
 }
 
