@@ -264,7 +264,12 @@ export function demandChangeable(raft: RaftOptions): void {
   // Without PreVote and CheckQuorum, a removed member would keep deposing the leader.
   demand(raft.hasPreVote, "options.raft.hasPreVote", "true in a group that can change", false);
   demand(raft.hasCheckQuorum, "options.raft.hasCheckQuorum", "true in a group that can change", false);
-  demand(!raft.hasRepair, "options.raft.hasRepair", "false in a group that can change, which replaces a damaged member", true);
+  demand(
+    !raft.hasRepair,
+    "options.raft.hasRepair",
+    "false in a group that can change, which replaces a damaged member",
+    true,
+  );
 }
 
 /** Throws RangeError unless the value can be the name of a member. */
