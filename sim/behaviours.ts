@@ -167,6 +167,7 @@ const CORRECTIONS = {
     isCommon: true,
     behaviours: {
       // Behaviours of workloads.
+      crashesJointly: "Some runs of a durable `replicas` crash the servers and all participants together.",
       hasEdition011: 'The edition "0.11" has its own checks and draws. Otherwise it runs as "0.10" does.',
     },
   },

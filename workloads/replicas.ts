@@ -1,11 +1,12 @@
 /** The `replicas` workload: replicas accept edits while offline, and must converge later. */
 import { z } from "zod";
 import type { PlainJson } from "../checkers/history.ts";
+import { ACKNOWLEDGED } from "../nemesis/draw/storms/joint-crashes.ts";
 import { LATENCIES } from "../run/definition/latencies.ts";
 import { noteFunction } from "../run/clients/call-records.ts";
 import { listenTo } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
-import { behavioursOf } from "../sim/behaviours.ts";
+import { behavioursOf, requiring } from "../sim/behaviours.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Entry, type Ledger, ledgerOf, problemWith, type Records, type Report } from "./convergence.ts";
 import type { Awaitable, Definition } from "./definition.ts";
@@ -98,6 +99,17 @@ const UPDATES_ITEMS = {
   about: "replicas update items that can be removed",
 } as const;
 
+/** The setting `hasJointCrashes`, which selects the fault pattern "joint-crashes". */
+const JOINT_CRASHES = {
+  kind: "boolean",
+  truePerMillion: 250_000,
+  inOlderRepros: false,
+  inProfile: false,
+  inRuns: { 1: true, 4: true, 8: true },
+  requires: requiring("crashesJointly"),
+  about: "the servers and all participants crash together",
+} as const;
+
 /**
  * Builds an edit for the writes after the final reads. Its number modulo 5 (`remainder`) selects the function that an
  * "edit" calls (see `invoker`). No planned edit has such a high number.
@@ -172,7 +184,11 @@ export function replicas(definition: ReplicasDefinition): Scenario {
     invoker: (participant, context) => invoker(participant, context, withEditionDefaults(definition).stress === true),
     scenario: {
       title: "replicas converge, and no acknowledged edit is lost or doubled",
-      settings: { latencyUs: LATENCIES.internet, ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }) },
+      settings: {
+        latencyUs: LATENCIES.internet,
+        ...(hasItemUpdates && { updatesItems: UPDATES_ITEMS }),
+        ...(survivesCrashes && { hasJointCrashes: JOINT_CRASHES }),
+      },
       // Do not report "remove" as untested: the participant may lack that function, and otherwise its calls are counted
       // as "remove()".
       acceptedGaps: ["operations: remove"],
@@ -246,6 +262,7 @@ function invoker(
     report("begun");
     const isRefused = (await task()) === "refused";
     report(isRefused ? "refused" : "done");
+    if (!isRefused && context.settings["hasJointCrashes"] === true) participant.host.observe(ACKNOWLEDGED, () => null);
     return isRefused ? "refused" : `${action} ${item}`;
   };
   const itemsOf = (found: unknown): PlainJson[] => (found === "refused" ? [] : participant.listOf("read", found));

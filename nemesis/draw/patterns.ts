@@ -34,6 +34,7 @@ import {
 import { jobKills } from "./job-kills.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Stage, whileBusy } from "./stage.ts";
+import { jointCrashes } from "./storms/joint-crashes.ts";
 import type { Layer } from "./storms/rounds.ts";
 import { lateRequests, lostReplies, noise } from "./storms/silences.ts";
 import { drawLayer, isReplacedByStorm, isStorageTested, THEMES, type Theme } from "./storms/storm.ts";
@@ -124,6 +125,12 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "late-requests", needs: (it) => it.storm !== undefined, draw: drawLayer("late-requests", lateRequests) },
   { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
   { name: "job-kills", needs: (it) => it.hasJobKills, draw: jobKills },
+  {
+    name: "joint-crashes",
+    needs: (it) => it.hasJointCrashes && !it.isLong,
+    draw: drawLayer("joint-crashes", jointCrashes),
+    displaces: ({ kind }) => kind === "kill" || kind === "power-loss",
+  },
   BROKER_FAULTS,
   { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds !== undefined, draw: drawFavoured },
   // A storm displaces the crashes that expose earlier disk damage, so some plans draw the damage again after the storm.

@@ -139,6 +139,7 @@ export function fittingOf(
   const isExtended = longerChaos(scenario, seed, settings).extendedUs === settings.chaosUs;
   const ofWorkload = {
     hasJobKills: isOn(settings, "hasJobKills"),
+    hasJointCrashes: isOn(settings, "hasJointCrashes"),
     bulksUs: bulksUs(workload, WORKLOAD_START_US),
     quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
   };

@@ -3,6 +3,7 @@
  * data and operations.
  */
 import { MID_JOB } from "../../../nemesis/draw/job-kills.ts";
+import { ACKNOWLEDGED } from "../../../nemesis/draw/storms/joint-crashes.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
 import { isOfClient, isRecord, type Trace, typed } from "../../../sim/trace-records.ts";
 import type { Recording, Report } from "../../reruns/recording.ts";
@@ -31,7 +32,7 @@ type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">> & { reado
  */
 const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
 /** Kinds of observation that Seedbed itself emits. They are not steps of the system under test. */
-const OWN_KINDS: readonly string[] = [WITHOUT_DISK, MID_JOB];
+const OWN_KINDS: readonly string[] = [WITHOUT_DISK, MID_JOB, ACKNOWLEDGED];
 const LOSSES: readonly (readonly [action: string, Line["loses"]])[] = [
   ["disk.power-loss", "data"],
   ["disk.harm", "data"],

@@ -37,6 +37,8 @@ export type Conditioning = {
   readonly keepsMinorityDown?: boolean;
   /** Whether workers report when they are in the middle of a job, so that kills can be triggered at that moment. */
   readonly hasJobKills?: boolean;
+  /** Whether participants report their acknowledged edits, so that all hosts can crash together at that moment. */
+  readonly hasJointCrashes?: boolean;
   /** A long period in which the workload invokes no operation. */
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };

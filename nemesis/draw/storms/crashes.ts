@@ -19,7 +19,7 @@ import {
   triggerIn,
 } from "./rounds.ts";
 
-const CRASHES = ["kill", "power-loss"] as const;
+export const CRASHES = ["kill", "power-loss"] as const;
 /**
  * Downtime of a brief crash. The host is back before its peers notice, so it receives messages that were meant for its
  * previous boot.
