@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { UsageError } from "../runtime/command/errors.ts";
 import { pairs, seedsOf, workerCount } from "./arguments.ts";
+import { PLAN_KINDS } from "../nemesis/kinds/registry.ts";
+import { choiceOf } from "./campaign-arguments.ts";
 import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
 import { defaultWorkers } from "../runtime/processes/capacity.ts";
 
@@ -62,4 +64,25 @@ test.each<[string, Record<string, string>, number]>([
   const read = (file: string) => (file === "/proc/self/cgroup" ? groups : files[file.replace(/.*cgroup\/+/, "")]);
   expect(defaultWorkers(16, (file) => read(file) ?? "", 64e9)).toBe(workers);
   expect(defaultWorkers(16, (file) => read(file) ?? "", 2.2e9)).toBe(Math.min(workers, 2));
+});
+
+const kindsOf = (nemesis) => choiceOf({ scenarios: [], seed: [], set: [], nemesis }).kinds;
+
+test("--nemesis takes families next to kinds, and no family hides a kind", () => {
+  expect(kindsOf("crash, pause,kill")).toEqual(["kill", "power-loss", "group-crash", "pause"]);
+  expect(kindsOf("clock-skew")).toEqual(PLAN_KINDS.filter((kind) => kind.startsWith("clock-")));
+  expect(kindsOf("disk")).toEqual(PLAN_KINDS.filter((kind) => kind.startsWith("disk-")));
+  expect(kindsOf("network")).toEqual(expect.arrayContaining(["partition", "loss", "reset"]));
+  expect(kindsOf("network")).not.toContain("http-5xx");
+  for (const kind of PLAN_KINDS) expect(kindsOf(kind)).toEqual([kind]);
+});
+
+test.each([
+  ["crashes", 'Did you mean "crash"?'],
+  ["drift", 'Did you mean "clock-drift"?'],
+  ["packet-loss", 'Did you mean "loss"?'],
+  ["constructor", "The families are crash, clock,"],
+  ["", "The families are crash, clock,"],
+])("--nemesis %s gets a suggestion", (word, next) => {
+  expect(() => kindsOf(word)).toThrow(next);
 });

@@ -126,7 +126,7 @@ export function seedsOf(single: readonly string[], range: string | undefined, co
 
 export const UNLIMITED = "unlimited";
 
-/** Returns a practically unlimited number of seeds, for a campaign that is ended by `--time-limit` or `--until`. */
+/** Returns a practically unlimited number of seeds, for a campaign that a limit or a failure ends. */
 export function endlessSeeds(text: string): Seeds {
   return { kind: "counted", count: 1_000_000_000, text, isEndless: true };
 }

@@ -10,7 +10,9 @@ import { isGuided } from "../campaign/search/strategy.ts";
 import { formatShard } from "../campaign/runs/shard.ts";
 import { CAMPAIGN_FILES } from "../campaign/store/store-files.ts";
 import type { CampaignConfig, StoredFlags } from "../campaign/store/stored-campaign.ts";
-import { type FaultKind, PLAN_KINDS } from "../nemesis/kinds/registry.ts";
+import { FAMILY_WORDS } from "../nemesis/kinds/families.ts";
+import { type FaultKind, isFaultKind, PLAN_KINDS } from "../nemesis/kinds/registry.ts";
+import { nearest } from "../nemesis/suggest.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 import {
@@ -72,6 +74,8 @@ export type CampaignArguments = BudgetFlags & {
   readonly monitors: boolean;
   readonly designRules?: boolean | undefined;
   readonly validate?: string | false | undefined;
+  /** Set by `seedbed start` for its default seeds, and not by a flag. See `RunChoice`. */
+  readonly coversSettings?: true | undefined;
 };
 
 type ChoiceFlags = Pick<
@@ -90,6 +94,7 @@ type ChoiceFlags = Pick<
   | "all"
   | "episodes"
   | "exhaustive"
+  | "coversSettings"
 >;
 
 export function choiceOf(args: ChoiceFlags): RunChoice {
@@ -107,6 +112,7 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
     kinds: args.nemesis === undefined ? null : kindsOf(args.nemesis),
     ...episodesOf(args),
     ...(args.exhaustive ? { isExhaustive: true } : {}),
+    ...(args.coversSettings && { coversSettings: true }),
     ...(args.grep === undefined ? {} : { grep: args.grep }),
     ...(args.base === undefined ? {} : { base: args.base }),
     ...(args.shard === undefined ? {} : { shard: shardOf(args.shard) }),
@@ -119,7 +125,24 @@ function kindsOf(text: string): FaultKind[] {
     throw new UsageError(
       `--nemesis takes fault kinds, such as partition,kill. For a file, use --plan ${quoted(text)}.`,
     );
-  return words("--nemesis", text, PLAN_KINDS) as FaultKind[];
+  const families = [...FAMILY_WORDS.keys()];
+  const kinds = text.split(",").flatMap((part) => {
+    const word = part.trim();
+    const found = isFaultKind(word) ? [word] : FAMILY_WORDS.get(word);
+    if (found !== undefined) return found;
+    const guess = nearest(word, [...families, ...PLAN_KINDS]) ?? PLAN_KINDS.find((kind) => isPartOf(word, kind));
+    const next =
+      guess === undefined
+        ? `The families are ${families.join(", ")}, and the kinds are ${PLAN_KINDS.join(", ")}.`
+        : `Did you mean ${quoted(guess)}? docs/simulation/faults.md lists all kinds and families.`;
+    throw new UsageError(`--nemesis: there is no ${quoted(word)}. ${next}`);
+  });
+  return [...new Set(kinds)];
+}
+
+/** Returns true if `word` is a part of the name of a kind, such as "drift" of "clock-drift", or contains that name. */
+function isPartOf(word: string, kind: FaultKind): boolean {
+  return kind.split("-").includes(word) || word.split(/[-_ ]/).includes(kind);
 }
 
 function episodesOf(args: ChoiceFlags): Pick<RunChoice, "episodes"> {
@@ -151,8 +174,10 @@ export function storedChoice({ flags }: CampaignConfig): RunChoice {
     until,
     episodes,
     exhaustive,
+    coversSettings,
   } = flags;
-  const choice = choiceOf({ scenarios, seed, seeds, set, grep, nemesis, all, strategy, until, episodes, exhaustive });
+  const ofSeeds = { seed, seeds, set, nemesis, strategy, until, coversSettings };
+  const choice = choiceOf({ ...ofSeeds, scenarios, grep, all, episodes, exhaustive });
   return plan === undefined
     ? choice
     : { ...choice, plan: { file: `${CAMPAIGN_FILES.config}: flags: plan`, value: plan } };
@@ -182,6 +207,7 @@ export function flagsOf(args: CampaignArguments, choice: RunChoice): StoredFlags
     shard,
     episodes: args.episodes,
     exhaustive: args.exhaustive || undefined,
+    coversSettings: args.coversSettings,
   };
 }
 
@@ -202,8 +228,11 @@ export function demandFitting(args: CampaignArguments): void {
   const seeds = seedsOf(args.seed, args.seeds, 1);
   if (args.lastFailed && (args.seed.length > 0 || args.seeds !== undefined || args.base !== undefined))
     throw new UsageError("--last-failed selects the seeds: it cannot be given with --seed, --seeds or --base.");
-  if (args.seeds === UNLIMITED && args.timeLimit === undefined && args.until === undefined)
-    throw new UsageError(`--seeds ${UNLIMITED} runs until the time limit. Give one, such as --time-limit 10m.`);
+  const hasEnd = args.bail || (args.timeLimit ?? args.until ?? args.maxFailures) !== undefined;
+  if (args.seeds === UNLIMITED && !hasEnd)
+    throw new UsageError(
+      `--seeds ${UNLIMITED} needs an end. Give a limit, such as --time-limit 10m, or --bail to stop at the first failure.`,
+    );
   if (isGuided(args.strategy)) demandUndistributed(args);
   if (args.shard !== undefined) {
     if (args.lastFailed) throw new UsageError("--shard cannot be given with --last-failed.");

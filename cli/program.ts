@@ -1,8 +1,7 @@
 /** Parses a command line with yargs, according to the definitions of the commands, and runs the command. */
-import * as path from "node:path";
 import yargs, { type Argv } from "yargs";
 import { UsageError } from "../runtime/command/errors.ts";
-import { packageRoot, toolVersion } from "../runtime/sources/version.ts";
+import { manualPath, toolVersion } from "../runtime/sources/version.ts";
 import { type Command, usageOf } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
 import { HELP, type Help } from "./definitions/help.ts";
@@ -58,7 +57,7 @@ export async function main(words: readonly string[]): Promise<number> {
   if (isOverview)
     parser
       .usage(overview())
-      .epilogue(`${EPILOGUE}\n\n${manualLine("README.md")}`)
+      .epilogue(`${EPILOGUE}\n\nManual: ${manualPath("README.md")}`)
       .wrap(null);
   for (const command of DEFINITIONS)
     if (command !== COMPLETION) addCommand(parser, { ...command, help: HELP[command.name] }, listed(command), finish);
@@ -116,11 +115,5 @@ function addHelp(parser: Argv, command: Command, { examples, page, groups = {} }
   parser.usage([`seedbed ${usageOf(command)}`, command.summary, ["Examples:", ...lines].join("\n")].join("\n\n"));
   if (command.positionals !== undefined) parser.group(Object.keys(command.positionals), "Positionals:");
   for (const [heading, names] of Object.entries(groups)) parser.group(names.split(" "), `${heading}:`);
-  parser.epilogue(manualLine(page));
-}
-
-function manualLine(page: string): string {
-  const file = path.join(packageRoot(), "docs", page);
-  const relative = path.relative(process.cwd(), file);
-  return `Manual: ${relative.startsWith("..") ? file : relative}`;
+  parser.epilogue(`Manual: ${manualPath(page)}`);
 }

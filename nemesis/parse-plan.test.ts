@@ -300,3 +300,12 @@ test("triggers on names that the scenario does not declare are warned of, where 
     'faults[0].when.name: the scenario declares no message "apend". Did you mean "append"?',
   ]);
 });
+
+test("a fault that lacks several fields names all of them", () => {
+  expect(complaint([{ kind: "clock-step", atUs: 1 }])).toContain(
+    'faults[0]: "clock-step" lacks 3 fields: "hosts" or "groups"; "forUs" (an integer); "byUs" (an integer).',
+  );
+  expect(complaint([{ kind: "partition", shape: "one-way", atUs: 1, forUs: 1 }])).toContain(
+    'needs "hosts" or "groups", and needs "direction".',
+  );
+});

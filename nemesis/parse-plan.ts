@@ -8,7 +8,7 @@ import { hostsOf } from "./reach.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 import { BUSIEST } from "./execute/busiest.ts";
 import { describeIssue, fieldsAt, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
-import { checkFields, PLAN_KINDS, type FaultKind, familyOf } from "./kinds/registry.ts";
+import { checkFields, PLAN_KINDS, type FaultKind, familyOf, isFaultKind } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
 import { planSchema } from "./plan-schema.ts";
 import type { Versions } from "./draw/rollout.ts";
@@ -63,7 +63,10 @@ export function parsePlan(json: unknown, context: PlanContext): Plan {
     throw new PlanError(context.source ?? "plan.json", path, what, next);
   };
   const result = planSchema.safeParse(json);
-  if (!result.success) return complainAbout(result.error.issues[0]!, json, complain); // A failure has an issue.
+  if (!result.success) {
+    checkComplete(result.error.issues, json, complain);
+    return complainAbout(result.error.issues[0]!, json, complain); // A failure has an issue.
+  }
   result.data.faults.forEach((fault, index) => {
     checkFault(fault, `faults[${index}]`, context, complain);
   });
@@ -97,6 +100,29 @@ const UNIT = "Times are in microseconds: a second is 1000000.";
 const SEE = "docs/simulation/faults.md lists the kinds and their fields.";
 const SEE_UPGRADES = "docs/services/upgrades.md shows how to add an old version.";
 const FILL = "Add a value, or omit the field.";
+
+/** If the first issue is a missing field of a fault that lacks further fields, complains about all of them at once. */
+function checkComplete(issues: readonly z.core.$ZodIssue[], json: unknown, complain: Complain): void {
+  const place = issues[0]!.path.slice(0, 2);
+  const fault = Object(at(json, place)) as Fault;
+  const isMissing = ({ path }: z.core.$ZodIssue): boolean =>
+    path.length === 3 && path[1] === place[1] && at(json, path) === undefined;
+  // A field that seems to be missing may only be misspelled, so an unknown field is reported by itself.
+  const hasUnknown = issues.some(({ code, path }) => code === "unrecognized_keys" && path[1] === place[1]);
+  if (!isMissing(issues[0]!) || !isFaultKind(fault.kind) || hasUnknown) return;
+  const fields = issues.filter(isMissing).map((issue) => {
+    const expected = describeIssue(issue, undefined).replace(/^is missing; expected |\.$/g, "");
+    return `${show(issue.path[2])} (${expected})`;
+  });
+  if (lacksHosts(fault)) fields.unshift('"hosts" or "groups"');
+  if (fields.length > 1)
+    complain(formatPath(place), `${show(fault.kind)} lacks ${fields.length} fields: ${fields.join("; ")}.`, SEE);
+}
+
+/** Returns true if a fault names no host, although its kind needs one. A network fault without one affects all links. */
+function lacksHosts(fault: Fault): boolean {
+  return hostsOf(fault) === undefined && fault.groups === undefined && familyOf(fault.kind) !== "network";
+}
 
 function complainAbout(issue: z.core.$ZodIssue, json: unknown, complain: Complain): never {
   const path = formatPath(issue.path);
@@ -238,7 +264,7 @@ function checkTargets(fault: Fault, path: string, complain: Complain): void {
     complain(`${path}.direction`, "a direction needs hosts or groups.", SEE);
   } else if (links !== undefined && hasHosts) {
     complain(path, `has both "links" and hosts or groups.`, 'Use either "links", or hosts and groups.');
-  } else if (!hasHosts && familyOf(fault.kind) !== "network") {
+  } else if (lacksHosts(fault)) {
     complain(path, 'needs "hosts" or "groups".', SEE);
   }
 }

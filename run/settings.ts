@@ -120,7 +120,7 @@ export type NoSettings = { readonly [name in never]: Setting };
 
 /** Declares a setting whose values are all of type V. */
 type SettingOf<V extends SettingValue> =
-  | { readonly kind: "choice"; readonly of: readonly V[]; readonly about: string }
+  | { readonly kind: "choice"; readonly of: readonly V[]; readonly about: string; readonly isCovered?: boolean }
   | (number extends V ? Extract<Setting, { readonly kind: "integer" }> : never)
   | (boolean extends V ? Extract<Setting, { readonly kind: "boolean" }> : never);
 

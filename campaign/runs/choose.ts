@@ -67,6 +67,8 @@ export type RunChoice = {
   readonly isExhaustive?: boolean;
   /** True to run only seeds, and neither the corpus nor episodes. */
   readonly isSeedsOnly?: boolean;
+  /** True if a range of seeds also gets runs for the settings that it lacks, as counted seeds always do. */
+  readonly coversSettings?: boolean;
   /** Restricts the campaign to the runs of this shard. */
   readonly shard?: Shard;
   /** In `--watch`, the repros of the failures of the previous round. They run first. */
@@ -85,7 +87,7 @@ export type ChosenRuns = {
   /** A description of the seeds for the summary, such as "60" or "1..100". */
   readonly text: string;
   readonly isExact: boolean;
-  /** True if the number of seeds is unlimited, so that only `--until` or the time limit ends the campaign. */
+  /** True if the number of seeds is unlimited, so that only `--until`, the time limit or failures end the campaign. */
   readonly isEndless?: boolean;
   /** The runs of the corpus entries, including those that belong to other shards. */
   readonly corpus: readonly PlannedRun[];
@@ -187,7 +189,7 @@ function coveringRunsOf(
   return coveringRuns(entry, {
     seeds: isGuided(choice.strategy) ? listedSeeds([]) : own,
     prefix: base ?? rows.at(0),
-    isRange: base === null,
+    isRange: base === null && choice.coversSettings !== true,
     fixed: choice.settings,
     given: choice.kinds === null ? "nothing" : "plan",
     inputOf: inputOf(choice),

@@ -40,6 +40,7 @@ export type StoredFlags = {
   readonly until?: string | undefined;
   readonly episodes?: string | undefined;
   readonly exhaustive?: boolean | undefined;
+  readonly coversSettings?: true | undefined;
   readonly [flag: string]: unknown;
 };
 

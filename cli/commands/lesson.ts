@@ -10,6 +10,7 @@ import { execute } from "../../run/execute.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { EXIT } from "../../runtime/command/errors.ts";
+import { manualPath } from "../../runtime/sources/version.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
 import { oneScenario } from "../input.ts";
 import { explainRepro } from "../library/explain.ts";
@@ -81,7 +82,9 @@ export async function lessonCommand(args: { readonly color?: boolean | undefined
 
   const { file } = await writeReport(shrunk.file);
   printStep(STEPS.report, `report ${shellPath(shrunk.file)} --open`, [file]);
-  out(`\nNext, test your own Node service with: ${command("try ./server.js")}\n`);
+  out(
+    `\nNext, the guide leads from a first campaign to a test of your own system:\n  ${manualPath("guide/first-campaign.md")}\n`,
+  );
   return EXIT.held;
 }
 

@@ -5,7 +5,7 @@ import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
 /** The default seeds of each scenario: an exact range, or a count if the user gives `--base`. */
-const SEEDS = { range: "1..8", count: "8" };
+const SEEDS = { range: "1..3", count: "3" };
 const BASE = "seedbed";
 
 /** Runs `seedbed start`, which takes the flags of `campaign` but has its own defaults and summary. */
@@ -21,6 +21,8 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
     ...given,
     scenarios: isCore ? CORE_SYSTEMS.flatMap(({ scenarios }) => scenarios) : given.scenarios,
     seeds,
+    // Few seeds miss some CRDT types and modes, so the campaign adds a run for each of those.
+    coversSettings: (isCore && !hasSeeds) || undefined,
     base: given.base ?? (isExact || given.resume !== undefined ? undefined : BASE),
   };
   // Any of these flags selects the ordinary campaign output: they change the output, or produce runs that a seed alone

@@ -40,7 +40,7 @@ const CAMPAIGN_INPUT = {
   flags: {
     seed: list("run exactly this seed"),
     seeds: text(
-      "N: this many for each scenario, and a few more if they test too little; unlimited: until --time-limit; A..B: exactly these, without the corpus",
+      "N: this many for each scenario, and a few more if they test too little; unlimited: until --time-limit or --bail; A..B: exactly these, without the corpus",
     ),
     base: BASE,
     set: SET,
@@ -53,7 +53,7 @@ const CAMPAIGN_INPUT = {
     ...BASELINE,
     "last-failed": toggle("repeat only the failures of the last campaign"),
     grep: text("run only scenarios whose name matches this regular expression", "g"),
-    nemesis: text("inject only these kinds of faults: partition,kill"),
+    nemesis: text("inject only these kinds or families of faults: partition,crash,clock"),
     episodes: text("only: run nothing but a service's episodes; skip: only random faults"),
     exhaustive: toggle("skip no schedule of the episodes, however long that takes"),
     isolation: ISOLATION,

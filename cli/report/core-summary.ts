@@ -3,6 +3,7 @@ import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import { compareSeeds } from "../../campaign/runs/seed-order.ts";
+import { FAMILY_WORDS } from "../../nemesis/kinds/families.ts";
 import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
 import { corpusLine } from "./corpus.ts";
 import { costLines } from "./costs.ts";
@@ -24,12 +25,20 @@ export const CORE_SYSTEMS: readonly CoreSystem[] = [
   { name: "KV store", scenarios: ["kv", "kv-partitions"], examples: ["linearizable", "durable-writes"] },
   {
     name: "CRDTs",
-    scenarios: ["crdt-counters", "crdt-sets", "crdt-maps"],
+    scenarios: ["crdt-counters", "crdt-sets", "crdt-maps", "crdt-lists", "crdt-tree", "crdt-merkle", "crdt-document"],
     examples: ["crdt-converged", "crdt-durability"],
   },
   { name: "membership", scenarios: ["membership"], examples: ["membership-reaches-all"] },
   { name: "balancer", scenarios: ["balancer", "balancer-tcp"], examples: ["balancer-traffic", "balancer-proxy"] },
   { name: "stack", scenarios: ["stack"], examples: ["linearizable", "crdt-converged"] },
+];
+
+/** The groups in which the summary counts faults: each group's name, its plural, and its fault kinds. */
+const FAULT_GROUPS: readonly (readonly [name: string, plural: string, kinds: readonly string[]])[] = [
+  ["partition", "partitions", ["partition"]],
+  ["crash", "crashes", FAMILY_WORDS.get("crash")!],
+  ["clock fault", "clock faults", FAMILY_WORDS.get("clock")!],
+  ["disk fault", "disk faults", FAMILY_WORDS.get("disk")!],
 ];
 
 const LEGEND = [
@@ -66,6 +75,7 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
             ...systemTable(report, checked),
             ...LEGEND.map((line) => style.dim(line)),
             "",
+            faultsLine(report),
             ...executedAgain(report),
             ...(hasOwnSeeds || report.base !== null ? corpusLine(report) : []),
             ...baselineLines(report),
@@ -79,6 +89,22 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
       terminal.out(`${lines.join("\n")}\n`);
     },
   };
+}
+
+/** Returns the line that says how many faults of each group had an effect. */
+function faultsLine({ scenarios }: CampaignReport): string {
+  const tallies = scenarios.flatMap(({ faults }) => Object.entries(faults));
+  const total = (isCounted: (kind: string) => boolean): number =>
+    tallies.reduce((sum, [kind, { effective }]) => sum + (isCounted(kind) ? effective : 0), 0);
+  const groups = FAULT_GROUPS.map(([name, plural, kinds]) =>
+    counted(
+      total((kind) => kinds.includes(kind)),
+      name,
+      plural,
+    ),
+  );
+  const others = total((kind) => FAULT_GROUPS.every(([, , kinds]) => !kinds.includes(kind)));
+  return `faults with an effect: ${groups.join(", ")} and ${counted(others, "other")}`;
 }
 
 /**

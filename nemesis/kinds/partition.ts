@@ -72,14 +72,16 @@ const FIELDS_OF_SHAPE = {
 function checkShape(fault: PartitionFault, complain: Complain): void {
   const { shape } = fault;
   const allowed = FIELDS_OF_SHAPE[shape];
-  const demand = (isThere: boolean, isAllowed: boolean | null, field: string): void => {
-    if (isAllowed === null || isThere === isAllowed) return;
-    complain("", `a partition of shape ${JSON.stringify(shape)} ${isAllowed ? "needs" : "has no"} ${field}.`);
-  };
-  demand(fault.hosts !== undefined || fault.groups !== undefined, allowed.hosts, '"hosts" or "groups"');
-  demand(fault.links !== undefined, allowed.links, '"links"');
-  demand(fault.direction !== undefined, allowed.direction, '"direction"');
-  if (fault.cutClients !== undefined) demand(true, allowed.clients, '"cutClients"');
+  const fields: readonly (readonly [name: string, isThere: boolean, isRequired: boolean | null])[] = [
+    ['"hosts" or "groups"', fault.hosts !== undefined || fault.groups !== undefined, allowed.hosts],
+    ['"links"', fault.links !== undefined, allowed.links],
+    ['"direction"', fault.direction !== undefined, allowed.direction],
+    ['"cutClients"', fault.cutClients !== undefined, allowed.clients ? null : false],
+  ];
+  const wrong = fields.filter(([, isThere, isRequired]) => isRequired !== null && isThere !== isRequired);
+  if (wrong.length === 0) return;
+  const problems = wrong.map(([name, isThere]) => `${isThere ? "has no" : "needs"} ${name}`);
+  complain("", `a partition of shape ${JSON.stringify(shape)} ${problems.join(", and ")}.`);
 }
 
 function drawPartition(random: Random, context: DrawContext): Partition {

@@ -24,6 +24,7 @@ const underAllFaults = kvScenario({
     // There is no feature for wiped disks: a wiped member stays out of the group, so there is no recovery to test.
     ...lossFeatures({ kill: 40_000, "power-loss": 40_000, "disk-rot": 40_000 }),
     ...FREQUENT_INPUT_CHECKS,
+    transport: { ...KV_SETTINGS.transport, isCovered: true },
     isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },
     transferEveryUs: { ...KV_SETTINGS.transferEveryUs, of: [0, 0, 0, 150_000, 150_000, 600_000] },
   },

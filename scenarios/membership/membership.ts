@@ -5,6 +5,7 @@ import { feature, withOtherProgram, withOutsiders, withStorms } from "../feature
 import { withOldClocks } from "../untidy.ts";
 import { membershipScenario } from "./base.ts";
 import { servedPart } from "./served.ts";
+import { MEMBERSHIP_SETTINGS } from "./settings.ts";
 import { withTurnover } from "./turnover.ts";
 import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
@@ -21,6 +22,7 @@ const withAllFeatures = withOtherProgram(
     ...listed("membership"),
     kinds: FAULT_KINDS.filter((kind) => kind !== "disk-latent"),
     settings: {
+      detector: { ...MEMBERSHIP_SETTINGS.detector, isCovered: true },
       isSmall: feature(500_000, "at most six nodes and the shortest chaos phase, for more runs in the same time", {
         nodes: [5, 3, 4, 6],
         chaosUs: [4_000_000],

@@ -315,6 +315,7 @@ test("a time limit cuts the search without changing the exit code, and leaves ti
   expect((await started(`${night} --time-limit 4s --out night`, clock)).code).toBe(1);
   expect(fs.readdirSync(path.join(cwd, "night"), { recursive: true }).join()).toContain("shrunk.json");
   expect((await campaign("--seeds unlimited")).code).toBe(64);
+  expect((await started(`${night} --bail --no-shrink`, clock)).code).toBe(1);
 });
 
 test.each(["ci/coverage/7", "x/aimed", "episodes"])("the runs of the base %s are ordinary seeds", async (base) => {
