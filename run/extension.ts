@@ -5,6 +5,7 @@
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Undecided } from "../runtime/engine/undecided.ts";
 import type { Host, Program } from "../sim/host.ts";
+import type { Machine } from "../sim/machine.ts";
 import type { Confirm } from "./reruns.ts";
 import type { Remark, RunInput, RunOutcome } from "./result.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -29,6 +30,8 @@ export type Extension = {
   readonly setUp?: (run: Run) => void;
   /** In an upgrade test, returns the old program that a node runs until it is upgraded to the scenario's program. */
   readonly oldProgram?: (node: string, context: ScenarioContext) => Program | undefined;
+  /** Returns an earlier host with which the named host shares its machine. */
+  readonly sharesWith?: (host: string) => Machine | undefined;
   /** Wraps the program of each host. */
   readonly program?: (program: Program, context: ScenarioContext) => Program;
   /** A monitor that is added to the scenario's, even in a run whose monitors are switched off. */

@@ -8,6 +8,7 @@ import type { Extension } from "./extension.ts";
 import { fittedTiming } from "./fitted/learn.ts";
 import { evenPace } from "./guests/even-pace.ts";
 import { guests } from "./guests/extension.ts";
+import { machines } from "./machines/extension.ts";
 import { overtime } from "./overtime/extension.ts";
 import { realTime } from "./real-time/real-time.ts";
 import type { Scenario } from "./scenario.ts";
@@ -40,6 +41,7 @@ const EXTENSIONS: readonly ((scenario: Scenario) => Extension | null)[] = [
   script,
   episodes,
   loggedCalls,
+  machines,
   guests,
 ];
 

@@ -7,7 +7,7 @@ import type { Verdict } from "../checkers/verdict.ts";
 import { Aiming, type PairHits } from "../nemesis/execute/aiming.ts";
 import { Nemesis } from "../nemesis/index.ts";
 import type { Topic } from "../sim/channel.ts";
-import { Control } from "../sim/control.ts";
+import { Control, type HostSpec } from "../sim/control.ts";
 import type { Engine } from "../sim/engine.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { DescribeWrite } from "../sim/kernel.ts";
@@ -249,16 +249,20 @@ export class Run {
         return started;
       };
     };
+    const addHost = (spec: HostSpec): void => {
+      const [sharesWith] = extensions.flatMap((each) => each.sharesWith?.(spec.name) ?? []);
+      control.addHost({ ...spec, sharesWith });
+    };
     for (const name of context.nodes) {
       const own = scenario.node(name, context);
       if (!("isProvided" in own)) this.testedNodes.push(name);
       const program = withClient(own);
       const [oldProgram] = extensions.flatMap((each) => each.oldProgram?.(name, context) ?? []).map(withClient);
       // Adding the host validates the disk options, so report an error as one of the scenario's `disk()`.
-      callScenario("disk()", () => control.addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
+      callScenario("disk()", () => addHost({ name, program, oldProgram, groups: groups[name] ?? [] }));
     }
     const clientHosts = clientHostsOf(context);
-    for (const name of clientHosts) control.addHost({ name, program: extended(startClient) });
+    for (const name of clientHosts) addHost({ name, program: extended(startClient) });
     for (const name of [...context.nodes, ...clientHosts]) control.boot(name, true);
   }
 

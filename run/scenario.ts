@@ -6,6 +6,7 @@
 import type { Mismatch } from "../checkers/differences.ts";
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
+import type { MachineLayout } from "../runtime/guests/machines/machines.ts";
 import type { Control } from "../sim/control.ts";
 import type { HostDiskOptions } from "../sim/disk/host-disk.ts";
 import type { Host, Program } from "../sim/host.ts";
@@ -410,6 +411,11 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly clockStart?: (context: ScenarioContext<S>) => { readonly epochUs?: number; readonly bootUs?: number };
   /** Returns the failure domains, such as racks or zones, of each node. Default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
+  /**
+   * Makes hosts the processes of shared machines: `{ m1: ["n1", "n2"] }`. Each other host is a machine of its own, so
+   * `{}` only allows child processes, `fs.watch`, hard links and Unix sockets. See docs/services/processes.md.
+   */
+  readonly machines?: MachineLayout | ((context: ScenarioContext<S>) => MachineLayout | null);
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */
   readonly uncaughtIsFailure?: boolean;
   /** If true, a datagram that UDP or its codec cannot carry fails the run. By default it only causes a warning. */

@@ -54,6 +54,10 @@ export type HostSpec = {
   readonly groups?: readonly string[];
   /** If false, the process is never restarted automatically. */
   readonly isSupervised?: boolean;
+  /** An existing host whose clock, disk, ports and network faults this host shares, as processes of one machine do. */
+  readonly sharesWith?: Machine | undefined;
+  /** True for a child process or thread of a program. Its exit is its parent's concern, and is not recorded. */
+  readonly isChild?: boolean;
 };
 
 /** The default wall-clock time at the start of a run, in microseconds since 1970. */
@@ -124,6 +128,7 @@ export class Control {
     const within = (bound: number, ordinal: number): number =>
       scale(this.world.outcome(consumer, ordinal, PURPOSE.clock), 2 * bound + 1) - bound;
     const { offsetUsMax, wallOffsetUsMax = WALL_OFFSET_US_MAX } = clocks ?? {};
+    const { sharesWith, isChild } = spec;
     const clock = new HostClock(
       {
         bootUs: clocks?.bootUs ?? 0,
@@ -141,8 +146,10 @@ export class Control {
       program: spec.program,
       oldProgram: spec.oldProgram,
       groups: spec.groups ?? [],
-      clock,
-      disk: new HostDisk(this.world, spec.name, this.#options.disk),
+      sharesWith,
+      isChild,
+      clock: sharesWith?.clock ?? clock,
+      disk: new HostDisk(this.world, spec.name, this.#options.disk, sharesWith?.disk),
       network: this.network,
       world: this.world,
       hasHost: (name) => this.#byName.has(name),
@@ -283,6 +290,7 @@ export class Control {
 
   /** Records that a program has ended, and schedules its restart. `isAsked` is true for an exit after SIGTERM. */
   #exited(machine: Machine, reason: string, isAsked: boolean, uncaught?: string): void {
+    if (machine.isChild) return;
     if (!isAsked) machine.crashes.exited(reason, uncaught, machine.output);
     const error = uncaught === undefined ? {} : { error: uncaught.split("\n", 1)[0]! };
     if (!isAsked && this.exits.length < EXITS_MAX)

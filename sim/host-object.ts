@@ -269,7 +269,8 @@ export class SimulatedHost {
       after: (delayUs, callback) => this.#after(delayUs, callback),
       print: (stream, text) => {
         this.#output.add(this.#world.nowUs, text);
-        this.#world.print(this.#parts.name, stream, text);
+        const print = (): void => this.#world.print(this.#parts.name, stream, text);
+        if (!this.incarnation.holds?.(print)) print();
       },
       startGuest: (kind) => this.#startGuest(kind),
       ...carrying(behavioursOn(this.#world)),

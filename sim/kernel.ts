@@ -29,6 +29,11 @@ export type Incarnation = {
    * They are published when the pause ends.
    */
   deferred?: (() => void)[] | undefined;
+  /**
+   * Set on a shared machine. If the program's thread is ahead of the world, this keeps `release` until the world has
+   * caught up, and returns true. Everything that leaves the program passes through it.
+   */
+  holds?: (release: () => void) => boolean;
   /** True if the incarnation's sockets behave as on Linux, rather than as those of the production Host. */
   followsLinux?: boolean;
   /** Called before an uncaught error crashes the program. Returning true prevents the crash. */

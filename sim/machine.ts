@@ -33,6 +33,9 @@ export type MachineParts = {
   readonly disk: HostDisk;
   readonly network: Network;
   readonly world: World;
+  /** Another host of the same physical machine; see `HostSpec.sharesWith`. */
+  readonly sharesWith?: Machine | undefined;
+  readonly isChild?: boolean | undefined;
   readonly hasHost?: (name: string) => boolean;
   readonly driftPpmMax: number;
   readonly offsetUsMax?: number | undefined;
@@ -42,6 +45,16 @@ export type MachineParts = {
   readonly onExit: (reason: string, isAsked: boolean) => void;
   /** Called when the machine's state has changed. It must not change the simulation. */
   readonly onChange: (change: LifecycleChange) => void;
+};
+
+/** The hooks of a host that is one of several processes of a physical machine (runtime/guests/machines/). */
+export type SharingHooks = {
+  /** True if the operating system is already running, so that a boot does not restart the monotonic clock. */
+  isSystemUp(): boolean;
+  /** Returns true if the program's exit must wait. The hook then calls `exit` later. */
+  delaysExit(exit: () => void): boolean;
+  /** Called before the process is killed or loses power, even if it is down. */
+  beforeEnd(how: "kill" | "power-loss"): void;
 };
 
 /** A change of a machine's state. When a running machine is wiped, "down" is reported before "wiped". */
@@ -72,7 +85,12 @@ export class Machine {
   output: Output = new Output();
   /** True while a fault keeps the machine down, so that the supervisor must not restart it. */
   isHeldDown = false;
+  /** True if a program started this host as its child process or thread. */
+  readonly isChild: boolean;
+  sharing: SharingHooks | null = null;
   readonly #parts: MachineParts;
+  /** The hosts that use this host's clock, including this one. */
+  readonly #clockUsers: Machine[];
   #incarnation: (Incarnation & { readonly globals: HostGlobals }) | null = null;
   #host: SimulatedHost | null = null;
   #handle: Handle | null = null;
@@ -92,11 +110,14 @@ export class Machine {
     this.groups = parts.groups;
     this.clock = parts.clock;
     this.disk = parts.disk;
+    this.isChild = parts.isChild === true;
+    this.#clockUsers = parts.sharesWith === undefined ? [] : parts.sharesWith.#clockUsers;
+    this.#clockUsers.push(this);
     const { world } = parts;
     const { hasCoarseClocks } = behavioursOn(world);
     this.hasCoarseClock = hasCoarseClocks && world.chance(500_000, world.consumer("run"), 0, PURPOSE.clockResolution);
     this.#installed = parts.oldProgram === undefined ? null : "old";
-    parts.network.addHost(parts.index, parts.name);
+    parts.network.addHost(parts.index, parts.name, parts.sharesWith?.index);
   }
 
   get state(): MachineState {
@@ -159,7 +180,7 @@ export class Machine {
     const program = version === "old" ? this.#parts.oldProgram! : this.#parts.program;
     this.#booted = version;
     const number = ++this.#boots;
-    clock.boot(world.nowUs);
+    if (this.sharing?.isSystemUp() !== true) clock.boot(world.nowUs);
     this.crashes.booted(world.nowUs, isBySupervisor);
     this.output = new Output();
     const host = new SimulatedHost(this.#parts, { incarnation: number, isClusterFirst }, this);
@@ -169,14 +190,24 @@ export class Machine {
     // must not run before that time.
     incarnation.busyUntilUs = this.#suspendedUntilUs;
     this.#host = host;
-    const api = host.createApi(network.attach(incarnation), this.disk.attach(incarnation), (reason) => {
-      this.end("kill", reason);
-      this.#parts.onExit(reason, this.#askedBoot === number);
-    });
+    const api = host.createApi(network.attach(incarnation), this.disk.attach(incarnation), (reason) =>
+      this.exit(reason),
+    );
     this.#handle = handleOf(api);
     world.trace("host.boot", this.name, { incarnation: number, isClusterFirst, ...(version && { version }) });
     this.#parts.onChange("up");
     world.at(world.nowUs, { owner: incarnation, kind: BOOT, a: () => program(api) });
+  }
+
+  /** Ends the running program by its own exit, or by another program's signal. The supervisor may restart it. */
+  exit(reason: string): void {
+    const incarnation = this.#incarnation;
+    const exit = (): void => {
+      if (incarnation === null || this.#incarnation !== incarnation) return;
+      this.end("kill", reason);
+      this.#parts.onExit(reason, this.#askedBoot === incarnation.number);
+    };
+    if (this.sharing?.delaysExit(exit) !== true) exit();
   }
 
   /**
@@ -185,6 +216,7 @@ export class Machine {
    * false if no process was running. `uncaught` describes, for the trace, an error that ended it.
    */
   end(how: "kill" | "power-loss", reason: string, uncaught?: { error: string; isRefusal?: true }): boolean {
+    this.sharing?.beforeEnd(how);
     const incarnation = this.#incarnation;
     if (incarnation === null) {
       // No process was running, but the operating system still had unsynced pages to lose.
@@ -300,9 +332,10 @@ export class Machine {
   setDrift(driftPpm: number | null, fault: ActiveFault | null): void {
     const { world, clock } = this.#parts;
     if (!clock.setDrift(world.nowUs, driftPpm, fault)) return;
-    this.#host?.moveTimers(() => {
-      if (fault !== null) world.effect(fault);
-    });
+    for (const user of this.#clockUsers)
+      user.#host?.moveTimers(() => {
+        if (fault !== null) world.effect(fault);
+      });
   }
 }
 

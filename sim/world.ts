@@ -539,6 +539,11 @@ export class World extends DeprecatedFields implements Kernel {
    */
   publish(incarnation: Incarnation, topic: Topic, value: unknown): void {
     if (incarnation.deferred?.push(() => this.publish(incarnation, topic, value))) return;
+    if (incarnation.holds?.(() => this.#notify(incarnation, topic, value))) return;
+    this.#notify(incarnation, topic, value);
+  }
+
+  #notify(incarnation: Incarnation, topic: Topic, value: unknown): void {
     const { kind, observers } = topic;
     topic.hasRecords = true;
     const changes = this.#observedChanges?.of(incarnation, kind, value) ?? null;

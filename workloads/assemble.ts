@@ -136,6 +136,12 @@ export function assemble<Functions>(written: Definition<Functions>, parts: Parts
     ...(named && { nodeNames: named.map(([name]) => name) }),
     ...(isCluster && { nodesAreClients: true }),
     ...(edition.hasStrictServers && { hasStrictServers: true }),
+    ...((definition.oneMachine || edition.hasProcesses) && {
+      machines: ({ clients, settings }) => {
+        if (definition.oneMachine) return { m1: clients };
+        return editionOf(definition, behavioursOf(settings)).hasProcesses ? {} : null;
+      },
+    }),
     node: (name, { nodes }) => {
       const program = (programs.get(name) ?? common)?.({ peers: others(nodes, name), servers: nodes });
       return program === undefined ? () => {} : Object.assign((host: Host) => program(viewed(host, false)), program);

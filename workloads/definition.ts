@@ -127,6 +127,11 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
    * code and causes, and in a text such as "take() threw Error: empty".
    */
   readonly expectedErrors?: readonly (string | RegExp)[];
+  /**
+   * If true, the participants are processes of one machine, "m1". They share files, ports and clocks, and their file
+   * calls interleave. See docs/services/processes.md.
+   */
+  readonly oneMachine?: boolean;
   /** The names of the functions that may wait forever, such as one that takes from an empty queue. */
   readonly mayWait?: readonly string[];
   /** The program of the servers n1, n2, …. Without any server, the participants are the cluster. */
@@ -218,6 +223,7 @@ const COMMON = {
   calls: z.int().min(1).max(CALLS_MAX).optional(),
   expectedErrors: z.array(z.custom(isPattern, "expected a regular expression, or a text that is not empty")).optional(),
   mayWait: z.array(z.string()).optional(),
+  oneMachine: z.union([z.boolean(), z.strictObject({})], "expected true or false").optional(),
   server: program.optional(),
   servers: z
     .union([count, z.record(z.string(), program)], 'expected a count, or programs by name, as in { db: "./db.js" }')

@@ -42,6 +42,8 @@ export type Edition = CallChecks & {
   readonly hasCleanCloses: boolean;
   /** If true, most plans get additional faults of the kinds that the definition names. */
   readonly favoursNamedKinds: boolean;
+  /** If true, every host is a machine with processes, as with a scenario's `machines`. */
+  readonly hasProcesses: boolean;
 };
 
 const NO_EDITION: Edition = {
@@ -64,6 +66,7 @@ const NO_EDITION: Edition = {
   hasStrictServers: false,
   hasCleanCloses: false,
   favoursNamedKinds: false,
+  hasProcesses: false,
 };
 
 const EDITION_08: Edition = {
@@ -101,6 +104,7 @@ const EDITION_011: Edition = {
   hasStrictServers: true,
   hasCleanCloses: true,
   favoursNamedKinds: true,
+  hasProcesses: true,
 };
 
 /** The editions by name, oldest first. */

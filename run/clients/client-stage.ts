@@ -36,7 +36,10 @@ export type ClientStage = {
    * command or at a point in its code.
    */
   interruptionOf?(host: string): () => boolean;
-  /** If a fault has paused the host during the running callback, returns true and calls `again` after the pause. */
+  /**
+   * If a fault has paused the host during the running callback, or its thread on a shared machine is ahead of the world,
+   * returns true and calls `again` when the host runs again.
+   */
   defers?(host: string, again: () => void): boolean;
   isDown?(host: string): boolean;
   /** Returns the minimum pause before an operation is retried. */
@@ -87,9 +90,12 @@ export function simulatedClients(control: Control, order: CallOrder | null = nul
       return () => (world.config.hasCommandPoints || world.config.hasCodePoints) && incarnation?.isAlive === false;
     },
     defers: (host, again) => {
-      const owner = world.config.hasCodePoints ? control.host(host).incarnation : null;
-      if (owner?.deferred) world.at(world.nowUs, { owner, kind: INVOKE, a: again });
-      return owner?.deferred !== undefined;
+      const owner = control.host(host).incarnation;
+      if (owner === null) return false;
+      const isAhead = owner.holds !== undefined && (owner.busyUntilUs ?? 0) > world.nowUs;
+      if (!isAhead && !(world.config.hasCodePoints && owner.deferred)) return false;
+      world.at(world.nowUs, { owner, kind: INVOKE, a: again });
+      return true;
     },
     record: (host, event, result) => {
       const { process, type, f, key, value } = event;

@@ -1,4 +1,5 @@
 /** Runs several scenarios on the same nodes, under one fault plan. See docs/simulation/composing.md. */
+import { layoutOf } from "../machines/layout.ts";
 import { noWriteReason, writesOf } from "../../checkers/writes.ts";
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import type { FaultPolicy, FaultsDefinition, FaultVariant } from "../definition/fault-policy.ts";
@@ -28,7 +29,7 @@ import { MINORITY_DOWN } from "../minority.ts";
 import { HALF_OPEN } from "../verdict/connections.ts";
 
 /** The scenario fields of which a run can have only one value, so that the parts must share it. */
-const SHARED = ["network", "disk", "clocks", "clockStart", "groups", "plan"] as const;
+const SHARED = ["network", "disk", "clocks", "clockStart", "groups", "machines", "plan"] as const;
 const OWN = [
   "name",
   "title",
@@ -226,6 +227,10 @@ function sharedFields(parts: readonly Part[], composition: Definition, refuse: R
     const [part, other] = parts.filter((it) => it.scenario[field] !== undefined);
     if (part === undefined || composition[field] !== undefined) continue;
     // Several parts may define `clockStart`, because a correct system works with any initial clock value.
+    if (field === "machines") {
+      fields[field] = composeMachines(parts, refuse);
+      continue;
+    }
     if (other !== undefined && field !== "clockStart")
       refuse(`the parts ${part.name} and ${other.name} both define ${field}. Define it in the composition.`);
     const plan: Scenario["plan"] = (random, context) => part.scenario.plan!(random, part.context(context));
@@ -233,6 +238,20 @@ function sharedFields(parts: readonly Part[], composition: Definition, refuse: R
       field === "plan" ? plan : (context: ScenarioContext) => part.scenario[field]!(part.context(context));
   }
   return fields;
+}
+
+/** Merges the machines of the parts. A part's clients have other names in a composition, so only nodes can be listed. */
+function composeMachines(parts: readonly Part[], refuse: Refuse): Scenario["machines"] {
+  return (context) => {
+    const layouts = parts.map((part) => layoutOf(part.scenario, part.context(context))).filter((it) => it !== null);
+    const listed = layouts.filter((layout) => Object.keys(layout).length > 0);
+    if (
+      listed.length > 1 ||
+      Object.values(listed[0] ?? {}).some((hosts) => hosts.some((it) => !context.nodes.includes(it)))
+    )
+      refuse("the parts list their clients in machines, or several list machines. Define machines in the composition.");
+    return listed[0] ?? layouts[0] ?? null;
+  };
 }
 
 function checksOf(parts: readonly Part[]): Check[] {

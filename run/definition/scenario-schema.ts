@@ -3,6 +3,7 @@
  * plain JavaScript nothing else would catch a typo such as `chekcs`.
  */
 import { z } from "zod";
+import { problemWithLayout } from "../machines/layout.ts";
 import { describeIssue, fieldsAt, formatPath, showValue, suggestion, valueAt } from "../../nemesis/issue.ts";
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
@@ -117,6 +118,9 @@ const scenarioSchema = z.strictObject({
   clocks: anyFunction.optional(),
   clockStart: anyFunction.optional(),
   groups: anyFunction.optional(),
+  machines: z
+    .union([anyFunction, z.record(text, z.array(text).min(1))], 'expected lists of hosts, such as { m1: ["n1", "n2"] }')
+    .optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),
   hasStrictServers: z.boolean().optional(),
@@ -239,6 +243,8 @@ function requireConsistency(scenario: Shape, complain: Complain): void {
     if (isNodeName(name) && all.indexOf(name) === i) return;
     complain(`nodeNames[${i}]`, `${showValue(name)} cannot name a node, or names two.`, NODE_NAMES);
   });
+  const misplaced = typeof scenario.machines === "object" && problemWithLayout(scenario.machines, scenario.nodeNames);
+  if (misplaced) complain("machines", `is wrong: ${misplaced}.`, 'List the hosts of each: { m1: ["n1", "n2"] }.');
   for (const [name, spec] of Object.entries(scenario.settings ?? {})) requireSetting(name, spec, complain);
   requireFaults(scenario.faults, scenario.nodeNames, complain);
   requireUpgrade(scenario, complain);

@@ -12,8 +12,14 @@ export function isNumbered(hostName: string): boolean {
   return Number(NAME.exec(hostName)?.[2]) <= 65_535;
 }
 
+/** Returns the name of the scenario's host that has started a child process or thread: n1 for n1.1002 and for n1. */
+function rootOf(hostName: string): string {
+  return hostName.replace(/\.\d{4,}(?:\.t\d+)?$/, "");
+}
+
 /** Returns a host's IP address. For example, n1 is 10.14.0.1 and c300 is 10.3.1.44. */
-export function addressOf(hostName: string): string {
+export function addressOf(given: string): string {
+  const hostName = rootOf(given);
   if (!isNumbered(hostName)) {
     const { lo } = hashText(hostName);
     const address = `10.${128 + ((lo >>> 16) & 127)}.${(lo >>> 8) & 255}.${1 + ((lo & 255) % 254)}`;
@@ -35,7 +41,7 @@ export function hostAt(address: string): string | null {
 
 /** True if the address refers to this host in a bind or connect: loopback, a wildcard, or the host's own address. */
 export function isOwnAddress(address: string, hostName: string): boolean {
-  return isLoopback(address) || isWildcard(address) || hostAt(address) === hostName;
+  return isLoopback(address) || isWildcard(address) || hostAt(address) === rootOf(hostName);
 }
 
 export function isWildcard(address: string): boolean {

@@ -6,6 +6,7 @@ import { type Folder, folderOf } from "./files/folder.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
 import type { Internals } from "./internals.ts";
 import type { MachineOptions } from "./machine.ts";
+import { currentProcess, type MachineProcess } from "./machines/process.ts";
 import { withoutColumns } from "./modules/stacks.ts";
 import type { Fingerprint } from "./project/fingerprint.ts";
 import { linuxBindings } from "./platform/constants.ts";
@@ -82,6 +83,8 @@ export type Boot = {
   readonly host: Host;
   readonly options: GuestOptions & { readonly pipes?: Pipes };
   readonly internals: Internals;
+  /** The guest as a process of a machine. Undefined in a test without `machines` or the edition "0.11". */
+  readonly process: MachineProcess | undefined;
   /**
    * True if the guest gets the behaviour that matches Linux. False in repros of 0.4.0, which keep their recorded
    * behaviour.
@@ -139,6 +142,7 @@ export function makeBoot(host: Host, options: Boot["options"], internals: Intern
   let printed = 0;
   const boot: Boot = {
     fingerprint,
+    process: currentProcess(),
     followsLinux: hostHas("followsLinux"),
     directory: folderOf(host, options.cwd ?? "/app"),
     poolEnvironment: options.env ?? {},

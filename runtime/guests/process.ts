@@ -12,6 +12,7 @@ import { folderOf } from "./files/folder.ts";
 import { canonical } from "./files/paths.ts";
 import { finishFileCalls } from "./files/thread-pool.ts";
 import { processOverrides } from "./machine.ts";
+import { INIT_PID, isIgnoredByDefault } from "./machines/process.ts";
 import { withoutColumns } from "./modules/stacks.ts";
 import { isTypeScript } from "./modules/tsconfig.ts";
 import { addOnError } from "./packages/add-ons.ts";
@@ -45,7 +46,7 @@ export type GuestProcess = NodeJS.Process;
  * `process`.
  */
 export function makeProcess(boot: Boot, filename: string): GuestProcess {
-  const { host, options } = boot;
+  const { host, options, process: self } = boot;
   const events = new EventEmitter();
   // Node caches the result of `process.cwd()`, so it does not change when the directory is renamed.
   let cwd = boot.directory.path;
@@ -59,6 +60,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     }
     const status = Number(guest.exitCode ?? 0);
     if (!boot.hasExited) options.pipes?.onExit(status);
+    if (!boot.hasExited && self !== undefined) self.status = { code: status, signal: null };
     boot.hasExited = true;
     finishFileCalls(boot);
     host.exit(`process.exit(${status})`);
@@ -91,10 +93,14 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     exit,
     reallyExit: exit,
     abort: () => exit(134),
-    // A program may signal only itself. Exit hooks do that to re-raise a signal after removing their listeners.
+    // Exit hooks signal their own process, to raise a signal again after they have removed their listeners.
     kill: (pid: number, signal: NodeJS.Signals | number = "SIGTERM") => {
-      if (Number(pid) !== guest.pid && Number(pid) !== 0) throw boot.systemError("ESRCH", "kill");
-      if (signal !== 0) raise(boot, events, signal);
+      const isOwn = Number(pid) === guest.pid || Number(pid) === 0;
+      if (self !== undefined && (!isOwn || self.threadId > 0 || signal === "SIGSTOP")) {
+        const name = signal === 0 ? 0 : signalOf(boot, signal).name;
+        if (!self.kill(isOwn ? self.pid : Number(pid), name)) throw boot.systemError("ESRCH", "kill");
+      } else if (!isOwn) throw boot.systemError("ESRCH", "kill");
+      else if (signal !== 0) raise(boot, events, signal);
       return true;
     },
     binding: (name: string) => legacyBinding(boot, name),
@@ -117,7 +123,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     // Omit `libUrl`, which exists only on Windows.
     release: Object.fromEntries(Object.entries(process.release).filter(([name]) => name !== "libUrl")),
     finalization: "finalization" in process ? REFUSED_FINALIZATION : undefined,
-    ...processOverrides(options.machine ?? {}),
+    ...processOverrides({ ...(self && { pid: self.pid }), ...options.machine }),
   };
   const chaining =
     (name: string) =>
@@ -131,6 +137,12 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
       .map((name) => [name, chaining(name)]),
   );
   const guest: GuestProcess = Object.create(process, Object.getOwnPropertyDescriptors({ ...methods, ...own }));
+  if (self !== undefined) {
+    // A process whose parent has ended belongs to init.
+    const ppid = (): number => (self.main.parent?.main.hasEnded === false ? self.main.parent.pid : INIT_PID);
+    Object.defineProperty(guest, "ppid", { get: ppid, enumerable: true, configurable: true });
+    self.onSignal = (name) => events.emit(name, name, signalOf(boot, name).number);
+  }
   host.onStop(() => {
     if (!events.emit("SIGTERM", "SIGTERM", osConstants.signals.SIGTERM)) return false;
     boot.isStopping = true;
@@ -189,14 +201,22 @@ function makeEnvironment(variables: object): NodeJS.ProcessEnv {
  * Delivers a signal that the program sends to itself. Listeners run in a later event. Without any, a fatal signal ends
  * it now.
  */
-function raise({ host, soon, systemError }: Boot, events: EventEmitter, signal: string | number): void {
-  const [name, number] = Object.entries(osConstants.signals).find((entry) => entry.includes(signal)) ?? [];
-  if (name === undefined) throw systemError("EINVAL", "kill");
+function raise(boot: Boot, events: EventEmitter, signal: string | number): void {
+  const { host, soon, process: self } = boot;
+  const { name, number } = signalOf(boot, signal);
   if (name !== "SIGKILL" && events.listenerCount(name) > 0) soon(() => events.emit(name, name, number));
-  else if (!/^SIG(?:CHLD|CONT|PIPE|URG|WINCH)$/.test(name)) {
+  else if (!isIgnoredByDefault(name)) {
+    if (self !== undefined) self.status = { code: null, signal: name };
     host.exit(name);
-    throw new GuestExit(128 + number!);
+    throw new GuestExit(128 + number);
   }
+}
+
+/** Returns the name and the number of a signal, given either. Throws EINVAL if Linux has no such signal. */
+function signalOf({ systemError }: Boot, signal: string | number): { readonly name: string; readonly number: number } {
+  const found = Object.entries(osConstants.signals).find((entry) => entry.includes(signal));
+  if (found === undefined) throw systemError("EINVAL", "kill");
+  return { name: found[0], number: found[1] };
 }
 
 /**

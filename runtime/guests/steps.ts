@@ -10,6 +10,7 @@ import { countStep, STEPS, setStepCounter } from "../guards/steps.ts";
 import { abandonEvent } from "../engine/abandon.ts";
 import { guestCalls } from "./call-site.ts";
 import type { Internals } from "./internals.ts";
+import { currentProcess } from "./machines/process.ts";
 
 /**
  * Once an event has taken this many steps, its pending and rejected promises are tracked too. That is too slow for
@@ -55,7 +56,8 @@ export function countSteps(watch: LoopWatch, internals: Internals): void {
       const { frames, outermost = "a callback" } = guestCalls();
       if (frames.length === 0 && steps < watch.stepsMax + STACK_STEPS) return;
       isReported = true;
-      watch.report({ frames, place: outermost, isBlocking: true, ageUs: 0 });
+      if (currentProcess()?.machine.waits.explainsLoop() !== true)
+        watch.report({ frames, place: outermost, isBlocking: true, ageUs: 0 });
     }
     abandonEvent(internals);
   });

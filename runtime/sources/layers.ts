@@ -120,11 +120,12 @@ export const LAYERS: readonly Layer[] = [
   },
   { name: "pglite", path: "servers/postgres/emulator", imports: ["servers/postgres/wire.ts"], ...SHIPPED },
   { name: "fauxqs", path: "servers/aws/emulator", imports: [], ...SHIPPED },
-  // The run layer imports servers/traffic.ts only to name requests, and fetch/client.ts for the `fetch` of a script.
+  // The run layer imports servers/traffic.ts only to name requests, fetch/client.ts for the `fetch` of a script, and
+  // machines/ for the scenario's field `machines`.
   {
     name: "run",
     path: "run",
-    imports: [...RUN_IMPORTS, "servers/traffic.ts", "runtime/guests/fetch/client.ts"],
+    imports: [...RUN_IMPORTS, "servers/traffic.ts", "runtime/guests/fetch/client.ts", "runtime/guests/machines/*.ts"],
     ...DRIVER,
   },
   { name: "services", path: "services", imports: [...GUEST_IMPORTS, "runtime/real"], ...DRIVER },

@@ -9,7 +9,7 @@ import type { FileTimes } from "./system-calls.ts";
  */
 export type Change<Ref = number> = { readonly path: string; readonly site?: string | undefined } & (
   | { readonly verb: "install" | "create" | "mkdir" | "unlink" | "rmdir" }
-  | { readonly verb: "rename"; readonly to: string }
+  | { readonly verb: "rename" | "link"; readonly to: string }
   | { readonly verb: "write"; readonly node: Ref; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly verb: "truncate"; readonly node: Ref; readonly length: number }
   // A sync that did not cover everything has `flush` (the data that it did cover) or `later` (the number of later

@@ -53,7 +53,7 @@ export class DiskEffects {
 
   open(operation: Operation, path: string, isCreating: boolean, isExclusive: boolean): OpenFile {
     this.#maybeFail(operation, path);
-    return this.#withRoom(0, () => this.#files.open(path, isCreating, isExclusive));
+    return this.#withRoom(0, () => this.#files.open(path, isCreating, isExclusive, operation.incarnation.hostName));
   }
 
   close(file: OpenFile): void {
@@ -224,6 +224,11 @@ export class DiskEffects {
   unlink(operation: Operation, path: string): void {
     this.#maybeFail(operation, path);
     this.#files.unlink(path);
+  }
+
+  link(operation: Operation, from: string, to: string): void {
+    this.#maybeFail(operation, from);
+    this.#files.link(from, to);
   }
 
   mkdir(operation: Operation, path: string): void {

@@ -50,7 +50,9 @@ export class FaultLedger {
   }
 
   start(spec: DiskFaultSpec, fault: ActiveFault): () => void {
-    const { files, queues } = this.#parts;
+    const { files } = this.#parts;
+    // Copy the list, because a new process of a shared machine adds its queues.
+    const queues = [...this.#parts.queues];
     const remove = this.active.add(spec, fault);
     if (spec.kind === "disk-stall") for (const queue of queues) queue.stall();
     else if (spec.kind === "disk-rollback") this.#images.set(fault, copyImage(files.names.root, files.space));

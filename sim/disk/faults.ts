@@ -96,6 +96,11 @@ export class ActiveDiskFaults {
     return this.#byKind.size === 0;
   }
 
+  /** True if every active fault is of one of these kinds. */
+  hasOnly(kinds: readonly DiskFaultSpec["kind"][]): boolean {
+    return this.isEmpty || [...this.#byKind.keys()].every((kind) => kinds.some((each) => each === kind));
+  }
+
   /** Activates a fault, and returns a function that removes it. Throws RangeError for an invalid parameter. */
   add(spec: DiskFaultSpec, fault: ActiveFault): () => void {
     validateSpec(spec);

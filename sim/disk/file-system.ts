@@ -23,7 +23,14 @@ import { SECTORS_PER_PAGE } from "./options.ts";
 import { hashPath } from "./paths.ts";
 
 /** An open file handle. It is valid until it is closed or the host's process ends. */
-export type OpenFile = { readonly path: string; readonly pathHash: number; readonly node: FileNode; isOpen: boolean };
+export type OpenFile = {
+  readonly path: string;
+  readonly pathHash: number;
+  readonly node: FileNode;
+  /** The name of the host whose process has opened the file. */
+  readonly opener?: string | undefined;
+  isOpen: boolean;
+};
 
 /**
  * An open directory handle. It refers to the directory's node, so it stays valid across a rename. `path` is the name
@@ -51,6 +58,8 @@ export class FileSystem {
   isRebuilt = false;
   /** Collects the paths that programs read. Null unless a service is being tested in episodes. */
   readPaths: Set<string> | null = null;
+  /** Called before a path is installed, which bypasses the system calls. Null unless they have a `CallScheduler`. */
+  beforeInstall: (() => void) | null = null;
   readonly #handles: Set<OpenFile> = new Set();
   /** Returns the disk's current capacity in pages, which faults can reduce. */
   readonly #pagesMax: () => number;
@@ -68,6 +77,7 @@ export class FileSystem {
 
   /** Creates a durable directory as if it had always existed. Does nothing if the path exists. */
   install(path: string): void {
+    this.#announceInstall(path);
     const folder = createDirectory();
     if (this.names.install(path, folder)) this.recorder?.record({ verb: "install", path }, folder);
   }
@@ -76,13 +86,14 @@ export class FileSystem {
    * Creates a durable file as if it had always existed. Does nothing if the path exists. The recorder is not notified.
    */
   installFile(path: string, bytes: Uint8Array): void {
+    this.#announceInstall(path);
     const data = createFileData(this.space, hashPath(path));
     if (!this.names.install(path, { isDirectory: false, data, openCount: 0, isLinked: true })) return;
     writeBytes(data, 0, bytes);
     makeStable(data);
   }
 
-  open(path: string, isCreating: boolean, isExclusive: boolean): OpenFile {
+  open(path: string, isCreating: boolean, isExclusive: boolean, opener?: string): OpenFile {
     if (isExclusive && !isCreating) throw diskError("EINVAL", "open exclusive without create", path);
     const place = this.names.place("open", path);
     if (place === null) throw diskError(isExclusive ? "EEXIST" : "EISDIR", "open", path);
@@ -99,7 +110,7 @@ export class FileSystem {
       this.recorder?.record({ verb: "create", path }, node);
     }
     node.openCount += 1;
-    const file: OpenFile = { path, pathHash, node, isOpen: true };
+    const file: OpenFile = { path, pathHash, node, opener, isOpen: true };
     this.#handles.add(file);
     return file;
   }
@@ -125,10 +136,9 @@ export class FileSystem {
     this.#freeIfGone(file.node);
   }
 
-  /** Closes all file handles. Called when the host's process ends. */
-  closeAll(): void {
-    for (const file of this.#handles) this.#release(file);
-    this.#handles.clear();
+  /** Closes all file handles, or only those of the host `opener`. Called when the host's process ends. */
+  closeAll(opener?: string): void {
+    for (const file of this.#handles) if (opener === undefined || file.opener === opener) this.close(file);
   }
 
   read(file: OpenFile, offset: number, length: number): Uint8Array {
@@ -200,6 +210,17 @@ export class FileSystem {
     this.recorder?.record({ verb: "rename", path: from, to });
   }
 
+  /** Gives a file a second name. A directory cannot have one, and the caller must report that as EPERM. */
+  link(from: string, to: string): void {
+    const node = this.names.node("link", from);
+    const place = this.names.place("link", to);
+    if (place === null || place.node !== undefined) throw diskError("EEXIST", "link", to);
+    if (node.isDirectory) throw diskError("EISDIR", "link", from);
+    node.extraLinks = (node.extraLinks ?? 0) + 1;
+    this.names.apply("create", [{ directory: place.directory, name: place.name, after: node }], null);
+    this.recorder?.record({ verb: "link", path: from, to });
+  }
+
   unlink(path: string): void {
     const place = this.names.place("unlink", path);
     if (place === null) throw diskError("EISDIR", "unlink", path);
@@ -237,15 +258,27 @@ export class FileSystem {
   recount(root: DirectoryNode): void {
     this.#handles.clear();
     this.space.usedPages = 0;
+    const counted = new Set<FileNode>();
     eachFile(root, "entries", (_path, file) => {
+      if (counted.has(file)) {
+        file.extraLinks = (file.extraLinks ?? 0) + 1;
+        return;
+      }
+      counted.add(file);
+      if (file.extraLinks) file.extraLinks = 0;
       file.openCount = 0;
       file.isLinked = true;
       this.space.usedPages += file.data.pages.size;
     });
   }
 
+  #announceInstall(path: string): void {
+    if (this.beforeInstall !== null && this.names.place("install", path)?.node === undefined) this.beforeInstall();
+  }
+
   #unlinked(node: FileNode): void {
-    node.isLinked = false;
+    if (node.extraLinks) node.extraLinks -= 1;
+    else node.isLinked = false;
     this.#freeIfGone(node);
   }
 

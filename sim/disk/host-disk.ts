@@ -34,6 +34,7 @@ import {
   ServiceQueue,
 } from "./service-queue.ts";
 import {
+  type CallScheduler,
   readSyncBy,
   type SystemCall,
   type SystemCalls,
@@ -53,6 +54,15 @@ const NAME_KEEP_RATES = [0, 300_000, 500_000, 700_000, 1_000_000] as const;
  */
 const GUEST_CAPACITY_BYTES = 64 * 1024 * 1024 * 1024;
 
+/** The state that all hosts on one physical disk share, besides the file system and its faults. */
+type Device = {
+  readonly users: HostDisk[];
+  readonly queues: ServiceQueue[];
+  scheduler: CallScheduler | null;
+  operationCount: number;
+  powerLosses: number;
+};
+
 export class HostDisk {
   readonly hostName: string;
   readonly options: DiskOptions;
@@ -68,14 +78,14 @@ export class HostDisk {
   readonly #guestCapacityBytes: number;
   readonly #effects: DiskEffects;
   readonly #faults: FaultLedger;
-  #operationCount = 0;
-  #powerLosses = 0;
+  readonly #device: Device;
 
-  constructor(kernel: Kernel, hostName: string, options: HostDiskOptions = {}) {
+  /** With `shared`, the host has queues of its own, but uses the files and suffers the faults of that disk. */
+  constructor(kernel: Kernel, hostName: string, options: HostDiskOptions = {}, shared?: HostDisk) {
     this.hostName = hostName;
     this.options = diskOptions(options);
     this.#kernel = kernel;
-    this.#consumer = kernel.consumer(`disk/${hostName}`);
+    this.#consumer = shared ? shared.#consumer : kernel.consumer(`disk/${hostName}`);
     const hooks: ServiceHooks = {
       latencyUs: (operation) => this.#latencyUs(operation),
       complete: (operation) => this.#complete(operation),
@@ -83,12 +93,25 @@ export class HostDisk {
     };
     this.#queue = new ServiceQueue(kernel, hooks);
     this.#syncs = new ServiceQueue(kernel, hooks);
+    this.#guestCapacityBytes = options.capacityBytes ?? GUEST_CAPACITY_BYTES;
+    this.#device = shared
+      ? shared.#device
+      : { users: [], queues: [], scheduler: null, operationCount: 0, powerLosses: 0 };
+    this.#device.users.push(this);
+    this.#device.queues.push(this.#queue, this.#syncs);
+    if (shared !== undefined) {
+      this.#files = shared.#files;
+      this.#limits = shared.#limits;
+      this.#faults = shared.#faults;
+      this.#effects = shared.#effects;
+      this.#linux = shared.#linux;
+      return;
+    }
     this.#files = new FileSystem(kernel, this.options.sectorBytes, () => this.#faults.pagesMax());
     const capacityPages = Math.floor(this.options.capacityBytes / this.#files.space.pageBytes);
     this.#limits = { capacityPages, tearPerMillion: this.options.tearPerMillion };
-    this.#guestCapacityBytes = options.capacityBytes ?? GUEST_CAPACITY_BYTES;
     this.#faults = new FaultLedger(
-      { kernel, consumer: this.#consumer, hostName, files: this.#files, queues: [this.#queue, this.#syncs] },
+      { kernel, consumer: this.#consumer, hostName, files: this.#files, queues: this.#device.queues },
       this.#limits,
     );
     const context: EffectsContext = {
@@ -102,6 +125,15 @@ export class HostDisk {
     };
     this.#effects = new DiskEffects(context);
     this.#linux = new LinuxFiles(context, this.#effects);
+  }
+
+  /** Lets a scheduler order the system calls of all hosts that share this disk. `make` creates the scheduler. */
+  scheduleCalls<S extends CallScheduler>(make: (files: FileSystem, isFaultless: () => boolean) => S): S {
+    // A slow or stalled disk returns the same results as a healthy one.
+    const isFaultless = (): boolean => this.#faults.active.hasOnly(["disk-slow", "disk-stall"]) && !this.hasLastingHarm;
+    const scheduler = make(this.#files, isFaultless);
+    this.#device.scheduler = scheduler;
+    return scheduler;
   }
 
   /** The permanent damage that faults have done to this disk, in order, including wipes. */
@@ -123,6 +155,7 @@ export class HostDisk {
    * persist. Throws RangeError for an invalid parameter.
    */
   setFault(spec: DiskFaultSpec & { readonly fault: ActiveFault }): () => void {
+    this.#device.scheduler?.flush();
     const heal = this.#faults.start(spec, spec.fault);
     this.#effects.durableVersion += 1;
     return heal;
@@ -138,7 +171,8 @@ export class HostDisk {
 
   /** Returns the open files of the running process, each with the path under which it was opened. */
   openFiles(): { readonly path: string; readonly isDeleted: boolean }[] {
-    return [...this.#files.handles].map(({ path, node }) => ({ path, isDeleted: !node.isLinked }));
+    const own = [...this.#files.handles].filter(({ opener = this.hostName }) => opener === this.hostName);
+    return own.map(({ path, node }) => ({ path, isDeleted: !node.isLinked }));
   }
 
   get usedBytes(): number {
@@ -154,8 +188,10 @@ export class HostDisk {
   attach(incarnation: Incarnation): Disk {
     this.#queue.drop();
     this.#syncs.drop();
-    this.#files.closeAll();
-    if (!this.#faults.active.isEmpty) this.#faults.rollBack((root) => this.#replaceRoot(root));
+    this.#closeFiles();
+    // A rollback would replace files that another process has open.
+    if (!this.#faults.active.isEmpty && this.#files.handles.size === 0)
+      this.#faults.rollBack((root) => this.#replaceRoot(root));
     // For a guest program, `onCall` is not invoked here. The guest's runtime reports its calls itself, because they
     // begin before a pool thread submits them.
     const submitter =
@@ -163,15 +199,15 @@ export class HostDisk {
       (kind, subject, length, effect, linkedSync) => {
         if (!this.#kernel.enter(incarnation)) return new Promise(noop);
         return new Promise((resolve, reject) => {
-          const located = this.#files.recorder?.located(effect) ?? effect;
+          const flushed = isOfGuest || this.#device.scheduler === null ? effect : this.#afterFlush(effect);
+          const located = this.#files.recorder?.located(flushed) ?? flushed;
           const operation = this.#operation(incarnation, kind, subject, length, located, linkedSync);
           const onEnd = isOfGuest ? undefined : this.#files.recorder?.onCall?.(kind.name, subject.path);
           this.#enqueue(operation, preceded(resolve, onEnd), preceded(reject, onEnd));
         });
       };
     const submit = submitter(true);
-    const files = (operation: Operation): SystemFiles => this.#systemFiles(operation, atOnce);
-    const block: SystemCalls["block"] = (call) => this.#block(incarnation, call, files);
+    const block: SystemCalls["block"] = (call) => this.#block(incarnation, call);
     const disk = { ...attachDisk(this.#kernel, this.#effects, submitter(false)), readSync: readSyncBy(block) };
     return withSystemCalls(disk, {
       install: (folders) => {
@@ -183,11 +219,30 @@ export class HostDisk {
       fileSystem: this.#files,
       block,
       submit: (call) => {
-        const { name, path, length = 0, work } = call;
+        const { name, path, length = 0 } = call;
         if (behavioursOn(this.#kernel).followsLinux && isSync(KINDS[name])) return this.#submitSync(incarnation, call);
-        return submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) => work(files(operation)));
+        return submit(KINDS[name], { path, pathHash: hashPath(path) }, length, (operation) =>
+          this.#perform(operation, call),
+        );
       },
     });
+  }
+
+  #perform<T>(operation: Operation, call: SystemCall<T>): T {
+    const files = this.#systemFiles(operation, atOnce);
+    const { scheduler } = this.#device;
+    return scheduler === null ? call.work(files) : scheduler.place(operation, call, files);
+  }
+
+  #afterFlush<T>(effect: Effect<T>): Effect<T> {
+    return (operation) => {
+      this.#device.scheduler?.flush();
+      return effect(operation);
+    };
+  }
+
+  #closeFiles(): void {
+    this.#files.closeAll(this.#device.users.length > 1 ? this.hostName : undefined);
   }
 
   #systemFiles(operation: Operation, defer: Defer): SystemFiles {
@@ -197,9 +252,10 @@ export class HostDisk {
 
   /**
    * Submits a guest's sync. Its first part runs immediately, and the part that waits for the device runs when the sync
-   * queue serves it.
+   * queue serves it. With a scheduler, both parts run then.
    */
-  #submitSync<T>(incarnation: Incarnation, { name, path, work }: SystemCall<T>): Promise<T> {
+  #submitSync<T>(incarnation: Incarnation, call: SystemCall<T>): Promise<T> {
+    const { name, path, work } = call;
     if (!this.#kernel.enter(incarnation)) return new Promise(noop);
     return new Promise((resolve, reject) => {
       const finishes: (() => void)[] = [];
@@ -212,7 +268,8 @@ export class HostDisk {
       const operation = this.#operation(incarnation, KINDS[name], subject, 0, (served) => finish(served));
       this.#files.recorder?.locate();
       try {
-        value = work(this.#systemFiles(operation, (each) => finishes.push(each)));
+        if (this.#device.scheduler !== null) finish = (served) => this.#perform(served, call);
+        else value = work(this.#systemFiles(operation, (each) => finishes.push(each)));
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
         finishes.push(() => {
@@ -228,11 +285,8 @@ export class HostDisk {
    * Executes a blocking system call immediately, bypassing the queue, and blocks the program's thread for its latency.
    * Returns null if the program has ended.
    */
-  #block<T>(
-    incarnation: Incarnation,
-    { name, path, length = 0, work }: SystemCall<T>,
-    files: (operation: Operation) => SystemFiles,
-  ): { readonly value: T } | null {
+  #block<T>(incarnation: Incarnation, call: SystemCall<T>): { readonly value: T } | null {
+    const { name, path, length = 0 } = call;
     const kernel = this.#kernel;
     if (!kernel.enter(incarnation)) return null;
     kernel.point("disk", name, incarnation);
@@ -242,7 +296,7 @@ export class HostDisk {
     this.#files.recorder?.locate();
     let done: { readonly value: T } | DiskError;
     try {
-      done = { value: work(files(operation)) };
+      done = { value: this.#perform(operation, call) };
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       done = error;
@@ -257,19 +311,19 @@ export class HostDisk {
   /** Simulates the death of the process. The operating system keeps running, so the page cache survives. */
   kill(): void {
     this.#endService(false);
-    this.#files.closeAll();
+    this.#closeFiles();
   }
 
   /** Simulates a power loss: unsynced data is kept, lost or torn. */
   powerLoss(): PowerLossReport {
-    this.#endService(true);
-    this.#powerLosses += 1;
+    for (const user of this.#device.users) user.#endService(true);
+    this.#device.powerLosses += 1;
     this.#effects.durableVersion += 1;
     const report: PowerLossReport = { sectorsKept: 0, sectorsLost: 0, sectorsTorn: 0, lengthsLost: 0, namesLost: 0 };
     const context: PowerLossContext = {
       kernel: this.#kernel,
       consumer: this.#consumer,
-      lossNumber: this.#powerLosses,
+      lossNumber: this.#device.powerLosses,
       report,
       tearRule: (path) => this.#faults.tearRule(path),
       onDamage: (fault, path, what) => this.#faults.recordDamage(fault.kind, path, what),
@@ -346,6 +400,7 @@ export class HostDisk {
   }
 
   #replaceRoot(root: DirectoryNode): void {
+    this.#device.scheduler?.flush();
     this.#effects.durableVersion += 1;
     this.#files.closeAll();
     this.#files.names.reset(root);
@@ -365,7 +420,8 @@ export class HostDisk {
 
   #applyPowerLossToNames(report: PowerLossReport): void {
     const kernel = this.#kernel;
-    const rateIndex = kernel.outcome(this.#consumer, this.#powerLosses, PURPOSE.diskNameMood) % NAME_KEEP_RATES.length;
+    const rateIndex =
+      kernel.outcome(this.#consumer, this.#device.powerLosses, PURPOSE.diskNameMood) % NAME_KEEP_RATES.length;
     const keepPerMillion = NAME_KEEP_RATES[rateIndex]!; // `rateIndex` is a remainder of the array's length.
     this.#files.names.powerLoss(
       (operation) => kernel.chance(keepPerMillion, this.#consumer, operation.ordinal, PURPOSE.diskNameFate),
@@ -389,6 +445,7 @@ export class HostDisk {
     if (isPowerLoss && isSync(operation.kind)) return; // The power loss keeps or loses each unsynced item separately.
     if (!this.#kernel.chance(IN_SERVICE_PER_MILLION, this.#consumer, operation.ordinal, PURPOSE.diskInService)) return;
     this.#kernel.mark("disk.done-unseen");
+    this.#device.scheduler?.flush();
     this.#effects.isUnseen = true;
     try {
       operation.effect(operation);
@@ -407,7 +464,7 @@ export class HostDisk {
     effect: Effect,
     linkedSync: Effect | null = null,
   ): Operation {
-    const ordinal = ++this.#operationCount;
+    const ordinal = ++this.#device.operationCount;
     return {
       kind,
       ordinal,
@@ -443,7 +500,8 @@ export class HostDisk {
         ? drawLatencyUs(this.#kernel, this.#consumer, operation.ordinal, range)
         : this.#latencyOnTapeUs(operation, range);
     const wholeUs = options.bytesPerUs === 0 ? us : us + Math.ceil(operation.length / options.bytesPerUs);
-    return this.#faults.active.isEmpty ? wholeUs : this.#faults.slow(wholeUs);
+    const servedUs = this.#faults.active.isEmpty ? wholeUs : this.#faults.slow(wholeUs);
+    return servedUs + (this.#device.scheduler?.preemptionUs(operation) ?? 0);
   }
 
   #latencyOnTapeUs({ kind, pathHash, ordinal }: Operation, range: LatencyRange): number {
@@ -496,8 +554,9 @@ export class HostDisk {
     kernel.note(kind.code ^ outcome);
     kernel.note(operation.pathHash ^ avalanche(length));
     if (kernel.isTracing) {
-      const result = failure === null ? "ok" : failure.code;
-      kernel.trace(`disk.${kind.name}`, this.hostName, { path, length, ordinal, result });
+      const data = { path, length, ordinal, result: failure === null ? "ok" : failure.code };
+      const trace = kernel.trace.bind(kernel, `disk.${kind.name}`, this.hostName, data);
+      if (!operation.incarnation.holds?.(trace)) trace();
     }
   }
 }

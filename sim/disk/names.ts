@@ -26,6 +26,8 @@ export type FileNode = {
   openCount: number;
   /** False once the file has been unlinked. Its space is then freed when its last handle is closed. */
   isLinked: boolean;
+  /** The number of the file's names beyond the first. Absent unless a program has made a hard link. */
+  extraLinks?: number;
   /** The file's timestamps. Absent unless a system call has set them (system-calls.ts). */
   times?: FileTimes;
 };

@@ -40,7 +40,7 @@ export class Replay {
   apply(change: Change): void {
     const { files } = this;
     const { verb, path } = change;
-    if (verb === "rename") files.rename(path, change.to);
+    if (verb === "rename" || verb === "link") files[verb](path, change.to);
     else if (verb === "unlink" || verb === "rmdir") files[verb](path);
     else if ("node" in change) this.#modify(this.nodes[change.node]!, change);
     else {

@@ -28,6 +28,10 @@ export type FileTimes = {
    */
   accessedNs?: number;
   modifiedNs?: number;
+  /** The inode number, which the creator of a file may set together with its timestamps. */
+  inode?: number;
+  /** True for the file of a Unix socket. */
+  isSocket?: boolean;
 };
 
 export type FileStatus = {
@@ -35,6 +39,8 @@ export type FileStatus = {
   readonly size: number;
   /** False for an open file whose name was removed. */
   readonly isLinked: boolean;
+  /** The number of the file's names beyond the first. Undefined if it has none. */
+  readonly extraLinks?: number | undefined;
   /** The timestamps of the file or directory, or null if no call has set them. */
   readonly times: FileTimes | null;
 };
@@ -55,6 +61,21 @@ export type SystemCall<T> = {
    * DiskError.
    */
   readonly work: (files: SystemFiles) => T;
+  /**
+   * Saves the caller's state that `work` changes, and returns a function that restores it. A `CallScheduler` may try
+   * `work` more than once.
+   */
+  readonly save?: () => () => void;
+};
+
+/** Decides when the system calls on a disk that several processes share take effect (runtime/guests/machines/). */
+export type CallScheduler = {
+  /** Returns how long the process waits for a processor before the operation. */
+  preemptionUs(operation: Operation): number;
+  /** Returns the call's result at once, and performs the call on `files` when its time has come. */
+  place<T>(operation: Operation, call: SystemCall<T>, files: SystemFiles): T;
+  /** Performs all calls that still wait. The disk calls this before it is read or changed in any other way. */
+  flush(): void;
 };
 
 export type SystemCalls = {
@@ -88,6 +109,7 @@ export type SystemFiles = {
   truncate(file: OpenFile, length: number): void;
   sync(file: OpenFile, scope?: SyncScope): void;
   rename(from: string, to: string): void;
+  link(from: string, to: string): void;
   unlink(path: string): void;
   mkdir(path: string): void;
   rmdir(path: string): void;
@@ -149,6 +171,7 @@ export function systemFiles(effects: DiskEffects, system: FileSystem, operation:
     truncate: (file, length) => effects.truncate(operation, file, length),
     sync: (file) => effects.sync(operation, file),
     rename: (from, to) => effects.rename(operation, from, to),
+    link: (from, to) => effects.link(operation, from, to),
     unlink: (path) => effects.unlink(operation, path),
     mkdir: (path) => effects.mkdir(operation, path),
     rmdir: (path) => effects.rmdir(operation, path),
@@ -161,7 +184,13 @@ export function systemFiles(effects: DiskEffects, system: FileSystem, operation:
       const node = nodeOf(of);
       const times = node.times ?? null;
       if (node.isDirectory) return { isDirectory: true, size: 0, isLinked: true, times };
-      return { isDirectory: false, size: node.data.size, isLinked: node.isLinked, times };
+      return {
+        isDirectory: false,
+        size: node.data.size,
+        isLinked: node.isLinked,
+        extraLinks: node.extraLinks || undefined,
+        times,
+      };
     },
     touch: (of, times) => {
       if (typeof of !== "string" && "isOpen" in of && !of.isOpen) throw diskError("EBADF", "touch", of.path);

@@ -86,7 +86,7 @@ export class Breaks {
   }
 
   opened(connecting: Endpoint, accepting: Endpoint): void {
-    if (connecting.start.host === accepting.start.host) return;
+    if (connecting.start.host.machine === accepting.start.host.machine) return;
     const ends = [connecting, accepting] as const;
     const connection: Established = { number: ++this.openedCount, ends, isBroken: false, blackhole: null };
     for (const end of ends) this.#byFlow.set(end.start.flow, connection);

@@ -16,7 +16,15 @@ import { flipBits } from "./damage.ts";
 import type { Group, GroupOptions, GroupSocket } from "./groups.ts";
 import { type Link, makePacket, type Packet, type Protocol, removeFromFlight } from "./link.ts";
 import type { Meter } from "./meter.ts";
-import { type DatagramPort, freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
+import {
+  type DatagramPort,
+  freePort,
+  holderOf,
+  type NetHost,
+  PORT_DYNAMIC_MIN,
+  PORT_MAX,
+  variesPorts,
+} from "./net-host.ts";
 import type { Effective } from "./rule.ts";
 import { Snapshot } from "./snapshot.ts";
 import type { Topology } from "./topology.ts";
@@ -169,7 +177,7 @@ export class Datagrams implements Protocol {
   }
 
   #send(host: NetHost, port: DatagramPort, to: Address, message: unknown): void {
-    const link = this.#topology.linkTo(host, to.host);
+    const link = this.#topology.linkToPort(host, to, "datagramPorts");
     const kernel = this.#kernel;
     if (link === undefined) {
       kernel.mark("net.unknown-host");
@@ -393,7 +401,7 @@ export class Datagrams implements Protocol {
 
   #choosePort(host: NetHost, wanted: number): number {
     assertInteger(wanted, 0, PORT_MAX, "port");
-    const isTaken = (port: number): boolean => host.datagramPorts.has(port);
+    const isTaken = (port: number): boolean => holderOf(host, "datagramPorts", port) !== undefined;
     if (wanted !== 0) {
       if (isTaken(wanted)) throw new NetError("EADDRINUSE", `datagram port ${wanted} of ${host.name} is open already`);
       return wanted;

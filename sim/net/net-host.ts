@@ -14,6 +14,11 @@ import type { ListenerState } from "./streams.ts";
 export type NetHost = {
   readonly index: number;
   readonly name: string;
+  /**
+   * The hosts of this host's physical machine, including itself. They share one array, their port numbers and the rules
+   * on their links.
+   */
+  readonly machine: NetHost[];
   /** The boot that is running on the host, or null if no process is running. */
   incarnation: Incarnation | null;
   /**
@@ -60,10 +65,12 @@ export type DatagramPort = {
 export const PORT_DYNAMIC_MIN = 49_152;
 export const PORT_MAX = 65_535;
 
-export function makeNetHost(index: number, name: string): NetHost {
-  return {
+/** Creates the state of a host, and adds it to `machine`. */
+export function makeNetHost(index: number, name: string, machine: NetHost[] = []): NetHost {
+  const host: NetHost = {
     index,
     name,
+    machine,
     incarnation: null,
     isSystemUp: false,
     datagramPorts: new Map(),
@@ -80,6 +87,21 @@ export function makeNetHost(index: number, name: string): NetHost {
     linksIn: [],
     contacts: new Map(),
   };
+  machine.push(host);
+  return host;
+}
+
+/** The two port tables of a host. */
+export type PortTable = "listeners" | "datagramPorts";
+
+/** Returns the host of the same machine that has this port open, or undefined if the port is free. */
+export function holderOf({ machine }: NetHost, table: PortTable, port: number): NetHost | undefined {
+  return machine.find((each) => each[table].has(port));
+}
+
+/** Returns the index by which rules refer to the host: that of the first host of its machine. */
+export function ruleIndexOf({ machine }: NetHost): number {
+  return machine[0]!.index; // A machine contains at least the given host.
 }
 
 /**

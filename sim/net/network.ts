@@ -60,9 +60,13 @@ export class Network {
     this.#topology.assertSound();
   }
 
-  /** Registers a host. `index` must equal the `hostIndex` of that host's incarnations. */
-  addHost(index: number, name: string): void {
-    this.#topology.addHost(makeNetHost(index, name));
+  /**
+   * Registers a host. `index` must equal the `hostIndex` of that host's incarnations. `sharesWith` is the index of
+   * another host of the same machine.
+   */
+  addHost(index: number, name: string, sharesWith?: number): void {
+    const machine = sharesWith === undefined ? [] : this.#topology.hostAt(sharesWith).machine;
+    this.#topology.addHost(makeNetHost(index, name, machine));
   }
 
   /** Connects a new boot of a host to the network, and returns the `Net` for its program. */
@@ -70,7 +74,7 @@ export class Network {
     const host = this.#topology.hostAt(incarnation.hostIndex);
     const kernel = this.#kernel;
     host.incarnation = incarnation;
-    host.isSystemUp = true;
+    for (const each of host.machine) each.isSystemUp = true;
     const net: Net = {
       open: (options) => {
         if (kernel.enter(incarnation)) {

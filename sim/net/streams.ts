@@ -24,7 +24,7 @@ import { noteContact } from "./contacts.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
 import type { Meter } from "./meter.ts";
-import { freePort, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
+import { freePort, holderOf, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
 import { makeProcessSide, nextConnectionEvent, takeConnectionEvent, traceConnectionEvent } from "./process-side.ts";
 import {
   HEADER_BYTES,
@@ -98,7 +98,7 @@ export class Streams implements Protocol, EndpointContext {
     const backlogMax = Math.min(options.backlogMax ?? this.options.backlogMax, this.#backlogLimit);
     assertInteger(backlogMax, 1, Number.MAX_SAFE_INTEGER, "backlogMax");
     assertInteger(wanted, 0, PORT_MAX, "port");
-    const isTaken = (port: number): boolean => host.listeners.has(port);
+    const isTaken = (port: number): boolean => holderOf(host, "listeners", port) !== undefined;
     if (wanted !== 0 && isTaken(wanted)) {
       throw new NetError("EADDRINUSE", `port ${wanted} of ${host.name} is listened on already`);
     }
@@ -130,7 +130,7 @@ export class Streams implements Protocol, EndpointContext {
     if (!behavioursOn(this.kernel).checksArguments) assertInteger(to.port, 1, PORT_MAX, "port");
     this.meter?.onConnect(to.port);
     return new Promise((resolve, reject) => {
-      const link = isPort(to.port) ? this.#topology.linkTo(host, to.host) : undefined;
+      const link = isPort(to.port) ? this.#topology.linkToPort(host, to, "listeners") : undefined;
       const localPort = link === undefined ? null : this.#choosePort(host, link, to.port, options?.localPort);
       if (link === undefined || localPort === null) {
         const error =
@@ -411,7 +411,8 @@ export class Streams implements Protocol, EndpointContext {
     }
     if (segment.kind === "rst") return;
     if (isFirstSyn && !host.listeners.has(segment.toPort)) noteContact({ from, to: host }, segment.toPort, "refused");
-    if (isFirstSyn && !this.breaks.refuses(from.name, host.name) && this.#handleSyn(host, from, segment)) return;
+    const isAllowed = isFirstSyn && (host.machine === from.machine || !this.breaks.refuses(from.name, host.name));
+    if (isAllowed && this.#handleSyn(host, from, segment)) return;
     this.#refuse(host, from, segment);
   }
 
@@ -480,7 +481,7 @@ export class Streams implements Protocol, EndpointContext {
     const isTaken = (port: number): boolean =>
       port === ownPort || host.listeners.has(port) || host.endpoints.has(endpointKey(port, link.to.index, remotePort));
     const port = freePort(host.nextStreamPort, isTaken);
-    if (port !== null) host.nextStreamPort = port + 1;
+    if (port !== null) for (const each of host.machine) each.nextStreamPort = port + 1;
     return port;
   }
 }

@@ -5,8 +5,9 @@
  * so sending a packet needs only a lookup. All links without rules or overrides share one such record.
  */
 import { hashText } from "../hash.ts";
+import type { Address } from "../host.ts";
 import { assertFlight, type FlowStart, type Link, makeLink } from "./link.ts";
-import type { NetHost } from "./net-host.ts";
+import { holderOf, type NetHost, type PortTable, ruleIndexOf } from "./net-host.ts";
 import { checkLinkProperties, checkRuleProperties, LOOPBACK, type LinkProperties } from "./properties.ts";
 import { compileEffective, compileRule, type Effective, type Rule, type RuleOptions, ruleIsOn } from "./rule.ts";
 
@@ -60,6 +61,13 @@ export class Topology {
     return from.linksByName.get(name) ?? this.#makeLink(from, name);
   }
 
+  /** Returns the link to a port. On a shared machine, it leads to the host that has the port open. */
+  linkToPort(from: NetHost, to: Address, table: PortTable): Link | undefined {
+    const link = this.linkTo(from, to.host);
+    if (link === undefined || link.to.machine.length === 1) return link;
+    return this.linkTo(from, holderOf(link.to, table, to.port)?.name ?? to.host);
+  }
+
   /** The number of datagrams sent so far on all links, including lost ones. */
   get datagramsSent(): number {
     let sent = 0;
@@ -98,7 +106,7 @@ export class Topology {
    */
   addRule(options: RuleOptions): () => void {
     checkRuleProperties(options.props, `rule of ${options.fault?.kind ?? "the scenario"}`);
-    const rule = compileRule(options, (name) => this.#known(name).index);
+    const rule = compileRule(options, (name) => ruleIndexOf(this.#known(name)));
     this.#rules.push(rule);
     this.#refreshLinksOf(rule);
     return () => {
@@ -112,11 +120,12 @@ export class Topology {
    * Returns the rules that together block all links to and from a host. The list is empty if any of those links is
    * open.
    */
-  rulesThatIsolate({ index }: NetHost): readonly Rule[] {
+  rulesThatIsolate(host: NetHost): readonly Rule[] {
+    const index = ruleIndexOf(host);
     const blocking = (from: number, to: number): Rule | undefined =>
       this.#rules.find((rule) => rule.props.block === true && rule.matches(from, to));
-    const others = this.#hosts.filter((other) => other.index !== index);
-    const rules = others.flatMap((other) => [blocking(index, other.index), blocking(other.index, index)]);
+    const others = this.#hosts.map(ruleIndexOf).filter((other) => other !== index);
+    const rules = others.flatMap((other) => [blocking(index, other), blocking(other, index)]);
     return rules.every((rule) => rule !== undefined) ? rules : [];
   }
 
@@ -130,7 +139,7 @@ export class Topology {
   #makeLink(from: NetHost, name: string): Link | undefined {
     const to = this.#hostsByName.get(name);
     if (to === undefined) return undefined;
-    const isLoopback = from === to;
+    const isLoopback = from.machine === to.machine;
     const own = isLoopback ? LOOPBACK : (this.#overrides.get(`${from.name}>${to.name}`) ?? this.#own);
     const link = makeLink(
       from,

@@ -74,6 +74,10 @@ export class Wire {
 
   /** Sends a packet: either drops it now, or schedules its arrival. */
   transmit(packet: Packet): void {
+    if (!packet.flow.link.from.incarnation?.holds?.(this.#leave.bind(this, packet))) this.#leave(packet);
+  }
+
+  #leave(packet: Packet): void {
     if (this.#kernel.tape === undefined) this.#transmit(packet);
     else this.#transmitOnTape(packet);
   }

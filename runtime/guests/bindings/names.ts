@@ -5,7 +5,7 @@ import { addressOf, hostAt, isLoopback, isNumbered, isOwnAddress } from "../addr
 import type { Boot } from "../boot.ts";
 import { noteRefusal } from "../errors.ts";
 import type { Internal } from "../internals.ts";
-import type { Request } from "./tcp.ts";
+import type { Request } from "./stream-handle.ts";
 
 /** Duration of a DNS lookup, typical of a resolver on the same machine. */
 const LOOKUP_US = 200;

@@ -4,7 +4,7 @@
 import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
 import type { Internal } from "../internals.ts";
-import type { Request } from "./tcp.ts";
+import type { Request } from "./stream-handle.ts";
 import { decode, encode, type Message } from "./tls-handshake.ts";
 
 const WRITES: readonly string[] =

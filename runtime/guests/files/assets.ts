@@ -40,12 +40,14 @@ export class Assets {
   readonly #project: Project;
   readonly #disk: FileSystem;
   readonly #fingerprint: Fingerprint;
+  readonly #process: Boot["process"];
   readonly #seesProject: boolean;
   /** The paths in the guest option `files`, each as the guest sees it and as it is on the real disk. */
   readonly #named: readonly { readonly guest: string; readonly real: string }[];
 
-  constructor({ host, options, fingerprint }: Boot, { project, name, entry }: GuestProgram) {
+  constructor({ host, options, fingerprint, process }: Boot, { project, name, entry }: GuestProgram) {
     this.#project = project;
+    this.#process = process;
     this.#disk = systemCallsOf(host.disk).fileSystem;
     this.#fingerprint = fingerprint;
     this.#seesProject = options.seesProject ?? !isShipped(entry);
@@ -111,6 +113,8 @@ export class Assets {
    * or faults.
    */
   written(file: string): string | undefined {
+    const timeline = this.#process?.machine.timeline;
+    if (timeline) return timeline.peek(file);
     const node = this.#nodeAt(file);
     if (node === undefined || node.isDirectory) return undefined;
     return Buffer.from(readCache(node.data, 0, node.data.size)).toString();

@@ -18,7 +18,7 @@ import { writeToStream } from "./standard-streams.ts";
 import { withSync } from "./synchronous.ts";
 import { type ThreadPool, threadPoolOf, untilExit } from "./thread-pool.ts";
 import { treeCalls } from "./trees.ts";
-import { inertWatcher } from "./watchers.ts";
+import { eventWatcher, statWatcher } from "./watchers.ts";
 
 /**
  * Functions of Node's `fs` binding that need no simulation: the loader resolves modules, and the library refuses the
@@ -51,6 +51,7 @@ export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]
     nowMs: () => host.clock.wallUs() / 1000,
     soon: boot.soon,
     statfsFieldCount: real["statFsValues"].length,
+    newInode: boot.process?.machine.newInode.bind(boot.process.machine),
     letter: () => host.random.pick([...LETTERS]),
   };
   const binding: Internal = { ...real };
@@ -59,7 +60,7 @@ export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]
       binding[name] = () => {
         throw new TypeError(`fs ${name} is not simulated.`);
       };
-  binding["StatWatcher"] = inertWatcher(boot);
+  binding["StatWatcher"] = statWatcher(boot, binding, real["kUsePromises"]);
   const kUsePromises: unknown = real["kUsePromises"];
   const pool = threadPoolOf(boot);
   for (const [name, operation] of Object.entries(FILE_OPERATIONS))
@@ -80,7 +81,7 @@ export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]
   return {
     fs: binding,
     fs_dir: { opendir: binding["opendir"], opendirSync: binding["opendir"] },
-    fs_event_wrap: { FSEvent: inertWatcher(boot) },
+    fs_event_wrap: { FSEvent: eventWatcher(boot, assets) },
   };
 }
 
@@ -94,6 +95,7 @@ type Callable = {
 function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromises, pool }: Callable): Call {
   const { arity, paths, systemCall = name, work } = operation;
   const calls = systemCallsOf(boot.host.disk);
+  const save = (): (() => void) => files.descriptors.save();
   return (...all) => {
     countStep(STEPS.call);
     const args = all.slice(0, arity);
@@ -112,7 +114,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     const names = all.slice(0, paths).map(String);
     const path = paths > 0 ? (args[0] as string) : files.descriptors.pathOf(args[0] as number);
     const asked = {
-      ...{ name: operation.name, path, length: lengthOf(operation.name, args) },
+      ...{ name: operation.name, path, length: lengthOf(operation.name, args), save },
       work: (system: Parameters<typeof work>[0]) => {
         names.forEach(checkPathLength);
         if (boot.followsLinux) for (const each of names) checkLastName(name, each);
@@ -200,7 +202,7 @@ function failed(name: string, error: Error & ErrorContext, context: unknown): un
 
 /** Returns the binding functions that test, read or write a whole file in one call, built from the basic calls. */
 function wholeFiles(binding: Internal): Internal {
-  const { open, close, fstat, read, writeBuffer, writeString, stat } = binding;
+  const { open, close, fstat, read, writeBuffer, writeString, access } = binding;
   const using = <T>(file: string | number, flags: number, use: (fd: number) => T): T => {
     if (typeof file === "number") return use(file);
     const fd: number = open(file, flags, 0o666);
@@ -211,8 +213,12 @@ function wholeFiles(binding: Internal): Internal {
     }
   };
   return {
-    // Passing a context object makes `stat` store any error there instead of throwing it.
-    existsSync: (path: string) => stat(path, false, undefined, {}) !== undefined,
+    existsSync: (path: string) => {
+      // Passing a context object makes `access` store any error there instead of throwing it.
+      const context: ErrorContext = {};
+      access(path, 0, undefined, context);
+      return context.code === undefined;
+    },
     readFileUtf8: (file: string | number, flags: number) =>
       using(file, flags, (fd) => {
         const bytes = Buffer.alloc(Number(fstat(fd, false)[8]));

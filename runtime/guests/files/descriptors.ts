@@ -76,6 +76,20 @@ export class Descriptors {
     return closed;
   }
 
+  /** Returns a function that restores the open descriptors and their positions to what they are now. */
+  save(): () => void {
+    const saved = [...this.#open].map(([number, descriptor]) => ({
+      number,
+      descriptor,
+      position: descriptor.position,
+    }));
+    return () => {
+      this.#open.clear();
+      for (const { number, descriptor, position } of saved)
+        this.#open.set(number, Object.assign(descriptor, { position }));
+    };
+  }
+
   pathOf(number: number): string {
     return this.#open.get(number)?.path ?? "/";
   }

@@ -18,7 +18,8 @@ export function statusNumbers(
   isBig: boolean,
   { followsLinux }: Model,
 ): Float64Array | BigInt64Array {
-  const mode = status.isDirectory ? constants.S_IFDIR | 0o755 : constants.S_IFREG | 0o644;
+  const fileMode = status.times?.isSocket ? constants.S_IFSOCK | 0o755 : constants.S_IFREG | 0o644;
+  const mode = status.isDirectory ? constants.S_IFDIR | 0o755 : fileMode;
   const size = status.isDirectory ? DIRECTORY_BYTES : status.size;
   const {
     accessedMs = 0,
@@ -38,12 +39,12 @@ export function statusNumbers(
   const head = [
     1,
     mode,
-    Number(status.isLinked),
+    Number(status.isLinked) + (status.extraLinks ?? 0),
     0,
     0,
     0,
     DIRECTORY_BYTES,
-    hashText(path).lo >>> 0,
+    status.times?.inode ?? hashText(path).lo >>> 0,
     size,
     Math.ceil(size / BLOCK_BYTES),
   ];

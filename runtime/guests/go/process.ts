@@ -4,6 +4,8 @@ import { current } from "../../guards/kit.ts";
 import { UNDECIDED, type Undecided } from "../../engine/undecided.ts";
 import { collectIfLarge } from "../../processes/garbage.ts";
 import { guestUse } from "../../guest-bridge/guest-use.ts";
+import { GuestError } from "../errors.ts";
+import { currentProcess } from "../machines/process.ts";
 import { CRASH_START, crashError } from "./crash.ts";
 import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";
@@ -74,6 +76,8 @@ const SPINNING = new Error("The Go program does not wait.");
  * error.
  */
 export function startGo(host: Host, module: GoModule, options: GoProcessOptions = {}): GoProcess {
+  if (currentProcess()?.machine.timeline)
+    throw new GuestError("A Go program on a shared machine", "give its host a machine of its own.");
   const printOut = printer("stdout");
   const printError = printer("stderr");
   const { onStdout = printOut, onStderr = printError } = options;

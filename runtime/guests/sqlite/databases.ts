@@ -93,17 +93,30 @@ export class Databases implements Owner {
     return this.#boot.host.boot.incarnation;
   }
 
-  refuse(what: string): never {
-    const remedy = "turn this feature of the program off.";
-    const why = { property: SQLITE, cause: `${what} cannot run in a simulation`, remedy: `T${remedy.slice(1)}` };
+  refuse(what: string, remedy = "turn this feature of the program off."): never {
+    const sentence = remedy.replace(/^./, (letter) => letter.toUpperCase());
+    const why = { property: SQLITE, cause: `${what} cannot run in a simulation`, remedy: sentence };
     // Also mark the run as undecided, because the program may catch the error and just respond with status 500.
     this.#boot.host.observe(UNDECIDED, (): Undecided => why);
     throw new GuestError(what, remedy);
   }
 
   onOpen(connection: Connection): void {
-    if (connection.path !== "") this.#disk.files.add(connection.path);
+    if (connection.path !== "") this.#claim(connection.path);
     this.#numbers.set(connection, ++this.#count);
+  }
+
+  /** Registers a database file. Refuses one that another living process has opened, because locks are not shared. */
+  #claim(file: string): void {
+    const { process: self } = this.#boot;
+    const other = self?.machine.databases.get(file);
+    if (other !== undefined && other !== self && !other.hasEnded)
+      this.refuse(
+        `SQLite from several processes (${other.host.name} and ${this.#boot.host.name} open ${file})`,
+        "let one process own the database, and the others call that process.",
+      );
+    self?.machine.databases.set(file, self);
+    this.#disk.files.add(file);
   }
 
   announce(connection: Connection, textOf: () => string): ((outcome: string) => void) | null {

@@ -1,0 +1,52 @@
+/**
+ * With a scenario's `machines`, every boot of a host is a process of a machine (runtime/guests/machines/). A run in which
+ * a process spins while it waits for another is unknown instead of failed, because the simulator cannot end that wait.
+ */
+import type { Undecided } from "../../runtime/engine/undecided.ts";
+import { Machines } from "../../runtime/guests/machines/machines.ts";
+import { callScenario } from "../definition/checked-scenario.ts";
+import type { Extension } from "../extension.ts";
+import type { Scenario } from "../scenario.ts";
+import { layoutOf, problemWithLayout } from "./layout.ts";
+
+/** The property that is reported as unknown if a process waits synchronously for another. */
+const BLOCKING_WAIT = "blocking-wait";
+
+export function machines(scenario: Scenario): Extension | null {
+  if (scenario.machines === undefined) return null;
+  let all: Machines | undefined;
+  let wait: string | null = null;
+  return {
+    setUp({ control, context, stopEarly }) {
+      const layout = callScenario("machines()", () => {
+        const given = layoutOf(scenario, context);
+        const problem = given && problemWithLayout(given, scenario.nodeNames);
+        if (problem) throw new RangeError(problem);
+        return given;
+      });
+      if (layout === null) return;
+      all = new Machines(control, layout, (endless) => {
+        wait ??= endless;
+        stopEarly();
+      });
+    },
+    sharesWith: (host) => all?.sharesWith(host),
+    findings: () => ({ undecided: wait === null ? undefined : undecidedBy(wait) }),
+    outcome(_run, take) {
+      const outcome = take();
+      // A wait with a deadline gives up, and the program then fails for a reason that Linux would not have given it.
+      const expired = all?.all.find(({ waits }) => waits.first !== null)?.waits.first;
+      if (outcome.result.verdict !== "failed" || expired == null) return outcome;
+      wait = expired;
+      return take();
+    },
+  };
+}
+
+function undecidedBy(wait: string): Undecided {
+  return {
+    property: BLOCKING_WAIT,
+    cause: `${wait}, and a simulation cannot run another process in the middle of a callback`,
+    remedy: "Wait with a timer or an await between the attempts, or use the library's asynchronous function.",
+  };
+}

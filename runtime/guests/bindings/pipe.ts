@@ -1,0 +1,162 @@
+/** The simulated handle behind Unix sockets. A socket is a file on the disk, and a connection is a local stream. */
+import { type SystemFiles, systemCallsOf } from "../../../sim/disk/system-calls.ts";
+import { DiskError } from "../../../sim/host.ts";
+import type { Boot } from "../boot.ts";
+import { GuestExit, refusing } from "../errors.ts";
+import { canonical } from "../files/paths.ts";
+import type { Internal } from "../internals.ts";
+import { type LocalEnd, localStream } from "../machines/local-stream.ts";
+import type { UnixListener } from "../machines/machine.ts";
+import type { MachineProcess } from "../machines/process.ts";
+import { type Request, StreamHandle } from "./stream-handle.ts";
+
+const ALLOW = 'let the program listen on a port, or set edition: "0.11" or `machines` in the test.';
+
+export function makePipes(boot: Boot): Internal {
+  const real = boot.internals.internalBinding("pipe_wrap");
+  if (boot.process === undefined) return { ...real, Pipe: refusing("a Unix socket", ALLOW) };
+  const self = boot.process;
+  class Pipe extends PipeHandle {
+    constructor() {
+      super(boot, self, () => new Pipe());
+    }
+  }
+  return { ...real, Pipe };
+}
+
+export class PipeHandle extends StreamHandle {
+  onconnection: ((status: number, client: PipeHandle) => void) | undefined;
+  readonly #self: MachineProcess;
+  readonly #makeClient: () => PipeHandle;
+  #end: LocalEnd | null = null;
+  /** The address that this handle has bound. `key` is its entry in the machine's table of sockets. */
+  #bound: { readonly path: string; readonly key: number | string } | null = null;
+  #listener: UnixListener | null = null;
+
+  constructor(boot: Boot, self: MachineProcess, makeClient: () => PipeHandle) {
+    super(boot);
+    this.#self = self;
+    this.#makeClient = makeClient;
+  }
+
+  protected override get isActive(): boolean {
+    return this.#listener !== null || super.isActive;
+  }
+
+  protected override get isBroken(): boolean {
+    return this.#end?.isBroken === true;
+  }
+
+  /** Makes this handle read and write one end of a local stream, which its process must own. */
+  adopt(end: LocalEnd): void {
+    this.#end = end;
+    end.attach(this.use(end));
+  }
+
+  /** Creates the socket's file, which must not exist. A name that begins with a NUL is abstract, and has no file. */
+  bind(name: string): number {
+    const { machine } = this.#self;
+    if (name.startsWith("\0")) {
+      this.#self.usePorts(true);
+      if (this.#listenerAt(name) !== undefined) return this.boot.errno("EADDRINUSE");
+      this.#bound = { path: name, key: name };
+      return 0;
+    }
+    const path = canonical(name, this.boot.directory.path);
+    const inode = machine.newInode();
+    const code = this.#call("open", path, (files) => {
+      const file = files.open(path, { create: true, exclusive: true });
+      const nowMs = this.boot.host.clock.wallUs() / 1000;
+      files.touch(file, {
+        accessedMs: nowMs,
+        modifiedMs: nowMs,
+        changedMs: nowMs,
+        bornMs: nowMs,
+        inode,
+        isSocket: true,
+      });
+      files.close(file);
+    });
+    // libuv reports a missing directory as EACCES, for compatibility with Windows.
+    if (code !== null) return this.boot.errno({ EEXIST: "EADDRINUSE", ENOENT: "EACCES" }[code] ?? code);
+    this.#bound = { path, key: inode };
+    return 0;
+  }
+
+  listen(): number {
+    if (this.#bound === null) return this.boot.errno("EINVAL");
+    const accept = (end: LocalEnd): void => {
+      if (this.isClosed) {
+        end.close();
+        return;
+      }
+      const client = this.#makeClient();
+      client.adopt(end);
+      this.boot.beforeAccept?.();
+      this.onconnection?.(0, client);
+    };
+    this.#listener = { owner: this.#self, accept };
+    this.#self.machine.sockets.set(this.#bound.key, this.#listener);
+    return 0;
+  }
+
+  connect(request: Request, name: string): number {
+    let key: number | string | undefined = name;
+    let code: string | null = null;
+    if (name.startsWith("\0")) this.#self.usePorts(false);
+    else {
+      const path = canonical(name, this.boot.directory.path);
+      code = this.#call("size", path, (files) => (key = files.status(path).times?.inode));
+    }
+    const listener = code === null ? this.#listenerAt(key) : undefined;
+    if (listener !== undefined) {
+      const [own, other] = localStream(this.#self, listener.owner);
+      this.adopt(own);
+      this.#self.post(listener.owner, () => listener.accept(other));
+    }
+    const status = listener === undefined ? this.boot.errno(code ?? "ECONNREFUSED") : 0;
+    // Data must not arrive before the connection is complete. Node starts reading only in this callback.
+    this.boot.soon(() =>
+      request.oncomplete(this.isClosed ? this.boot.errno("ECANCELED") : status, this, request, true, true),
+    );
+    return 0;
+  }
+
+  /** Does nothing, because permissions are not simulated. */
+  fchmod(): number {
+    return 0;
+  }
+
+  /** As libuv does, removes the socket's file before it stops listening. A killed process leaves the file behind. */
+  protected override release(): void {
+    super.release();
+    if (this.#bound === null) return;
+    const { path, key } = this.#bound;
+    const { sockets } = this.#self.machine;
+    if (typeof key === "number") {
+      this.#call("unlink", path, (files) => files.unlink(path));
+      this.#self.output(() => sockets.delete(key));
+    } else {
+      this.#self.usePorts(true);
+      sockets.delete(key);
+    }
+  }
+
+  #listenerAt(key: number | string | undefined): UnixListener | undefined {
+    const listener = key === undefined ? undefined : this.#self.machine.sockets.get(key);
+    return listener?.owner.hasEnded === false ? listener : undefined;
+  }
+
+  /** Makes a blocking file call, and returns its error code or null. */
+  #call(name: "open" | "size" | "unlink", path: string, work: (files: SystemFiles) => unknown): string | null {
+    try {
+      if (systemCallsOf(this.boot.host.disk).block({ name, path, work }) !== null) return null;
+    } catch (error) {
+      if (error instanceof DiskError) return error.code;
+      throw error;
+    }
+    // The host has crashed during the call, so unwind the program's code.
+    this.boot.hasExited = true;
+    throw new GuestExit(null);
+  }
+}

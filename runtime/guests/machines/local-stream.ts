@@ -1,0 +1,167 @@
+/** A two-way byte stream between processes of one machine, like a socket pair. Unix sockets and pipes are built on it. */
+import { type Address, type Connection, type ConnectionHandlers, NetError } from "../../../sim/host.ts";
+import type { MachineProcess } from "./process.ts";
+
+/** The unread bytes at which a writer must wait: about Linux's default buffer of a Unix socket. */
+const BUFFER_BYTES = 200 * 1024;
+
+export type LocalHandlers = ConnectionHandlers & {
+  /** Called with the object that was written together with the next bytes, just before `onData`. */
+  onAttachment?(attachment: object): void;
+};
+
+/** What an end has received and not yet handed to its reader. */
+type Input = { readonly bytes: Uint8Array; readonly attachment: object | undefined } | "end";
+
+/** Returns the two ends of a new stream, one for each of the given owners. */
+export function localStream(one: MachineProcess, other: MachineProcess): [LocalEnd, LocalEnd] {
+  const first = new LocalEnd(one, null);
+  return [first, new LocalEnd(other, first)];
+}
+
+export class LocalEnd implements Connection {
+  readonly local: Address;
+  readonly remote: Address;
+  /** True once the other end has closed, so that a write would fail with EPIPE. */
+  isBroken = false;
+  #owner: MachineProcess;
+  #peer: LocalEnd;
+  #handlers: LocalHandlers | null = null;
+  #input: Input[] = [];
+  /** The bytes that this end has written and the other end has not read. */
+  #unreadBytes = 0;
+  #isWaitingForRoom = false;
+  #isPaused = false;
+  #hasEnded = false;
+  #isClosed = false;
+  #isScheduled = false;
+
+  constructor(owner: MachineProcess, peer: LocalEnd | null) {
+    this.local = { host: owner.host.name, port: 0 };
+    this.remote = this.local;
+    this.#owner = owner;
+    this.#peer = peer ?? this;
+    if (peer !== null) peer.#peer = this;
+    this.moveTo(owner);
+  }
+
+  /** Gives this end to a process, which must attach its own handlers. The end closes when that process ends. */
+  moveTo(owner: MachineProcess): void {
+    this.#owner = owner;
+    this.#handlers = null;
+    this.#isScheduled = false;
+    owner.ends.add(this);
+    if (owner.hasEnded) this.close();
+  }
+
+  /** Closes this end if the process still owns it. */
+  release(process: MachineProcess): void {
+    if (this.#owner === process) this.close();
+  }
+
+  /** Sets the handlers, which run in events of the owner. Until then, input waits. */
+  attach(handlers: LocalHandlers): void {
+    this.#handlers = handlers;
+    this.#wakeSelf();
+  }
+
+  /** Sends bytes, and with them an optional object such as a handle. Returns false if the writer should wait. */
+  write(bytes: Uint8Array, attachment?: object): boolean {
+    if (this.#hasEnded) return false;
+    if (bytes.length > 0 && !this.isBroken) {
+      this.#unreadBytes += bytes.length;
+      this.#send({ bytes, attachment });
+    }
+    this.#isWaitingForRoom ||= this.#unreadBytes > BUFFER_BYTES;
+    return !this.#isWaitingForRoom;
+  }
+
+  end(): void {
+    if (!this.#hasEnded) this.#send("end");
+    this.#hasEnded = true;
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.end();
+    this.#isClosed = true;
+    this.#handlers = null;
+    this.#input = [];
+    this.#owner.ends.delete(this);
+    this.#owner.output(() => {
+      this.#peer.isBroken = true;
+      this.#peer.#wake();
+    });
+  }
+
+  reset(): void {
+    this.close();
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#wakeSelf();
+  }
+
+  /** Does nothing, because the other end of a local stream cannot vanish unnoticed. */
+  setKeepAlive(): void {}
+
+  #send(input: Input): void {
+    const peer = this.#peer;
+    this.#owner.output(() => {
+      if (!peer.#isClosed) peer.#input.push(input);
+      peer.#wake();
+    });
+  }
+
+  #wakeSelf(): void {
+    if (this.#hasWork) this.#wake();
+  }
+
+  get #hasWork(): boolean {
+    const mayWrite = this.#isWaitingForRoom && (this.isBroken || this.#unreadBytes <= BUFFER_BYTES);
+    return this.#handlers !== null && (mayWrite || (!this.#isPaused && this.#input.length > 0));
+  }
+
+  #wake(): void {
+    if (this.#isScheduled || !this.#hasWork) return;
+    const owner = this.#owner;
+    this.#isScheduled = true;
+    owner.receive(() => {
+      if (this.#owner !== owner) return;
+      this.#isScheduled = false;
+      try {
+        if (this.#hasWork) this.#deliver(this.#handlers!);
+      } finally {
+        this.#wake();
+      }
+    });
+  }
+
+  /** Hands one event to the owner. As on Linux, a read returns all bytes that have arrived, up to the next attachment. */
+  #deliver(handlers: LocalHandlers): void {
+    const [first] = this.#input;
+    if (this.#isPaused || first === undefined) {
+      this.#isWaitingForRoom = false;
+      if (this.isBroken) void handlers.onClose?.(new NetError("ECONNRESET", "the other end has closed"));
+      else void handlers.onDrain?.();
+      return;
+    }
+    this.#input.shift();
+    if (first === "end") return void handlers.onEnd?.();
+    const parts = [first.bytes];
+    for (let [next] = this.#input; typeof next === "object" && next.attachment === undefined; [next] = this.#input) {
+      parts.push(next.bytes);
+      this.#input.shift();
+    }
+    const bytes = parts.length === 1 ? first.bytes : Buffer.concat(parts);
+    this.#peer.#unreadBytes -= bytes.length;
+    this.#peer.#wake();
+    if (first.attachment !== undefined) handlers.onAttachment?.(first.attachment);
+    void handlers.onData(bytes);
+  }
+}

@@ -1,0 +1,195 @@
+/**
+ * A machine whose processes are simulated hosts. It has their process table, the timeline of their file calls, and their
+ * output that waits for its time.
+ *
+ * A process that makes blocking calls runs ahead of the world. Its future is never cancelled: before a fault ends such a
+ * process, `settle` makes everything that waits happen at once.
+ */
+import type { Control } from "../../../sim/control.ts";
+import type { Operation } from "../../../sim/disk/service-queue.ts";
+import type { EventKind, Incarnation } from "../../../sim/kernel.ts";
+import type { Machine } from "../../../sim/machine.ts";
+import type { Random } from "../../../sim/random.ts";
+import { FileEvents } from "./file-events.ts";
+import type { LocalEnd } from "./local-stream.ts";
+import { MachineProcess, type Origin } from "./process.ts";
+import { Timeline } from "./timeline.ts";
+import { Waits } from "./waits.ts";
+
+const FIRST_PID = 1001;
+/** The chances that a process is preempted before a file call or a message. Each machine of a run draws one. */
+const PREEMPTION_RATES = [10_000, 50_000, 250_000] as const;
+/** The operations that remove a name. A process that removes another's file has decided so by an earlier look. */
+const REMOVALS: readonly string[] = ["unlink", "rmdir"];
+
+const CATCH_UP: EventKind = { name: "machine.catch-up", sync: true, run: (catchUp: () => void) => catchUp() };
+
+/** A listening Unix socket. `accept` runs in an event of `owner`. */
+export type UnixListener = { readonly owner: MachineProcess; readonly accept: (end: LocalEnd) => void };
+
+export class SharedMachine {
+  /** The host name that all processes report. */
+  readonly name: string;
+  readonly control: Control;
+  readonly random: Random;
+  /** The living processes and threads. */
+  readonly processes: Set<MachineProcess> = new Set();
+  readonly fileEvents: FileEvents = new FileEvents(this);
+  readonly waits: Waits = new Waits(this);
+  /** The listening Unix sockets, by the inode of their file or by their abstract name. */
+  readonly sockets: Map<number | string, UnixListener> = new Map();
+  /** The process that has last opened each SQLite database. */
+  readonly databases: Map<string, MachineProcess> = new Map();
+  /** The latest time of a thread at which a port was opened or closed. */
+  portsChangedUs = 0;
+  /** How the host that is about to boot was started, if it is a child or a thread. */
+  nextOrigin: Origin | null = null;
+  /** Null until the machine has a second process or watches a file. Until then, file calls take effect at once. */
+  timeline: Timeline | null = null;
+  readonly #hosts: Machine[] = [];
+  readonly #preemptPerMillion: number;
+  /** The output that waits for its time, in the order of that time. */
+  readonly #held: { readonly atUs: number; readonly release: () => void }[] = [];
+  /** The time up to which output has been released. It is in the future after `settle`. */
+  #releasedUs = 0;
+  /** The hosts that a power loss has ended and that boot again with the machine. Null while the machine is on. */
+  #cut: Machine[] | null = [];
+  #nextPid: number = FIRST_PID;
+  #nextInode = 1;
+
+  constructor(control: Control, name: string) {
+    this.control = control;
+    this.name = name;
+    this.random = control.random(`machine/${name}`);
+    this.#preemptPerMillion = this.random.pick(PREEMPTION_RATES);
+  }
+
+  get nextPid(): number {
+    return this.#nextPid;
+  }
+
+  has(host: string): boolean {
+    return this.#hosts.some(({ name }) => name === host);
+  }
+
+  /** Returns an inode number that no file has had. It lies above those of installed files, which are hashes. */
+  newInode(): number {
+    return 2 ** 32 + this.#nextInode++;
+  }
+
+  /** Registers the process of a host that has just booted. */
+  booted(host: Machine): MachineProcess {
+    if (host.sharing === null) this.#add(host);
+    const origin = this.nextOrigin;
+    this.nextOrigin = null;
+    const process = new MachineProcess(this, host, origin?.isThread ? origin.parent.pid : this.#nextPid++, origin);
+    this.processes.add(process);
+    if (this.timeline !== null) process.holdOutput();
+    process.waitUntil(this.#releasedUs);
+    const cut = this.#cut ?? [];
+    this.#cut = null;
+    for (const other of cut) if (!other.isHeldDown) other.boot(false);
+    return process;
+  }
+
+  processOn(host: Machine): MachineProcess | undefined {
+    return [...this.processes].find((each) => each.host === host);
+  }
+
+  /** Returns the timeline, and starts it if there is none. */
+  startTimeline(): Timeline {
+    if (this.timeline !== null) return this.timeline;
+    const { world } = this.control;
+    const processOf = ({ hostIndex }: Incarnation) => this.processOn(this.control.hosts[hostIndex]!);
+    this.timeline = this.#hosts[0]!.disk.scheduleCalls(
+      (files, isFaultless) =>
+        new Timeline({
+          ...{ world, files, isFaultless },
+          preemptionUs: (operation) => this.#preemptionBefore(operation),
+          waitUntil: (owner, atUs) => processOf(owner)?.waitUntil(atUs),
+          watched: (disk) => this.fileEvents.watched(disk, files.names),
+          onPlaced: (operation, steps, isLast) => this.waits.noteCall(operation, steps, isLast),
+        }),
+    );
+    for (const process of this.processes) process.holdOutput();
+    return this.timeline;
+  }
+
+  /** Draws how long a process waits for a processor: mostly 0, else 30 us to 30 ms with all magnitudes equally likely. */
+  preemptionUs(): number {
+    const { random } = this;
+    if (this.#hosts.length === 1 || !random.chance(this.#preemptPerMillion)) return 0;
+    return random.between(30, 60) << random.below(10);
+  }
+
+  /** Makes the machine catch up at this time. Returns false if it already has. */
+  expect(atUs: number): boolean {
+    const { world } = this.control;
+    if (atUs <= Math.max(world.nowUs, this.#releasedUs)) return false;
+    world.at(atUs, { owner: null, kind: CATCH_UP, a: () => this.#catchUp(atUs) });
+    return true;
+  }
+
+  /** True if the machine has yet to catch up with this time, which `expect` must have accepted. */
+  isPending(atUs: number): boolean {
+    return atUs > this.#releasedUs;
+  }
+
+  /** Keeps `release` until the machine catches up with this time. Returns false if it already has. */
+  hold(atUs: number, release: () => void): boolean {
+    if (!this.isPending(atUs)) return false;
+    this.#held.splice(this.#held.findLastIndex((each) => each.atUs <= atUs) + 1, 0, { atUs, release });
+    return true;
+  }
+
+  /** Performs all waiting file calls and releases all output now. Every process then waits for the one furthest ahead. */
+  settle(): void {
+    if (this.timeline === null) return;
+    const untilUs = Math.max(this.control.nowUs, ...[...this.processes].map(({ aheadUs }) => aheadUs));
+    this.#catchUp(untilUs);
+    for (const process of this.processes) process.waitUntil(untilUs);
+  }
+
+  #catchUp(untilUs: number): void {
+    const held = this.#held;
+    while (held.length > 0 && held[0]!.atUs <= untilUs) {
+      const { atUs, release } = held.shift()!;
+      this.timeline?.commit(atUs);
+      // Output that is made during a release must not overtake the rest of the output for the same time.
+      if (held[0]?.atUs !== atUs) this.#releasedUs = Math.max(this.#releasedUs, atUs);
+      release();
+    }
+    this.#releasedUs = Math.max(this.#releasedUs, untilUs);
+    this.timeline?.commit(untilUs);
+  }
+
+  #add(host: Machine): void {
+    this.#hosts.push(host);
+    host.sharing = {
+      isSystemUp: () => this.#hosts.length > 1 && this.#cut === null,
+      delaysExit: (exit) => this.processOn(host)?.delaysExit(exit) === true,
+      beforeEnd: (how) => {
+        if (how === "power-loss") this.#losePower(host);
+        else if (this.processOn(host)?.isNeededLater) this.settle();
+      },
+    };
+    if (this.#hosts.length > 1) this.startTimeline();
+  }
+
+  /** Ends every process except that of `host`, whose own end follows. */
+  #losePower(host: Machine): void {
+    if (this.#cut !== null) return;
+    this.settle();
+    const others = [...this.processes].map((each) => each.host).filter((each) => each !== host);
+    const isRestarting = (each: Machine): boolean => each.state !== "down" || !each.isHeldDown;
+    this.#cut = this.#hosts.filter((each) => each !== host && !each.isChild && isRestarting(each));
+    for (const other of others) other.end("power-loss", `power loss of ${host.name}`);
+  }
+
+  #preemptionBefore({ kind, path, incarnation }: Operation): number {
+    const maker = REMOVALS.includes(kind.name) ? this.waits.changerOf(path) : undefined;
+    const isAimed =
+      maker !== undefined && maker !== incarnation && this.#hosts.length > 1 && this.random.chance(500_000);
+    return isAimed ? this.random.between(10_000, 100_000) : this.preemptionUs();
+  }
+}

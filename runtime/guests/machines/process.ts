@@ -1,0 +1,214 @@
+/** One process or thread of a machine: one boot of a simulated host, with its pid, its time, its signals and its end. */
+import type { HostGlobals } from "../../../sim/engine.ts";
+import type { Program } from "../../../sim/host.ts";
+import type { EventKind, Incarnation } from "../../../sim/kernel.ts";
+import type { Machine } from "../../../sim/machine.ts";
+import { current } from "../../guards/kit.ts";
+import type { LocalEnd } from "./local-stream.ts";
+import type { SharedMachine } from "./machine.ts";
+
+/** Who has started a child process or a thread. */
+export type Origin = { readonly parent: MachineProcess; readonly isThread: boolean };
+
+/** How a process has ended: with an exit code, or by a signal. */
+export type ExitStatus = { readonly code: number | null; readonly signal: string | null };
+
+/** The pid of init, which is the parent of every host of the scenario. */
+export const INIT_PID = 1;
+
+const MESSAGE: EventKind = { name: "machine.message", sync: false, run: (take: () => void) => take() };
+
+const processes: WeakMap<HostGlobals, MachineProcess> = new WeakMap();
+
+/** Returns the process whose event is running. Undefined in a test without `machines` or the edition "0.11". */
+export function currentProcess(): MachineProcess | undefined {
+  return processes.get(current()!); // A WeakMap has no entry for null.
+}
+
+/** True if a process without a listener for this signal goes on running. */
+export function isIgnoredByDefault(signal: string): boolean {
+  return /^SIG(?:CHLD|CONT|PIPE|URG|WINCH)$/.test(signal);
+}
+
+export class MachineProcess {
+  readonly machine: SharedMachine;
+  readonly host: Machine;
+  readonly incarnation: Incarnation;
+  /** The process ID. A thread has that of its process. */
+  readonly pid: number;
+  /** 0 for a main thread. Other threads are numbered from 1 within their process. */
+  readonly threadId: number;
+  /** The process or thread that has started this one. Null for a host of the scenario. */
+  readonly parent: MachineProcess | null;
+  /** The main thread of this thread's process. */
+  readonly main: MachineProcess;
+  status: ExitStatus = { code: null, signal: "SIGKILL" };
+  /** Calls the program's listeners for a signal, and returns false if it has none. */
+  onSignal: ((signal: string) => boolean) | null = null;
+  hasEnded = false;
+  /** The ends of local streams that this process has been given. */
+  readonly ends: Set<LocalEnd> = new Set();
+  /** The time until which the output of this process is held: that of its latest file call or wait. */
+  aheadUs = 0;
+  /** The latest time at which another process has found this one alive. It cannot end before then. */
+  #seenUs = 0;
+  #threadCount = 0;
+  #hasStarted: boolean;
+  #inbox: (() => void)[] = [];
+  #inboxUs = 0;
+  #endListeners: (() => void)[] = [];
+
+  constructor(machine: SharedMachine, host: Machine, pid: number, origin: Origin | null) {
+    this.machine = machine;
+    this.host = host;
+    this.incarnation = host.incarnation!; // The host has just booted.
+    this.pid = pid;
+    this.parent = origin?.parent ?? null;
+    this.main = origin?.isThread ? origin.parent.main : this;
+    this.threadId = this.main === this ? 0 : ++this.main.#threadCount;
+    this.#hasStarted = origin === null;
+    processes.set(this.incarnation.globals!, this);
+  }
+
+  /** The true time of this thread, which is ahead of the world's after a blocking call. */
+  get nowUs(): number {
+    return Math.max(this.machine.control.nowUs, this.incarnation.busyUntilUs ?? 0);
+  }
+
+  /** True if this process has acted, or has been seen alive, at a time that the machine has not reached yet. */
+  get isNeededLater(): boolean {
+    return this.machine.isPending(this.aheadUs) || this.#seenUs > this.machine.control.nowUs;
+  }
+
+  /** From now on, packets, observations, prints and results wait until the world has reached the thread's time. */
+  holdOutput(): void {
+    this.incarnation.holds = (release) => this.machine.hold(this.aheadUs, release);
+    this.waitUntil(0);
+  }
+
+  /** Blocks the thread until this true time, unless it is past that time. */
+  waitUntil(atUs: number): void {
+    if (!this.incarnation.isAlive) return;
+    if (atUs > this.nowUs) this.machine.control.world.block(this.incarnation, atUs - this.nowUs);
+    const { nowUs } = this;
+    if (this.incarnation.holds && nowUs > this.aheadUs && this.machine.expect(nowUs)) this.aheadUs = nowUs;
+  }
+
+  /** Orders a use of the machine's ports after their latest change, which another process may have made ahead. */
+  usePorts(isChange: boolean): void {
+    this.waitUntil(this.machine.portsChangedUs);
+    if (isChange) this.machine.portsChangedUs = this.nowUs;
+  }
+
+  /** Calls `release` once the world has reached the thread's time. It may run in any event, so it may only schedule. */
+  output(release: () => void): void {
+    this.waitUntil(0);
+    if (!this.machine.hold(this.aheadUs, release)) release();
+  }
+
+  /** Calls `hear` in an event of `to`, shortly after this thread's time. A receiver hears its messages in order. */
+  post(to: MachineProcess, hear: () => void): void {
+    this.output(() => to.receive(hear));
+  }
+
+  /** Like `post`, for a message from the operating system, which is sent now. */
+  receive(hear: () => void): void {
+    if (this.hasEnded) return;
+    const { control, random } = this.machine;
+    this.#inboxUs = Math.max(this.#inboxUs, control.nowUs + random.between(10, 100) + this.machine.preemptionUs());
+    this.#inbox.push(hear);
+    if (this.#hasStarted) this.#wake();
+  }
+
+  /** Calls `listener` when this process has ended, after all its output, and in no event of its own. */
+  onEnd(listener: () => void): void {
+    if (this.hasEnded) listener();
+    else this.#endListeners.push(listener);
+  }
+
+  /** Adds a child process or a thread to the machine. It starts 10 to 60 ms from now, and is never restarted. */
+  spawn(program: Program, { isThread = false }: { readonly isThread?: boolean } = {}): MachineProcess {
+    const { machine, main } = this;
+    let root: MachineProcess = this;
+    while (root.parent !== null) root = root.parent;
+    const suffix = isThread ? `${main.pid}.t${main.#threadCount + 1}` : machine.nextPid;
+    const start: Program = (api) => {
+      child.#hasStarted = true;
+      for (const _ of child.#inbox) child.#wake();
+      return program(api);
+    };
+    const spec = { name: `${root.host.name}.${suffix}`, program: start, sharesWith: this.host };
+    const host = machine.control.addHost({ ...spec, isSupervised: false, isChild: true });
+    machine.nextOrigin = { parent: this, isThread };
+    host.boot(false);
+    const child = machine.processOn(host)!; // The boot has registered it.
+    child.waitUntil(this.nowUs + machine.random.between(10_000, 60_000));
+    if (isThread) this.onEnd(() => host.end("kill", "its process has ended"));
+    return child;
+  }
+
+  /** Sends a signal, or tests with 0 whether the process exists. Returns false if it does not (ESRCH). */
+  kill(pid: number, signal: string | 0): boolean {
+    if (pid === INIT_PID) return true;
+    const target = [...this.machine.processes].find((each) => each.pid === pid && each.main === each);
+    // A process that has called process.exit ahead of the world is gone from its own time on.
+    if (target === undefined || (!target.incarnation.isAlive && this.nowUs >= target.aheadUs)) return false;
+    this.waitUntil(0);
+    target.#seenUs = Math.max(target.#seenUs, this.nowUs);
+    if (signal === 0) this.machine.waits.noteProbe(this, target);
+    else this.#afterOutput(() => target.#deliver(signal));
+    return true;
+  }
+
+  /** Ends a process or a thread at this thread's time, as SIGKILL does. */
+  terminate(target: MachineProcess): void {
+    this.#afterOutput(() => target.#endBy("SIGKILL"));
+  }
+
+  /** Implements `SharingHooks.delaysExit`. The program stops at once, and its host goes down at its own time. */
+  delaysExit(exit: () => void): boolean {
+    this.waitUntil(this.#seenUs);
+    if (!this.machine.hold(this.aheadUs, exit)) return false;
+    this.incarnation.isAlive = false;
+    return true;
+  }
+
+  /** Called when the host has gone down. */
+  ended(): void {
+    this.hasEnded = true;
+    this.machine.processes.delete(this);
+    this.onSignal = null;
+    this.#inbox = [];
+    for (const end of this.ends) end.release(this);
+    for (const listener of this.#endListeners.splice(0)) listener();
+  }
+
+  /** Schedules the event for one message. Events that wait for a busy thread lose their order, so each takes the oldest. */
+  #wake(): void {
+    const { world } = this.machine.control;
+    const take = (): void => this.#inbox.shift()!();
+    world.at(Math.max(world.nowUs, this.#inboxUs), { owner: this.incarnation, kind: MESSAGE, a: take });
+  }
+
+  #afterOutput(act: () => void): void {
+    const { control, random } = this.machine;
+    this.output(() => control.after(random.between(10, 100), act));
+  }
+
+  #deliver(signal: string): void {
+    const threads = [...this.machine.processes].filter(({ main }) => main === this);
+    if (signal === "SIGCONT") for (const { host } of threads) host.resume();
+    if (signal === "SIGKILL") this.#endBy(signal);
+    else if (signal === "SIGSTOP") for (const { host } of threads) host.pause();
+    else
+      this.receive(() => {
+        if (this.onSignal?.(signal) !== true && !isIgnoredByDefault(signal)) this.#endBy(signal);
+      });
+  }
+
+  #endBy(signal: string): void {
+    if (!this.incarnation.isAlive) return;
+    this.status = { code: null, signal };
+    this.host.exit(signal);
+  }
+}

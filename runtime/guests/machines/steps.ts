@@ -1,0 +1,117 @@
+/**
+ * Records the file operations of one system call with the results that the program has seen, and repeats them on a view
+ * or on the disk.
+ */
+import type { SystemFiles } from "../../../sim/disk/system-calls.ts";
+import { DiskError } from "../../../sim/host.ts";
+import { type Handle, View, type ViewFiles } from "./view.ts";
+
+export type Verb = keyof ViewFiles;
+
+/** One file operation of a system call. */
+export type Step = {
+  readonly verb: Verb;
+  readonly args: readonly unknown[];
+  /** The error code, or null if the operation succeeded. */
+  code: string | null;
+  /** The parts of the result that the caller has looked at, by name. The name "" stands for the whole result. */
+  readonly seen: Map<string, unknown>;
+  /** For `open` and `openDirectory`, the handle that the caller has received. */
+  opened?: Promised;
+};
+
+/**
+ * A handle whose `open` was answered by a view. `cell` is its identity, which a copy of the handle keeps, and gets the
+ * disk's handle once the call has taken effect.
+ */
+type Promised = { readonly path: string; readonly cell: { real?: Handle } };
+
+/** Performs a step's operation. Throws DiskError. */
+export type Target = (step: Pick<Step, "verb" | "args" | "opened">) => unknown;
+
+const VERBS: readonly Verb[] = [
+  ...(["open", "openDirectory", "close", "read", "list", "status", "sync", "syncDir"] as const),
+  ...(["write", "truncate", "touch", "rename", "link", "unlink", "mkdir", "rmdir"] as const),
+];
+
+/** Thrown in a call that a view cannot answer. The call is then made on the disk. */
+export const NEEDS_DISK: Error = new Error("This call needs the disk.");
+
+/** Returns a target that works on a new view of the disk. */
+export function viewTarget(...root: ConstructorParameters<typeof View>): Target {
+  const view = new View(...root);
+  const handles = new Map<Promised["cell"], Handle>();
+  return ({ verb, args: [of, ...rest], opened }) => {
+    const subject = isPromised(of) ? (handles.get(of.cell) ?? of.cell.real) : of;
+    const result: unknown = Reflect.apply(view[verb], view, [subject, ...rest]);
+    if (opened !== undefined) handles.set(opened.cell, result as Handle);
+    return result;
+  };
+}
+
+/** Returns a target that works on the disk. */
+export function diskTarget(disk: SystemFiles): Target {
+  return ({ verb, args: [of, ...rest], opened }) => {
+    const real = isPromised(of) ? of.cell.real : of;
+    // A sync in progress keeps its file open, even if the program has closed the descriptor.
+    const subject = verb === "sync" ? { ...(real as Handle), isOpen: true } : real;
+    const result: unknown = Reflect.apply(disk[verb], disk, [subject, ...rest]);
+    if (opened !== undefined) opened.cell.real = result as Handle;
+    return result;
+  };
+}
+
+/** Returns file operations that call `perform`. `disk` supplies the two that are no steps. */
+export function filesOver(
+  perform: (verb: Verb, args: readonly unknown[]) => unknown,
+  { space, inStoredOrder }: Pick<SystemFiles, "space" | "inStoredOrder">,
+): SystemFiles {
+  const files: { [name: string]: unknown } = { space, inStoredOrder };
+  for (const verb of VERBS) files[verb] = (...args: unknown[]) => perform(verb, args);
+  return files as SystemFiles;
+}
+
+/** Performs an operation on `target`, appends it to `steps`, and returns the result for the caller. */
+export function record(target: Target, steps: Step[], verb: Verb, args: readonly unknown[]): unknown {
+  const step: Step = { verb, args, code: null, seen: new Map() };
+  if (verb === "open" || verb === "openDirectory") step.opened = { path: args[0] as string, cell: {} };
+  steps.push(step);
+  let result: unknown;
+  try {
+    result = target(step);
+  } catch (error) {
+    if (error instanceof DiskError) step.code = error.code;
+    throw error;
+  }
+  if (verb === "read" || verb === "list") step.seen.set("", result);
+  if (verb !== "status") return step.opened ?? result;
+  // Note which fields the caller reads, so that a test for existence does not depend on the file's size or times.
+  return new Proxy(result as object, {
+    get: (status, name: string) => step.seen.set(name, Reflect.get(status, name)).get(name),
+  });
+}
+
+/** Repeats the steps on `target`, up to the first whose result differs from what was seen. Returns that step. */
+export function firstDifference(steps: readonly Step[], target: Target): Step | undefined {
+  return steps.find((step) => {
+    let result: unknown;
+    try {
+      result = target(step);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      return error.code !== step.code;
+    }
+    for (const [name, value] of step.seen)
+      if (!isSame(value, name === "" ? result : Reflect.get(result as object, name))) return true;
+    return step.code !== null;
+  });
+}
+
+function isSame(x: unknown, y: unknown): boolean {
+  if (x instanceof Uint8Array) return Buffer.compare(x, y as Uint8Array) === 0;
+  return x === y || JSON.stringify(x) === JSON.stringify(y);
+}
+
+function isPromised(of: unknown): of is Promised {
+  return typeof of === "object" && of !== null && "cell" in of;
+}

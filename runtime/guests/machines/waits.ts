@@ -1,0 +1,92 @@
+/**
+ * Recognizes a process that spins while it waits for another process of its machine. No other process can run inside a
+ * callback, so in a simulation such a wait never succeeds, and its outcome says nothing about the program.
+ */
+import type { Operation } from "../../../sim/disk/service-queue.ts";
+import type { Incarnation } from "../../../sim/kernel.ts";
+import type { SharedMachine } from "./machine.ts";
+import type { MachineProcess } from "./process.ts";
+import type { Step } from "./steps.ts";
+
+/** A callback is taken to wait once it has looked at the same thing this often and for this long, without a change. */
+const POLLS_MIN = 5;
+const POLL_US_MIN = 50_000;
+
+type Poll = { count: number; readonly sinceUs: number; readonly description: string; readonly isClaim: boolean };
+
+export class Waits {
+  /** Describes the first wait that has been recognized, whether or not its callback has ended. */
+  first: string | null = null;
+  /** Called with the description of a wait that has used up the steps of its callback. */
+  onEndless: ((wait: string) => void) | null = null;
+  readonly #machine: SharedMachine;
+  /** The process that has last changed each existing path. */
+  readonly #changers: Map<string, Incarnation> = new Map();
+  /** What the running callback has looked at without a change, by path or pid. */
+  readonly #polls: Map<string | number, Poll> = new Map();
+  #event = 0;
+
+  constructor(machine: SharedMachine) {
+    this.#machine = machine;
+  }
+
+  changerOf(path: string): Incarnation | undefined {
+    return this.#changers.get(path);
+  }
+
+  /** Notes a file call. `isLast` is true if no waiting call of another process can still change its result. */
+  noteCall({ incarnation, path }: Operation, steps: readonly Step[], isLast: boolean): void {
+    const changes = steps.filter(isChange);
+    for (const { verb, args } of changes) {
+      const [of, to] = args as [string | { readonly path: string }, string];
+      if (verb === "unlink" || verb === "rmdir" || verb === "rename") this.#changers.delete(of as string);
+      if (verb === "rename" || verb === "link") this.#changers.set(to, incarnation);
+      else if (verb !== "unlink" && verb !== "rmdir")
+        this.#changers.set(typeof of === "string" ? of : of.path, incarnation);
+    }
+    // A callback that changes files is at work, unless it keeps failing to create one, as a lock with `link` does.
+    if (changes.length > 0) for (const [key, poll] of this.#polls) if (!poll.isClaim) this.#polls.delete(key);
+    if (changes.length > 0 || !isLast || this.#machine.processes.size < 2) return;
+    const failed = steps.findLast(({ code }) => code === "EEXIST");
+    const subject = failed?.verb === "link" ? (failed.args[1] as string) : path;
+    const changer = this.#changers.get(subject);
+    // Only another living process can end a wait, and a path of this process or of a dead one is not held by any.
+    if (changer !== undefined && (changer === incarnation || !changer.isAlive)) return;
+    const holder = changer === undefined ? "" : `, which ${changer.hostName} has last changed`;
+    this.#count(incarnation, subject, `${subject}${holder}`, failed !== undefined && failed.verb !== "mkdir");
+  }
+
+  /** Notes a `process.kill(pid, 0)` that has found its target alive. */
+  noteProbe({ incarnation }: MachineProcess, target: MachineProcess): void {
+    this.#count(incarnation, target.pid, `the process ${target.pid} (${target.host.name})`, false);
+  }
+
+  /** Called when the running callback has used up its steps. Returns true if it is a wait, and reports it. */
+  explainsLoop(): boolean {
+    this.#forgetEarlierEvents();
+    const [most] = [...this.#polls.values()].sort((x, y) => y.count - x.count);
+    if (most === undefined || most.count < POLLS_MIN) return false;
+    this.onEndless?.(most.description);
+    return true;
+  }
+
+  #count(owner: Incarnation, key: string | number, subject: string, isClaim: boolean): void {
+    this.#forgetEarlierEvents();
+    const nowUs = Math.max(this.#machine.control.nowUs, owner.busyUntilUs ?? 0);
+    const description = `${owner.hostName} waits in a synchronous loop for ${subject}`;
+    const poll = this.#polls.get(key) ?? { count: 0, sinceUs: nowUs, description, isClaim };
+    this.#polls.set(key, poll);
+    if (++poll.count >= POLLS_MIN && nowUs - poll.sinceUs >= POLL_US_MIN) this.first ??= description;
+  }
+
+  #forgetEarlierEvents(): void {
+    const { eventCount } = this.#machine.control.world;
+    if (this.#event !== eventCount) this.#polls.clear();
+    this.#event = eventCount;
+  }
+}
+
+/** True if the step has changed a file or a name. Every such call sets the times of what it changes, or removes it. */
+function isChange({ verb, code }: Step): boolean {
+  return code === null && ["touch", "rename", "link", "unlink", "rmdir"].includes(verb);
+}
