@@ -1,4 +1,5 @@
 /** The codec for JSON values in a CRDT. A value's key and its encoding are its JSON text, with object keys sorted. */
+import type { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { nonJsonName } from "../kit/strict-json.ts";
 import { compareText } from "../kit/text.ts";
 import type { ValueCodec } from "./value-codec.ts";
@@ -8,22 +9,29 @@ import { CrdtError, violation } from "./violation.ts";
 export type JsonValue = null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
 /**
+ * Behaves like `ValueCodec<JsonValue>`. The second member lets TypeScript cast the codec to that of an interface, which
+ * has no index signature and so is not a `JsonValue`.
+ */
+type JsonValueCodec = ValueCodec<JsonValue> | (ValueCodec<JsonValue> & ValueCodec<never>);
+
+/**
  * Maximum nesting depth of a JSON value. It is far below any engine's stack limit, so every peer can decode what
  * another has encoded.
  */
 const DEPTH_MAX = 200;
 
 /**
- * The codec for JSON data nested up to 200 levels deep. Values are compared by content, -0 is written as 0, and decoded
- * values are frozen. To give the values a type, write `jsonValueCodec as ValueCodec<Item>`.
+ * The codec for JSON data nested up to 200 levels deep. Values are compared by content, -0 is written as 0, a property
+ * whose value is undefined is omitted, and decoded values are frozen. To give the values a type, write
+ * `jsonValueCodec as ValueCodec<Item>`.
  */
-export const jsonValueCodec: ValueCodec<JsonValue> = {
+export const jsonValueCodec: JsonValueCodec = {
   name: "json",
   tag: 6,
   isImmutable: true,
-  keyOf: (value) => canonical(value, []),
-  write: (writer, value) => writer.text(canonical(value, [])),
-  read: (reader) => {
+  keyOf: (value: JsonValue) => canonical(value, []),
+  write: (writer: ByteWriter, value: JsonValue) => writer.text(canonical(value, [])),
+  read: (reader: ByteReader) => {
     const text = reader.text("a JSON value");
     try {
       const value: JsonValue = JSON.parse(text);
@@ -55,7 +63,8 @@ function canonical(value: unknown, path: readonly (string | number)[]): string {
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (path.length >= DEPTH_MAX) refuse(path, `circular, or deeper than ${DEPTH_MAX} levels`);
   if (Array.isArray(value)) return `[${Array.from(value, (item, i) => canonical(item, [...path, i])).join()}]`;
-  const entries = Object.entries(value).sort(([a], [b]) => compareText(a, b));
+  const entries = Object.entries(value).filter(([, item]) => item !== undefined);
+  entries.sort(([a], [b]) => compareText(a, b));
   return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${canonical(item, [...path, key])}`).join()}}`;
 }
 

@@ -7,9 +7,16 @@ import { CrdtError, violation } from "./violation.ts";
 
 /**
  * Returns the operation as a peer would decode it. Throws CrdtError if it cannot be encoded and decoded, or contradicts
- * the state. With `isCausal`, also throws if it depends on updates that the state lacks.
+ * the state. With `isCausal`, also throws if it depends on updates that the state lacks. `Reader` is the class with
+ * which peers decode.
  */
-export function validateAndDecode<S, O>(type: CrdtType<S, O>, state: S, op: O, isCausal: boolean): O {
+export function validateAndDecode<S, O>(
+  type: CrdtType<S, O>,
+  state: S,
+  op: O,
+  isCausal: boolean,
+  Reader: typeof ByteReader = ByteReader,
+): O {
   if (discardPromise(op)) refuse(op, "an operation: prepare must return one synchronously");
   let decoded: O;
   try {
@@ -17,7 +24,7 @@ export function validateAndDecode<S, O>(type: CrdtType<S, O>, state: S, op: O, i
     // small operation.
     const writer = new ByteWriter();
     type.writeOp(writer, op);
-    const reader = new ByteReader(writer.finish());
+    const reader = new Reader(writer.finish());
     decoded = type.readOp(reader);
     reader.end();
   } catch (error) {

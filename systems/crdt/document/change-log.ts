@@ -20,6 +20,11 @@ export class ChangeLog {
     return this.#changes;
   }
 
+  clear(): void {
+    this.#changes.length = 0;
+    this.#bytes = 0;
+  }
+
   add(change: Encoded): void {
     if (change.bytes.length > this.#bytesMax) return;
     this.#changes.push(change);

@@ -5,6 +5,7 @@
 import { discardPromise, shown } from "../../kit/demands.ts";
 import type { Actor } from "../causal/clock.ts";
 import { type CrdtType, equalStates } from "../crdt.ts";
+import { ExtendedReader } from "../extensions.ts";
 import { validateAndDecode } from "../op-validation.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
 import type { RecordFields, RecordOp, RecordType } from "../types/record.ts";
@@ -12,6 +13,7 @@ import { assertWhole } from "../violation.ts";
 import { withAnyClock } from "./any-clock.ts";
 import { ChangeLog } from "./change-log.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
+import { touchesErased } from "./erasure.ts";
 import type { Change, Save } from "./format.ts";
 import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
 import { attachInternals, type Recorder } from "./internals.ts";
@@ -292,7 +294,7 @@ export class CrdtDocument<F extends RecordFields> {
    * and shares no object with the caller.
    */
   #edit(given: RecordOp): void {
-    this.#states.stage(validateAndDecode(this.#type, this.#states.draft, given, true));
+    this.#states.stage(validateAndDecode(this.#type, this.#states.draft, given, true, ExtendedReader));
   }
 
   #begin(origin: unknown, isLocal: boolean): Call {
@@ -310,7 +312,9 @@ export class CrdtDocument<F extends RecordFields> {
 
   #commit(change: Change, { applied, watchers }: Call): void {
     this.#states.commit(change, watchers);
-    this.#log.add({ actor: change.actor, sequence: change.sequence, bytes: change.bytes });
+    const { state } = this.#states.committed;
+    if (this.format === 2 && change.ops.some((op) => touchesErased(this.#shape, state, op))) this.#log.clear();
+    else this.#log.add({ actor: change.actor, sequence: change.sequence, bytes: change.bytes });
     applied.push(change);
   }
 
@@ -321,7 +325,9 @@ export class CrdtDocument<F extends RecordFields> {
       call.merged = fields.filter((at) => !equalStates(this.#type.fields[at]!, before[at], after[at]));
       if (call.patches !== null) diff(this.#shape, before, after, new PatchWriter(call.patches));
     });
-    this.#log.merge(news, theirs.version);
+    // Either side's log may hold content that the other side has erased.
+    if (this.format === 2) this.#log.clear();
+    else this.#log.merge(news, theirs.version);
   }
 
   #notify({ origin, isLocal, applied, merged, patches }: Call): void {

@@ -16,7 +16,9 @@ import type { OrSetStore } from "../types/or-set.ts";
 import type { FlagType } from "../types/registers.ts";
 import { copyIn, integerCodec, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
+import type { AnyTable } from "./container.ts";
 import { type CursorSide, cursorAt, positionOf } from "./cursor.ts";
+import { demandErasable, erase } from "./erasure.ts";
 import type { Place } from "./place.ts";
 import type {
   Content,
@@ -53,8 +55,9 @@ export type CursorListEditor<C> = ListEditor<C> & {
   cursorAt(position: number, side?: CursorSide): Uint8Array;
   /**
    * Returns the position of a cursor, or null if its element has not arrived yet. If the element was deleted, returns
-   * the position where it was. Throws DecodeError for damaged bytes, and CrdtError "foreign-context" for a cursor of
-   * another field.
+   * the position where it was. In format 2, the cursor follows an element that an undo has restored, and its position
+   * is null once the list has been erased. Throws DecodeError for damaged bytes, and CrdtError "foreign-context" for a
+   * cursor of another field.
    */
   positionOf(cursor: Uint8Array | ArrayBuffer): number | null;
 };
@@ -68,7 +71,17 @@ export type ValueEditor<T, Unset = undefined> = { set(value: T): void; read(): T
 /** Edits a set. */
 export type SetEditor<T> = { add(value: T): void; delete(value: T): void; has(value: T): boolean; read(): T[] };
 /** Edits a map. `at` returns the editor of a key's value, whose first write creates the key. */
-export type MapEditor<K, E> = { at(key: K): E; delete(key: K): void; has(key: K): boolean; read(): Entries<E> };
+export type MapEditor<K, E> = {
+  at(key: K): E;
+  delete(key: K): void;
+  /**
+   * Like `delete`, but no user can undo it, and the value also leaves the log of recent updates. It accepts a deleted
+   * key. Throws TypeError unless the document has format 2.
+   */
+  erase(key: K): void;
+  has(key: K): boolean;
+  read(): Entries<E>;
+};
 /** Edits a table, whose values have the editor `E`. The editor of a deleted value refuses edits. */
 export type TableEditor<K, E> = {
   /** Makes the key present, and returns its editor. A key that was deleted gets its value back. */
@@ -80,6 +93,11 @@ export type TableEditor<K, E> = {
    * it.
    */
   delete(key: K): void;
+  /**
+   * Drops the value of a present or deleted key for good, with all concurrent edits of it. No user can undo that, and
+   * `add` starts the key empty again. Throws TypeError unless the document has format 2.
+   */
+  erase(key: K): void;
   /** Whether the key is present. */
   has(key: K): boolean;
   /** Returns the present keys in order. */
@@ -106,6 +124,11 @@ export type MovableListEditor<E> = {
   delete(id: string): void;
   /** Shows a deleted item again, with its value and in its place. */
   restore(id: string): void;
+  /**
+   * Drops a present or deleted item for good, with all concurrent edits of it. No user can undo that or restore the
+   * item. Throws TypeError unless the document has format 2.
+   */
+  erase(id: string): void;
   /** Whether the item is present. */
   has(id: string): boolean;
   /** Returns the position of an item, or null if it is absent. */
@@ -222,6 +245,10 @@ function mapEditor(shape: MapShape, place: Place): MapEditor<unknown, object> {
     at: (key) => editorOf(place.at(key)),
     has,
     delete: (key) => (has(key) ? place.emit(shape.type.remove(place.get(), key)) : undefined),
+    erase: (key) => {
+      demandErasable(place);
+      erase(place, key);
+    },
     read: () => plainOf(shape, place.get()) as Entries<object>,
   };
 }
@@ -241,6 +268,11 @@ function tableEditor(shape: TableShape, place: Place): TableEditor<unknown, obje
     },
     get,
     delete: (key) => (has(key) ? place.emit(type.remove(place.get(), place.actor, key)) : undefined),
+    erase: (key) => {
+      demandErasable(place);
+      const entry = place.get<AnyTable>().get(codec.keyOf(key));
+      if (entry !== undefined && !entry.presence.seen.isEmpty) erase(place, key);
+    },
     has,
     keys: () => type.keys(place.get()),
     read: () => plainOf(shape, place.get()) as Entries<object>,
@@ -265,10 +297,16 @@ function movableEditor(shape: MovableShape, place: Place): MovableListEditor<obj
       if (list().positionOf(id) !== position) place.emit(op);
     },
     delete: (id) => {
+      if (list().isErased(id)) return;
       const op = type.remove(list(), place.actor, id);
       if (list().has(id)) place.emit(op);
     },
     restore: (id) => (list().has(id) ? undefined : place.emit(type.restore(list(), place.actor, id))),
+    erase: (id) => {
+      demandErasable(place);
+      if (list().slotOf(id) !== undefined) erase(place, id);
+      else if (!list().isErased(id)) refuseId(list(), id);
+    },
     has: (id) => list().has(id),
     positionOf: (id) => list().positionOf(id),
     idAt: (position) => {

@@ -3,9 +3,10 @@
  * CRC-32 of the schema and a kind byte. The rest is a clock, a list of changes, or a snapshot followed by its most
  * recent changes.
  */
-import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
 import { Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
+import { ExtendedReader } from "../extensions.ts";
 import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { type Schema, widen } from "./schema.ts";
 
@@ -83,7 +84,7 @@ function readSave({ type }: Schema, written: RecordType, reader: ByteReader): Sa
 }
 
 function readChange({ type }: Schema, written: RecordType, bytes: Uint8Array): Change {
-  const reader = new ByteReader(bytes);
+  const reader = new ExtendedReader(bytes);
   const ops: RecordOp[] = [];
   const dot = readDot(reader);
   const needs = Clock.read(reader);
@@ -111,7 +112,8 @@ function open(schema: Schema, bytes: Uint8Array | ArrayBuffer): [ByteReader, wri
     reader.failBefore(`the document has format ${format}; this library reads formats 1 and 2.`);
   const written = schema.find(reader.u32());
   if (written !== null && format === 2) schema.format = 2;
-  if (written !== null) return [reader, written];
+  if (written !== null)
+    return [format === 1 ? reader : new ExtendedReader(new Uint8Array(bytes), reader.offset), written];
   return reader.fail(
     `the schema is not ${schema.type.name}. If the writer has more fields, upgrade this application. ` +
       'If it has fewer, list its record in the option "earlier". Fields cannot be removed, renamed or retyped.',

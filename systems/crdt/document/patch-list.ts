@@ -92,8 +92,10 @@ export class PatchWriter {
     for (const id of insertedIds ?? []) (last.insertedIds as string[]).push(id);
   }
 
+  /** Appends a patch with its own copies of the path and the ids, because an observer may modify them. */
   #add(patch: Open<Patch>): void {
-    if (this.#ids !== undefined) patch.ids = this.#ids;
+    patch.path = this.#path.slice();
+    if (this.#ids !== undefined) patch.ids = this.#ids.slice();
     this.#patches.push(patch);
   }
 }

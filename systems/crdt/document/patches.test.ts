@@ -115,3 +115,14 @@ test("a document without observers looks up no positions", () => {
   expect(spy).not.toHaveBeenCalled();
   spy.mockRestore();
 });
+
+test("the patches of one operation share no array", () => {
+  const [a, b] = pair({ cards: crdt.movableList(crdt.fugueText) }, ({ cards }) => cards.get(cards.push()).push("abc"));
+  const patches = patchesOf(b);
+  const [mine, theirs] = [a, b].map(({ fields: { cards } }) => cards.get(cards.idAt(0)));
+  theirs.insert(1, "x");
+  mine.delete(0, 3);
+  sync(a, b);
+  const arrays = patches.flatMap(({ path, ids }) => [path, ids]);
+  expect([arrays.length, new Set(arrays).size]).toEqual([6, 6]);
+});

@@ -5,10 +5,11 @@
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
+import { RunTree, type TreeNode } from "../lists/run-tree.ts";
 import type { MapOp } from "../types/or-map.ts";
 import type { OrSetOp, OrSetStore } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
-import type { TableOp } from "../types/table.ts";
+import { generationOf, type TableOp } from "../types/table.ts";
 import { compareKeys, copyOut, type ValueKey } from "../value-codec.ts";
 import type { AnyTable } from "./container.ts";
 import { diffLists, watchList } from "./list-patches.ts";
@@ -18,6 +19,8 @@ import { plainOf } from "./shape.ts";
 
 type AnyMovable = MovableList<unknown>;
 type AnySet = OrSetStore<unknown>;
+/** An item of a movable list as a run of one element, so that a `RunTree` can track its position. */
+type Item = { length: number; isLive: boolean; leaf: TreeNode<Item> | null };
 
 /**
  * Call this before applying `op` to `state`. Returns a function to call afterwards, which writes the operation's
@@ -90,7 +93,8 @@ function watchTable(shape: TableShape, table: AnyTable, op: TableOp<unknown, unk
   const { type, codec, inner } = shape;
   const before = type.get(table, op.key);
   const own = out.at(codec.keyOf(op.key));
-  if (op.kind === "update" && before !== undefined) return watch(inner, before, op.op, own);
+  const isOfErased = generationOf(op) < generationOf(table.get(codec.keyOf(op.key)));
+  if (op.kind === "update" && before !== undefined && !isOfErased) return watch(inner, before, op.op, own);
   return () => {
     const after = type.get(table, op.key);
     if (before === undefined && after !== undefined) own.set(plainOf(inner, after));
@@ -105,8 +109,11 @@ function diffKeys(shape: MapShape | TableShape, before: unknown, after: unknown,
   for (const key of type.keys(after as never)) {
     const old = type.get(before as never, key);
     const value = type.get(after as never, key);
-    if (old === undefined) out.at(codec.keyOf(key)).set(plainOf(inner, value));
-    else diff(inner, old, value, out.at(codec.keyOf(key)));
+    const id = codec.keyOf(key);
+    const generationIn = (table: unknown): number => generationOf((table as AnyTable).get(id));
+    const wasErased = shape.kind === "table" && generationIn(before) !== generationIn(after);
+    if (old === undefined || wasErased) out.at(id).set(plainOf(inner, value));
+    else diff(inner, old, value, out.at(id));
   }
 }
 
@@ -124,10 +131,11 @@ function watchMovable(shape: MovableShape, list: AnyMovable, op: MovableOp<unkno
 }
 
 function diffMovables({ type, inner }: MovableShape, before: AnyMovable, after: AnyMovable, out: PatchWriter): void {
-  const order: string[] = [];
+  const order = new RunTree<Item>();
+  const items = new Map<string, Item>();
   for (const id of before.ids()) {
-    if (after.has(id)) order.push(id);
-    else out.splice(order.length, 1, [], []);
+    if (!after.has(id)) out.splice(items.size, 1, [], []);
+    else order.insertAfter(order.last(), items.set(id, { length: 1, isLive: true, leaf: null }).get(id)!);
   }
   // Items whose slot (position marker) is unchanged are already in the right relative order. Move each other item to
   // just after its new predecessor.
@@ -137,11 +145,11 @@ function diffMovables({ type, inner }: MovableShape, before: AnyMovable, after: 
     const old = before.slotOf(id)!.dot;
     const { actor, counter } = after.slotOf(id)!.dot;
     if (old.actor === actor && old.counter === counter) continue;
-    const from = order.indexOf(id);
-    order.splice(from, 1);
-    const to = i === 0 ? 0 : order.indexOf(kept[i - 1]!) + 1;
-    order.splice(to, 0, id);
-    out.move({ from, to });
+    const item = items.get(id)!;
+    const from = order.positionOf(item);
+    order.remove(item);
+    order.insertAfter(i === 0 ? null : items.get(kept[i - 1]!)!, item);
+    out.move({ from, to: order.positionOf(item) });
   }
   for (const [position, id] of ids.entries())
     if (!before.has(id)) out.splice(position, 0, [plainOf(inner, type.get(after, id))], [id]);

@@ -2,10 +2,11 @@
  * A `Place` is the path to a value in a document. It looks up the value's state on each access, because a rollback
  * replaces the state objects of fields.
  */
-import type { Actor } from "../causal/clock.ts";
+import type { Actor, Clock } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
+import { generationOf, inGeneration } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
 import { tableOf } from "./container.ts";
@@ -86,8 +87,10 @@ export class Place implements Writer {
     else if (parent.shape.kind === "causal") parent.emit(op);
     else if (parent.shape.kind === "map") parent.emit(parent.shape.type.update(parent.get(), this.key, () => op));
     else if (parent.shape.kind === "record") parent.emit({ field: this.key, op });
-    else if (this.#root.editsHidden || !this.#isHidden()) parent.emit({ kind: "update", key: this.key, op });
-    else {
+    else if (this.#root.editsHidden || !this.#isHidden()) {
+      const generation = generationOf(tableOf(parent.get()).get(parent.nameOf(this.key)));
+      parent.emit(inGeneration({ kind: "update", key: this.key, op }, generation));
+    } else {
       const message = `${JSON.stringify(this.names())} was deleted. Add or restore it before you edit it.`;
       throw new CrdtError(violation("unknown-member", message));
     }
@@ -121,10 +124,14 @@ export class Place implements Writer {
     return this.parent === null || (!this.#isHidden() && this.parent.isShown());
   }
 
-  /** Removes this value's key from the parent, which must be a map that contains the key. */
-  removeFromMap(): void {
+  /**
+   * Removes this value's key from the parent, which must be a map that contains the key. If `clock` is given, it removes
+   * only the updates that the clock covers.
+   */
+  removeFromMap(clock?: Clock): void {
     const map = this.parent!;
-    map.emit((map.shape as MapShape).type.remove(map.get(), this.key));
+    const op = (map.shape as MapShape).type.remove(map.get(), this.key);
+    map.emit(clock === undefined ? op : { ...op, clock });
   }
 
   /** True if the parent is a table or a movable list in which this value is deleted or was never added. */

@@ -7,7 +7,7 @@ import { applyValidated } from "../crdt.ts";
 import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { CrdtError } from "../violation.ts";
 import type { Change, Snapshot } from "./format.ts";
-import { unshare } from "./unshare.ts";
+import { reshare, unshare } from "./unshare.ts";
 
 /**
  * A callback that runs before an operation is applied to the committed state. The function that it returns runs
@@ -35,7 +35,7 @@ export class States {
 
   /**
    * Runs `work`, and collects the operations that it stages in `outermost`, or in the enclosing update's list if this
-   * call is nested. If `work` throws, its operations are rolled back by rebuilding the draft fields that it changed.
+   * call is nested. If `work` throws, its operations are rolled back by rebuilding the draft parts that it changed.
    */
   attempt<R>(outermost: RecordOp[], work: () => R): R {
     const outer = this.#ops;
@@ -45,10 +45,10 @@ export class States {
     try {
       return work();
     } catch (error) {
-      for (const field of new Set(ops.splice(start).map((op) => op.field))) {
-        this.draft[field] = this.committed.state[field];
-        for (const op of ops) if (op.field === field) this.#type.apply(this.#draftFor(op), op);
-      }
+      const fields = new Set(ops.slice(start).map((op) => op.field));
+      for (const op of ops) if (fields.has(op.field)) reshare(this.#type, this.draft, this.committed.state, op);
+      ops.length = start;
+      for (const op of ops) if (fields.has(op.field)) this.#type.apply(this.#draftFor(op), op);
       throw error;
     } finally {
       this.#ops = outer;

@@ -4,6 +4,7 @@
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Dot, readDot, writeDot } from "../causal/clock.ts";
+import { readMarker, writeMarker } from "../extensions.ts";
 import type { ContentKind } from "./content.ts";
 import type { DotRange, ListInsert, OriginOp, OriginRule } from "./origin-run.ts";
 
@@ -30,6 +31,7 @@ export function readRanges(reader: ByteReader): DotRange[] {
 }
 
 export function writeOriginOp<C>(writer: ByteWriter, op: OriginOp<C>, rule: OriginRule, kind: ContentKind<C>): void {
+  if (op.kind === "insert" && op.isCopy) writeMarker(writer, 1);
   writer.byte(op.kind === "insert" ? 0 : 1);
   if (op.kind === "delete") {
     writeRanges(writer, op.ranges);
@@ -44,7 +46,9 @@ export function writeOriginOp<C>(writer: ByteWriter, op: OriginOp<C>, rule: Orig
 }
 
 export function readOriginOp<C>(reader: ByteReader, rule: OriginRule, kind: ContentKind<C>): OriginOp<C> {
+  const isCopy = readMarker(reader, "the marker of a copy", 1) === 1;
   const tag = reader.byte("the kind of a list operation");
+  if (isCopy && tag !== 0) reader.fail("only an insert can be a copy.");
   if (tag > 1) reader.fail(`the kind is ${tag}, expected 0 or 1.`);
   if (tag === 1) return { kind: "delete", ranges: readRanges(reader) };
   const dot = readDot(reader);
@@ -54,7 +58,8 @@ export function readOriginOp<C>(reader: ByteReader, rule: OriginRule, kind: Cont
   const length = reader.count("the number of inserted elements", 1);
   if (length === 0) reader.fail("an insert holds no element.");
   const insert: ListInsert<C> = { kind: "insert", dot, left, right, stamp, content: kind.read(reader, length) };
-  return insert;
+  if (isCopy && (left?.counter ?? 0) < length) reader.fail("a copy is longer than its source.");
+  return isCopy ? { ...insert, isCopy } : insert;
 }
 
 function writeNeighbour(writer: ByteWriter, dot: Dot | null): void {

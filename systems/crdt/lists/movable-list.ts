@@ -4,7 +4,8 @@ import { shown } from "../../kit/demands.ts";
 import { demandActor, refuse } from "../arguments.ts";
 import type { Actor, Dot } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
-import { addEntry, crdtTable, demandType, type OpOf, type StateOf, type TableOp } from "../types/table.ts";
+import { ExtendedReader } from "../extensions.ts";
+import { addEntry, crdtTable, demandType, isErasure, type OpOf, type StateOf, type TableOp } from "../types/table.ts";
 import { textCodec, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
 import { checkRange, fugueList } from "./lists.ts";
@@ -65,10 +66,12 @@ export function movableList<T extends AnyType>(inner: T): MovableListType<T>;
 export function movableList(inner: AnyType): MovableListType<AnyType> {
   const items = crdtTable(textCodec, demandType(inner, "A movable list"));
   const apply = (list: AnyList, op: MovableOp<unknown>): void => {
+    const isErased = list.isErased(op.key);
     if (op.kind === "place") {
-      addEntry(inner, list.table, op.key, op.key);
+      if (!isErased) addEntry(inner, list.table, op.key, op.key);
       list.place(op.op);
-    } else items.apply(list.table, op);
+    } else if (isErasure(op)) list.erase(op.key);
+    else if (!isErased) items.apply(list.table, op);
     if (op.kind === "presence") list.refresh(op.key);
   };
   const create = (): AnyList => new MovableList(SLOTS.create(), items.create());
@@ -85,7 +88,7 @@ export function movableList(inner: AnyType): MovableListType<AnyType> {
       list.dropIndex();
     },
     validateOp: (list, op) => {
-      if (op.kind !== "place") return items.validateOp(list.table, op);
+      if (op.kind !== "place") return list.isErased(op.key) ? null : items.validateOp(list.table, op);
       const isOwn = op.op.content.length === 1 && op.op.content[0]!.id === op.key;
       return isOwn ? list.slots.validateOp(op.op) : violation("inconsistent", "the slot is not one of this item.");
     },
@@ -139,9 +142,11 @@ export function placeAfter(list: AnyList, actor: Actor, id: string | null, left:
 }
 
 /**
- * Throws CrdtError "unknown-member" for an absent item, with a message that says whether it is unknown or was deleted.
+ * Throws CrdtError "unknown-member" for an absent item, with a message that says whether it is unknown, or was deleted
+ * or erased.
  */
 export function refuseId(list: AnyList, id: string): never {
+  if (list.isErased(id)) throw new CrdtError(violation("unknown-member", `the item ${shown(id)} was erased.`));
   const isUnknown = list.slotOf(id) === undefined;
   const message = isUnknown
     ? `the list has no item with the id ${shown(id)}. Use an id from insert() or ids().`
@@ -155,13 +160,16 @@ function demandId(list: AnyList, id: string): string {
 
 function readPlace(reader: ByteReader): PlaceOp {
   const op = SLOTS.readOp(reader);
-  if (op.kind !== "insert" || op.content.length !== 1) reader.fail("an insert or a move must add exactly one slot.");
+  if (op.kind !== "insert" || op.content.length !== 1 || op.isCopy)
+    reader.fail("an insert or a move must add exactly one slot.");
   return { kind: "place", key: op.content[0]!.id, op };
 }
 
 function checked(reader: ByteReader, list: AnyList): AnyList {
-  if (!list.slots.deleted.isEmpty) reader.fail("a movable list has a deleted slot.");
+  if (!list.slots.deleted.isEmpty && !(reader instanceof ExtendedReader))
+    reader.fail("a movable list has a deleted slot.");
+  for (const { key } of list.table.values()) if (list.isErased(key)) reader.fail("an erased item has a value.");
   for (const { content } of [...list.slots.runs(), ...list.slots.pending()])
-    if (!content!.every(({ id }) => list.table.has(id))) reader.fail("a slot of a movable list belongs to no item.");
+    if (content?.some(({ id }) => !list.table.has(id))) reader.fail("a slot of a movable list belongs to no item.");
   return list;
 }

@@ -3,12 +3,16 @@
  * have had.
  *
  * An insert or a move adds a slot, and an item is located at its slot with the highest rank (Kleppmann 2020, "Moving
- * elements in list CRDTs"). The item's value stays in the table, so a move cannot lose an edit. Slots are never
- * deleted, because a restored item returns to its slot. The visible order is derived from the table and the slots, so
+ * elements in list CRDTs"). The item's value stays in the table, so a move cannot lose an edit. A removed item keeps
+ * its slots, because it returns there if it is restored. The visible order is derived from the table and the slots, so
  * it cannot contradict them.
+ *
+ * A document erases an item by deleting its slots and its entry. The item's id names its first slot, so the tombstone
+ * of that slot is the only record of the erasure.
  */
 import { compareText } from "../../kit/text.ts";
 import type { Dot } from "../causal/clock.ts";
+import { effectiveEntries } from "../types/mv-store.ts";
 import type { CrdtTable } from "../types/table.ts";
 import type { OriginList } from "./origin-list.ts";
 import type { ListInsert } from "./origin-run.ts";
@@ -25,13 +29,18 @@ export type Slot = { readonly id: string; readonly rank: number };
  * while the item is present.
  */
 type Item = Slot & { readonly dot: Dot; length: number; isLive: boolean; leaf: TreeNode<Item> | null };
-type Index = { readonly items: Map<string, Item>; readonly visible: RunTree<Item> };
+type Index = {
+  readonly items: Map<string, Item>;
+  readonly visible: RunTree<Item>;
+  /** The slots that an item has left, or that lost to a concurrent move. An erasure deletes them too. */
+  readonly former: Map<string, Dot[]>;
+};
 
 export class MovableList<S> {
   /** Every slot (position marker) that any item has had, in list order. */
   readonly slots: OriginList<Slot[]>;
   /**
-   * The items' values by id. The id of every slot has an entry. An entry's presence flag stays unwritten until the item
+   * The items' values by id. The id of every live slot has an entry. An entry's presence flag stays unwritten until the item
    * is first removed.
    */
   readonly table: CrdtTable<string, S>;
@@ -86,16 +95,41 @@ export class MovableList<S> {
   place(insert: ListInsert<Slot[]>): void {
     const { length } = this.slots;
     this.slots.apply(insert);
+    if (this.isErased(insert.content[0]!.id)) {
+      this.#deleteSlots([insert.dot]);
+      return;
+    }
     // Discard the index unless exactly one slot was placed. The insert may be a duplicate, be waiting for an earlier
     // slot, or have unblocked later ones.
     if (this.slots.length !== length + 1) this.#index = null;
     if (this.#index === null) return;
     const item = itemOf(insert.content[0]!, insert.dot);
     const previous = this.#index.items.get(item.id);
-    if (previous !== undefined && !outranks(item, previous)) return;
+    if (!takePlace(this.#index, item)) return;
     if (previous?.leaf) this.#index.visible.remove(previous);
-    this.#index.items.set(item.id, item);
     this.refresh(item.id);
+  }
+
+  /** Whether a document has erased the item. */
+  isErased(id: string): boolean {
+    const { deleted } = this.slots;
+    if (deleted.isEmpty || typeof id !== "string") return false;
+    const at = id.indexOf("@");
+    return deleted.has(id.slice(at + 1), Number(id.slice(0, at)));
+  }
+
+  /** Deletes an item's slots and its entry, unless the item is already erased. */
+  erase(id: string): void {
+    const { items, visible, former } = this.#indexed();
+    const item = items.get(id);
+    if (item === undefined) return;
+    if (item.leaf !== null) visible.remove(item);
+    this.#deleteSlots([item.dot, ...(former.get(id) ?? [])]);
+    for (const map of [items, former, this.table]) map.delete(id);
+  }
+
+  #deleteSlots(dots: readonly Dot[]): void {
+    this.slots.apply({ kind: "delete", ranges: dots.map(({ actor, counter }) => ({ actor, counter, length: 1 })) });
   }
 
   /**
@@ -123,33 +157,52 @@ export class MovableList<S> {
     return visible.lastBefore((other) => this.slots.positionOf(other.dot)! < position);
   }
 
-  /** Discards the cached visible order. It must be called after a merge into the slots or the table. */
+  /**
+   * Discards the cached visible order, and the parts of erased items that came from a state without the erasure. It
+   * must be called after a merge into the slots or the table.
+   */
   dropIndex(): void {
     this.#index = null;
+    if (this.slots.deleted.isEmpty) return;
+    this.#deleteSlots(this.#liveSlots().flatMap(({ id, dot }) => (this.isErased(id) ? [dot] : [])));
+    for (const id of this.table.keys()) if (this.isErased(id as string)) this.table.delete(id);
   }
 
   #isRemoved(id: string): boolean {
-    return this.table.get(id)!.presence.store.entries.some(({ value }) => !value);
+    return effectiveEntries(this.table.get(id)!.presence.store).some(({ value }) => !value);
   }
 
   #indexed(): Index {
     if (this.#index !== null) return this.#index;
-    const actors = this.slots.actors();
-    const all: Item[] = [];
-    const items = new Map<string, Item>();
-    for (const { actor, counter, content } of this.slots.runs()) {
-      for (const [offset, slot] of content!.entries()) {
-        const item = itemOf(slot, { actor: actors[actor]!, counter: counter + offset });
-        all.push(item);
-        if (!items.has(item.id) || outranks(item, items.get(item.id)!)) items.set(item.id, item);
-      }
-    }
-    const visible = new RunTree<Item>();
+    const index: Index = { items: new Map(), visible: new RunTree(), former: new Map() };
+    const { items, visible } = index;
+    const all = this.#liveSlots();
+    for (const item of all) takePlace(index, item);
     for (const item of all)
       if (items.get(item.id) === item && !this.#isRemoved(item.id)) visible.insertAfter(visible.last(), item);
-    this.#index = { items, visible };
-    return this.#index;
+    this.#index = index;
+    return index;
   }
+
+  #liveSlots(): Item[] {
+    const actors = this.slots.actors();
+    const all: Item[] = [];
+    for (const { actor, counter, content } of this.slots.runs())
+      for (const [offset, slot] of (content ?? []).entries())
+        all.push(itemOf(slot, { actor: actors[actor]!, counter: counter + offset }));
+    return all;
+  }
+}
+
+/** Adds a slot to the index, but not to the visible order. Returns true if it becomes its item's current slot. */
+function takePlace({ items, former }: Index, item: Item): boolean {
+  const previous = items.get(item.id);
+  const wins = previous === undefined || outranks(item, previous);
+  if (wins) items.set(item.id, item);
+  if (previous === undefined) return true;
+  if (!former.has(item.id)) former.set(item.id, []);
+  former.get(item.id)!.push((wins ? previous : item).dot);
+  return wins;
 }
 
 function itemOf({ id, rank }: Slot, dot: Dot): Item {

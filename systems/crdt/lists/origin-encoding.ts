@@ -19,6 +19,7 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import type { ContentKind } from "./content.ts";
+import { readCopies, writeCopies } from "./copies.ts";
 import { OriginList } from "./origin-list.ts";
 import { continues, type OriginRule, type OriginRun } from "./origin-run.ts";
 import { readPositive } from "./list-op-encoding.ts";
@@ -59,6 +60,7 @@ export function writeOriginList<C>(writer: ByteWriter, list: OriginList<C>): voi
     for (const actor of [run.actor, run.leftActor, run.rightActor]) used.add(actor);
   const order = [...used].filter((actor) => actor >= 0).sort((a, b) => compareText(names[a]!, names[b]!));
   const numbers = new Map(order.map((actor, i) => [actor, i]));
+  if (list.copies !== null) writeCopies(writer, list.copies.toArray());
   writer.uint(order.length);
   for (const actor of order) writer.name(names[actor]!);
   // Renumber the actors in place, which is safe because `joined` returns copies.
@@ -198,6 +200,7 @@ function writeWaiting(writer: ByteWriter, run: FlatRun, rule: OriginRule): void 
 
 export function readOriginList<C>(reader: ByteReader, rule: OriginRule, kind: ContentKind<C>): OriginList<C> {
   const list = new OriginList(rule, kind);
+  list.addCopies(readCopies(reader));
   const actorCount = reader.count("the number of actors", 1);
   let previous: Actor | null = null;
   for (let i = 0; i < actorCount; i++) {

@@ -14,6 +14,7 @@
 import { compareText } from "../../kit/text.ts";
 import type { Actor, Dot } from "../causal/clock.ts";
 import { agrees, type ContentKind } from "./content.ts";
+import { Copies, type Copy } from "./copies.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import {
   continues,
@@ -51,6 +52,7 @@ export class OriginList<C> {
   #pending: Map<number, OriginRun<C>[]> | null = null;
   /** The largest RGA timestamp of any element in the list. */
   #stampMax = 0;
+  #copies: Copies | null = null;
 
   constructor(rule: OriginRule, kind: ContentKind<C>) {
     this.rule = rule;
@@ -64,6 +66,16 @@ export class OriginList<C> {
 
   get deleted(): DotContext {
     return this.#deleted;
+  }
+
+  /** The elements that a document's undo has inserted as copies of deleted ones. Null if there are none. */
+  get copies(): Copies | null {
+    return this.#copies;
+  }
+
+  /** Records that elements are copies of others. Known records are ignored. */
+  addCopies(copies: readonly Copy[] = []): void {
+    for (const copy of copies) (this.#copies ??= new Copies()).add(copy);
   }
 
   read(): C {
@@ -177,6 +189,10 @@ export class OriginList<C> {
       isLive: true,
       leaf: null,
     };
+    if (op.isCopy) {
+      const source = { actor: op.left!.actor, counter: op.left!.counter - piece.length + 1 };
+      this.addCopies([{ ...op.dot, length: piece.length, source }]);
+    }
     if (this.#isReady(piece)) {
       this.#integrate(piece);
       if (this.#pending?.size) this.#drain();
@@ -227,6 +243,7 @@ export class OriginList<C> {
       }
     }
     if (isChanged) this.#drain();
+    this.addCopies(other.#copies?.toArray());
   }
 
   /** Returns an independent list with the same runs. */
@@ -234,6 +251,7 @@ export class OriginList<C> {
     const list = new OriginList(this.rule, this.kind);
     for (const actor of this.#actors) list.#number(actor);
     list.#deleted.merge(this.#deleted);
+    list.addCopies(this.#copies?.toArray());
     for (const run of this.#tree.toArray()) list.load(this.#cut(run, 0, run.length, run.isLive));
     for (const runs of this.#pending?.values() ?? []) for (const run of runs) list.#addPending(run);
     return list;

@@ -45,6 +45,8 @@ export type ListInsert<C> = {
   readonly right: Dot | null;
   readonly stamp: number;
   readonly content: C;
+  /** True if a document's undo restores deleted elements: the content copies the consecutive dots that end at `left`. */
+  readonly isCopy?: true;
 };
 export type ListDelete = { readonly kind: "delete"; readonly ranges: readonly DotRange[] };
 export type OriginOp<C> = ListInsert<C> | ListDelete;

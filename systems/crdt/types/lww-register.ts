@@ -6,15 +6,22 @@
  * so a slow or backward clock cannot lose a write that has seen the current value. A fast clock would win forever, so
  * validation rejects timestamps more than `aheadUsMax` ahead of the local clock, and `write` refuses to overwrite one.
  */
-import { ByteWriter } from "../../kit/bytes.ts";
+import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
 import { type CrdtType, equalBytes, TYPE_TAG } from "../crdt.ts";
+import { readMarker, writeMarker } from "../extensions.ts";
 import { copyIn, copyOut, validateValue, type ValueCodec } from "../value-codec.ts";
 import { assertWhole, CrdtError, type Violation, violation } from "../violation.ts";
 import { codecName, demandActor, validateCount } from "../arguments.ts";
 
-export type LwwOp<T> = { readonly timeUs: number; readonly actor: Actor; readonly value: T };
+export type LwwOp<T> = {
+  readonly timeUs: number;
+  readonly actor: Actor;
+  readonly value: T;
+  /** True if a document's undo has taken back the register's first write. `value` is then undefined. */
+  readonly isUnset?: true;
+};
 /** The state of a last-writer-wins register. `current` is the winning write, or null until the first write. */
 export type LwwRegister<T> = { current: LwwOp<T> | null };
 
@@ -63,17 +70,10 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
     readState: (reader) => {
       const flag = reader.byte("the presence of a value");
       if (flag > 1) reader.fail(`the presence of a value is ${flag}, expected 0 or 1.`);
-      if (flag === 0) return { current: null };
-      return {
-        current: { timeUs: reader.uint("the time"), actor: reader.name("the actor"), value: codec.read(reader) },
-      };
+      return { current: flag === 0 ? null : readWrite(codec, reader) };
     },
     writeOp: (writer, op) => writeWrite(codec, writer, op),
-    readOp: (reader) => ({
-      timeUs: reader.uint("the time"),
-      actor: reader.name("the actor"),
-      value: codec.read(reader),
-    }),
+    readOp: (reader) => readWrite(codec, reader),
     write: (state, actor, value) => {
       const nowUs = Math.floor(options.nowUs());
       const timeUs = Math.max(nowUs, (state.current?.timeUs ?? -1) + 1);
@@ -89,7 +89,8 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
 }
 
 function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>): Violation | null {
-  const unfit = validateCount(op.actor, op.timeUs, "time", 0) ?? validateValue(options.codec, op.value);
+  const unfit =
+    validateCount(op.actor, op.timeUs, "time", 0) ?? (op.isUnset ? null : validateValue(options.codec, op.value));
   if (unfit !== null) return unfit;
   const { current } = state;
   if (current?.timeUs === op.timeUs && current.actor === op.actor && compareWrites(options.codec, current, op) !== 0)
@@ -106,13 +107,13 @@ function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>
 }
 
 function compareWrites<T>(codec: ValueCodec<T>, a: LwwOp<T>, b: LwwOp<T>): number {
-  return a.timeUs - b.timeUs || compareText(a.actor, b.actor) || compareEncoded(codec, a.value, b.value);
+  return a.timeUs - b.timeUs || compareText(a.actor, b.actor) || compareEncoded(codec, a, b);
 }
 
-function compareEncoded<T>(codec: ValueCodec<T>, a: T, b: T): number {
-  const [left, right] = [a, b].map((value) => {
+function compareEncoded<T>(codec: ValueCodec<T>, a: LwwOp<T>, b: LwwOp<T>): number {
+  const [left, right] = [a, b].map(({ value, isUnset }) => {
     const writer = new ByteWriter();
-    codec.write(writer, value);
+    if (!isUnset) codec.write(writer, value);
     return writer.finish();
   }) as [Uint8Array, Uint8Array];
   if (equalBytes(left, right)) return 0;
@@ -123,7 +124,15 @@ function compareEncoded<T>(codec: ValueCodec<T>, a: T, b: T): number {
 }
 
 function writeWrite<T>(codec: ValueCodec<T>, writer: ByteWriter, op: LwwOp<T>): void {
+  if (op.isUnset) writeMarker(writer, 1);
   writer.uint(op.timeUs);
   writer.name(op.actor);
-  codec.write(writer, op.value);
+  if (!op.isUnset) codec.write(writer, op.value);
+}
+
+function readWrite<T>(codec: ValueCodec<T>, reader: ByteReader): LwwOp<T> {
+  const isUnset = readMarker(reader, "the marker of a write", 1) === 1;
+  const timeUs = reader.uint("the time");
+  const actor = reader.name("the actor");
+  return isUnset ? { timeUs, actor, value: undefined as T, isUnset } : { timeUs, actor, value: codec.read(reader) };
 }

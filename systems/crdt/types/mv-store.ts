@@ -5,29 +5,50 @@
  * A write supersedes the writes that its clock covers, and concurrent writes coexist. Each type reads them in its own
  * way: all values (multi-value register), true if any is true (enable-wins flag), true if all are true (disable-wins
  * flag), or their sum (counter, whose writes supersede nothing).
+ *
+ * A document's undo makes fallback writes, which count only while no ordinary write is live. An undo therefore never
+ * beats a concurrent edit, and the earlier value returns once every concurrent edit has been undone.
  */
-import type { ByteReader } from "../../kit/bytes.ts";
+import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { Clock, type Dot, readDot, truncate, writeDot } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import { type DotStore, defer, readDeferred, settleClock, unsettled } from "../causal/dot-store.ts";
+import { readMarker, writeMarker } from "../extensions.ts";
 import { copyIn, demandValue, validateValue, type ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
 import { isBytes } from "../arguments.ts";
 
-export type MvEntry<T> = { readonly dot: Dot; readonly value: T };
+export type MvEntry<T> = {
+  readonly dot: Dot;
+  readonly value: T;
+  /**
+   * Present in a fallback write, whose `value` is undefined if it unsets a register. In a counter, it identifies the
+   * additions that the write restores. Otherwise it is empty.
+   */
+  readonly fallback?: string;
+};
 /**
  * The live writes of a register, flag or counter. `deferred` covers superseded writes that have not all arrived.
  * Invariant: `entries` is sorted by actor and counter, and `deferred` covers none of them.
  */
 export type MvStore<T> = { readonly entries: MvEntry<T>[]; readonly deferred: Clock };
-export type MvOp<T> = { readonly dot: Dot; readonly supersedes: Clock; readonly value: T };
+export type MvOp<T> = {
+  readonly dot: Dot;
+  readonly supersedes: Clock;
+  readonly value: T;
+  /** Present only if a document's undo made the write. Such a write loses to concurrent ordinary writes. */
+  readonly fallback?: string;
+};
 
 /**
  * Up to this many entries, a merge simply scans them all, which is cheaper than first testing whether the two contexts
  * intersect.
  */
 const FEW = 8;
+/** The markers of a fallback write with a value, and of one without. */
+const FALLBACK = 1;
+const UNSET = 2;
 
 export function mvStore<T>(
   codec: ValueCodec<T>,
@@ -43,15 +64,12 @@ export function mvStore<T>(
     reset,
     dotOf: (op) => op.dot,
     apply: (store, seen, op) => {
-      const value = copyForStore(codec, op.value);
+      const entry = entryOf(codec, op);
       reset(store, op.supersedes);
       defer(store.deferred, op.supersedes, seen);
-      if (!seen.has(op.dot.actor, op.dot.counter)) insert(store, { dot: op.dot, value });
+      if (!seen.has(op.dot.actor, op.dot.counter)) insert(store, entry);
     },
-    deltaOf: (op) => ({
-      entries: [{ dot: op.dot, value: copyForStore(codec, op.value) }],
-      deferred: op.supersedes.copy(),
-    }),
+    deltaOf: (op) => ({ entries: [entryOf(codec, op)], deferred: op.supersedes.copy() }),
     forEachLive: (store, visit) => {
       for (const { dot } of store.entries) visit(dot.actor, dot.counter);
     },
@@ -60,25 +78,57 @@ export function mvStore<T>(
     settle: (store, seen) => settleClock(store.deferred, seen),
     write: (writer, store, seen) => {
       writer.uint(store.entries.length);
-      for (const entry of store.entries) {
-        writeDot(writer, entry.dot);
-        codec.write(writer, entry.value);
-      }
+      for (const entry of store.entries) writeEntry(codec, writer, entry);
       (unsettled(store.deferred, seen) ?? new Clock()).write(writer);
     },
     read: (reader, seen) => read(codec, reader, seen),
-    writeOp: (writer, op) => {
-      writeDot(writer, op.dot);
-      op.supersedes.write(writer);
-      codec.write(writer, op.value);
-    },
+    writeOp: (writer, op) => writeEntry(codec, writer, op, op.supersedes),
     readOp: (reader) => {
+      const marker = readMarker(reader, "the marker of a write", UNSET);
       const dot = readDot(reader);
       const supersedes = Clock.read(reader);
       if (supersedes.get(dot.actor) >= dot.counter) reader.fail("a write supersedes itself.");
+      if (marker !== 0) return { dot, supersedes, ...readFallback(codec, reader, marker) };
       return { dot, supersedes, value: codec.read(reader) };
     },
   };
+}
+
+/** Returns the writes that determine the value of a register or flag: the ordinary ones, or else the fallbacks. */
+export function effectiveEntries<T>({ entries }: MvStore<T>): readonly MvEntry<T>[] {
+  if (entries.every(isOrdinary)) return entries;
+  return entries.some(isOrdinary) ? entries.filter(isOrdinary) : entries.filter((entry) => !isUnset(entry));
+}
+
+function isOrdinary({ fallback }: MvEntry<unknown>): boolean {
+  return fallback === undefined;
+}
+
+function isUnset(entry: MvEntry<unknown>): boolean {
+  return entry.value === undefined && !isOrdinary(entry);
+}
+
+function entryOf<T>(codec: ValueCodec<T>, op: MvOp<T>): MvEntry<T> {
+  const value = isUnset(op) ? op.value : copyForStore(codec, op.value);
+  return op.fallback === undefined ? { dot: op.dot, value } : { dot: op.dot, value, fallback: op.fallback };
+}
+
+function haveSameValue<T>(codec: ValueCodec<T>, a: MvEntry<T>, b: MvEntry<T>): boolean {
+  return isUnset(a) || isUnset(b) ? a.value === b.value : codec.keyOf(a.value) === codec.keyOf(b.value);
+}
+
+/** Encodes a live write, or an operation if `supersedes` is given. */
+function writeEntry<T>(codec: ValueCodec<T>, writer: ByteWriter, entry: MvEntry<T>, supersedes?: Clock): void {
+  if (!isOrdinary(entry)) writeMarker(writer, isUnset(entry) ? UNSET : FALLBACK);
+  writeDot(writer, entry.dot);
+  supersedes?.write(writer);
+  if (!isOrdinary(entry)) writer.text(entry.fallback!);
+  if (!isUnset(entry)) codec.write(writer, entry.value);
+}
+
+function readFallback<T>(codec: ValueCodec<T>, reader: ByteReader, marker: number): Omit<MvEntry<T>, "dot"> {
+  const fallback = reader.text("the identity of a fallback");
+  return { fallback, value: marker === UNSET ? (undefined as T) : codec.read(reader) };
 }
 
 /** Returns the clock of the store's live writes. A write or remove that carries this clock replaces them all. */
@@ -154,13 +204,13 @@ function insert<T>(store: MvStore<T>, entry: MvEntry<T>): void {
 }
 
 function validateOp<T>(codec: ValueCodec<T>, store: MvStore<T>, seen: DotContext, op: MvOp<T>): Violation | null {
-  const unfit = validateValue(codec, op.value);
+  const unfit = isUnset(op) ? null : validateValue(codec, op.value);
   if (unfit !== null) return unfit;
   if (op.supersedes.get(op.dot.actor) >= op.dot.counter) {
     return violation("inconsistent", `the write ${op.dot.counter} of "${op.dot.actor}" supersedes itself.`);
   }
   const known = find(store.entries, op.dot);
-  if (known !== undefined && codec.keyOf(known.value) !== codec.keyOf(op.value)) return doubleSpent(op.dot);
+  if (known !== undefined && !haveSameValue(codec, known, op)) return doubleSpent(op.dot);
   for (const dot of op.supersedes.entries) {
     if (!seen.has(dot.actor, dot.counter)) {
       return violation("missing-dots", `the write supersedes ${dot.counter} of "${dot.actor}", which has not arrived.`);
@@ -172,7 +222,7 @@ function validateOp<T>(codec: ValueCodec<T>, store: MvStore<T>, seen: DotContext
 function validateJoin<T>(codec: ValueCodec<T>, store: MvStore<T>, other: MvStore<T>): Violation | null {
   for (const entry of other.entries) {
     const known = find(store.entries, entry.dot);
-    if (known !== undefined && codec.keyOf(known.value) !== codec.keyOf(entry.value)) return doubleSpent(entry.dot);
+    if (known !== undefined && !haveSameValue(codec, known, entry)) return doubleSpent(entry.dot);
   }
   return null;
 }
@@ -185,12 +235,13 @@ function read<T>(codec: ValueCodec<T>, reader: ByteReader, seen: DotContext): Mv
   const entries: MvEntry<T>[] = [];
   const count = reader.count("the number of values", 3);
   for (let i = 0; i < count; i++) {
+    const marker = readMarker(reader, "the marker of a write", UNSET);
     const dot = readDot(reader);
     if (!seen.has(dot.actor, dot.counter))
       reader.fail(`the live dot ${dot.counter} of "${dot.actor}" is not in the context.`);
     if (i > 0 && compareDots(entries[i - 1]!.dot, dot) >= 0)
       reader.fail("the values are not in the order of their dots.");
-    entries.push({ dot, value: codec.read(reader) });
+    entries.push(marker === 0 ? { dot, value: codec.read(reader) } : { dot, ...readFallback(codec, reader, marker) });
   }
   const deferred = readDeferred(reader, seen);
   for (const { dot } of entries) {

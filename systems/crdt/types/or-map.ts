@@ -31,6 +31,7 @@ import {
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
+import { readMarker, writeMarker } from "../extensions.ts";
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
 import { codecName } from "../arguments.ts";
 
@@ -45,7 +46,13 @@ export type CrdtMap<K, T> = Causal<MapStore<K, T>>;
 export type MapOp<K, O> =
   | { readonly kind: "update"; readonly key: K; readonly op: O }
   | { readonly kind: "touch"; readonly key: K; readonly dot: Dot }
-  | { readonly kind: "remove"; readonly clock: Clock; readonly keys: readonly K[] };
+  | {
+      readonly kind: "remove";
+      readonly clock: Clock;
+      readonly keys: readonly K[];
+      /** Present if a document erases the key. The dot only enters the causal context, where undo histories look for it. */
+      readonly erasure?: Dot;
+    };
 
 export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
   /** The map's dot store. Pass it to `crdtMap` to nest such maps in another map. */
@@ -89,9 +96,15 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
     const live = [...map.entries].filter(([, entry]) => !entry.updates.isEmpty);
     return live.sort((a, b) => compareKeys(a[0], b[0])).map(([, entry]) => copyOut(codec, entry.key));
   };
+  const type = causal(store);
   return {
-    ...causal(store),
+    ...type,
     store,
+    apply: (state, op) => {
+      type.apply(state, op);
+      const erasure = erasureOf(op);
+      if (erasure !== undefined) state.seen.add(erasure.actor, erasure.counter);
+    },
     update: (map, key, prepare) => {
       const value = map.entries.get(codec.keyOf(key))?.value ?? nested.create();
       const op = prepare(value);
@@ -121,6 +134,12 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
       return { value: keys(state.store), removes: seen, seen, subject: WHOLE };
     },
   };
+}
+
+/** Returns the erasure of the operation's innermost remove, if it has one. */
+function erasureOf(op: MapOp<unknown, unknown> | null): Dot | undefined {
+  if (op?.kind === "update") return erasureOf(op.op as MapOp<unknown, unknown>);
+  return op?.kind === "remove" ? op.erasure : undefined;
 }
 
 function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotStore<MapStore<K, T>, MapOp<K, O>> {
@@ -361,6 +380,10 @@ function read<K, T, O>(
 const KINDS = ["update", "touch", "remove"] as const;
 
 function writeOp<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>, writer: ByteWriter, op: MapOp<K, O>): void {
+  if (op.kind === "remove" && op.erasure !== undefined) {
+    writeMarker(writer, op.erasure.counter);
+    writer.name(op.erasure.actor);
+  }
   writer.byte(KINDS.indexOf(op.kind));
   if (op.kind === "remove") {
     op.clock.write(writer);
@@ -374,6 +397,8 @@ function writeOp<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>, writer: 
 }
 
 function readOp<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>, reader: ByteReader): MapOp<K, O> {
+  const counter = readMarker(reader, "the counter of an erasure");
+  const erasure = counter === 0 ? null : { actor: reader.name("the actor of an erasure"), counter };
   const kind = KINDS[reader.byte("the kind of a map operation")];
   if (kind === undefined) reader.fail("the kind of a map operation is not 0, 1 or 2.");
   if (kind === "remove") {
@@ -381,8 +406,9 @@ function readOp<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>, reader: B
     const keys: K[] = [];
     const count = reader.count("the number of removed keys", 1);
     for (let i = 0; i < count; i++) keys.push(codec.read(reader));
-    return { kind, clock, keys };
+    return erasure === null ? { kind, clock, keys } : { kind, clock, keys, erasure };
   }
+  if (erasure !== null) reader.fail("only a remove can erase a key.");
   const key = codec.read(reader);
   return kind === "touch" ? { kind, key, dot: readDot(reader) } : { kind, key, op: nested.readOp(reader) };
 }

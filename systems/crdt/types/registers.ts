@@ -8,7 +8,7 @@ import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { type DotContext, nextDot } from "../causal/dot-context.ts";
 import { type Causal, causal, type DotStore } from "../causal/dot-store.ts";
-import { clockOf, copyForStore, type MvOp, type MvStore, mvStore, readClockOf } from "./mv-store.ts";
+import { clockOf, copyForStore, effectiveEntries, type MvOp, type MvStore, mvStore, readClockOf } from "./mv-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import {
   booleanCodec,
@@ -45,8 +45,9 @@ export type MvRegisterType<T> = CrdtType<MvRegister<T>, MvOp<T>> & {
 export function mvRegister<T>(codec: ValueCodec<T>): MvRegisterType<T> {
   const store = mvStore(codec, { name: `mv-register(${codecName(codec)})`, tag: TYPE_TAG.mvRegister });
   const valuesOf = (values: MvStore<T>): readonly T[] => {
-    if (values.entries.length === 1) return [copyOut(codec, values.entries[0]!.value)];
-    const byKey = new Map(values.entries.map((entry) => [codec.keyOf(entry.value), entry.value]));
+    const entries = effectiveEntries(values);
+    if (entries.length === 1) return [copyOut(codec, entries[0]!.value)];
+    const byKey = new Map(entries.map((entry) => [codec.keyOf(entry.value), entry.value]));
     return [...byKey].sort((a, b) => compareKeys(a[0], b[0])).map(([, value]) => copyOut(codec, value));
   };
   return {
@@ -87,14 +88,14 @@ export type FlagType = CrdtType<Flag, MvOp<boolean>> & {
 
 /** A flag that starts disabled. If an enable and a disable are concurrent, the flag is enabled. */
 export const enableWinsFlag: FlagType = flag("enable-wins-flag", TYPE_TAG.enableWinsFlag, (store) =>
-  store.entries.some((entry) => entry.value),
+  effectiveEntries(store).some((entry) => entry.value),
 );
 
 /** A flag that starts disabled. If an enable and a disable are concurrent, the flag is disabled. */
 export const disableWinsFlag: FlagType = flag(
   "disable-wins-flag",
   TYPE_TAG.disableWinsFlag,
-  (store) => store.entries.length > 0 && store.entries.every((entry) => entry.value),
+  (store) => store.entries.length > 0 && effectiveEntries(store).every((entry) => entry.value),
 );
 
 function flag(name: string, tag: number, isEnabled: (store: MvStore<boolean>) => boolean): FlagType {
@@ -137,5 +138,14 @@ export const counter: CounterType = {
     integerCodec.keyOf(amount);
     return { dot: nextDot(seen, actor), supersedes: new Clock(), value: amount };
   },
-  valueOf: (store) => store.entries.reduce((sum, entry) => sum + entry.value, 0),
+  valueOf: ({ entries }) => {
+    let sum = 0;
+    // If several users delete a counter and undo that, their fallbacks restore the same additions, which count once.
+    const restored = new Set<string>();
+    for (const { value = 0, fallback } of entries) {
+      if (fallback === undefined || !restored.has(fallback)) sum += value;
+      if (fallback !== undefined) restored.add(fallback);
+    }
+    return sum;
+  },
 };

@@ -3,15 +3,16 @@
  * or item, or an item's position. Undo handles all cells in the same way, and uses the ids of a cell's live writes to
  * tell its own writes from those of others.
  */
-import type { Dot } from "../causal/clock.ts";
+import { Clock, type Dot } from "../causal/clock.ts";
 import { tableOf } from "../document/container.ts";
 import type { Place } from "../document/place.ts";
 import type { MovableShape, RegisterShape, SetShape, TableShape } from "../document/shape.ts";
 import { placeAfter } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
-import type { LwwRegister } from "../types/lww-register.ts";
-import type { MvEntry, MvStore } from "../types/mv-store.ts";
+import type { LwwOp, LwwRegister } from "../types/lww-register.ts";
+import { effectiveEntries, type MvEntry, type MvOp, type MvStore } from "../types/mv-store.ts";
 import type { OrSetStore } from "../types/or-set.ts";
+import type { TableOp } from "../types/table.ts";
 
 /**
  * Identifies a cell. For a register, `place` is the register itself. Otherwise it is the container, and `key` selects
@@ -23,22 +24,33 @@ export type CellTarget = {
   readonly key?: unknown;
 };
 
-/** A snapshot of a cell (a register, set member, presence flag or item position), with a function to overwrite it. */
+/** A snapshot of a cell (a register, set member, presence flag or item position), with functions to change it. */
 export type Cell = {
   /** The ids of the cell's live writes. If there are none, it is [""]. */
   readonly writes: readonly string[];
+  /** The ids of the live writes that are fallbacks and have the cell's value. */
+  readonly fallbacks: readonly string[];
   readonly value: unknown;
+  isEqual(a: unknown, b: unknown): boolean;
   /** Returns the value that the cell would have without the given writes. At least one other write must remain. */
   valueWithout(writes: ReadonlySet<string>): unknown;
   /**
-   * Sets the cell to `value`. Returns true if that changes its visible value, ignoring whether an enclosing container
-   * is hidden. Returns null if no operation can write that value.
+   * Sets the cell to `value`, as a fallback if the cell has such writes. Returns true if that changes its visible value,
+   * ignoring whether an enclosing container is hidden. Returns null if the document's format cannot write that value.
    */
-  write(value: unknown): boolean | null;
+  write(value: unknown, options: { readonly isFallback: boolean }): boolean | null;
+  /**
+   * Replaces this user's live write by `value`, and keeps the concurrent writes of others. Returns false if that needs
+   * no operation, or the document's format has none. It is absent if the cell holds only one write at a time.
+   */
+  replaceOwn?(value: unknown, options: { readonly isFallback: boolean }): boolean;
 };
 
+/** Makes a multi-value write. It supersedes the writes in `clock`, or all of them if `clock` is omitted. */
+type MvWrite = (value: unknown, isFallback: boolean, clock?: Clock) => void;
+
 export function cellOf({ aspect, place, key }: CellTarget): Cell {
-  if (aspect === "register") return registerCell(place);
+  if (aspect === "register") return (place.shape as RegisterShape).readAll === null ? lwwCell(place) : mvCell(place);
   if (aspect === "member") return memberCell(place, key);
   return aspect === "presence" ? presenceCell(place, key as string) : slotCell(place, key as string);
 }
@@ -47,22 +59,57 @@ export function nameOf({ actor, counter }: Dot): string {
   return `${counter}@${actor}`;
 }
 
-function registerCell(place: Place): Cell {
+/** Returns a clock that covers everything that this user has written in the causal type around `place`. */
+export function ownClockOf(place: Place): Clock {
+  return Clock.of([{ actor: place.actor, counter: place.seen().max(place.actor) }]);
+}
+
+function lwwCell(place: Place): Cell {
+  const { read, write, isEqual } = place.shape as RegisterShape;
+  const { current } = place.get<LwwRegister<unknown>>();
+  const value = read({ current });
+  return {
+    writes: namesOf(current === null ? [] : [{ actor: current.actor, counter: current.timeUs }]),
+    fallbacks: [],
+    value,
+    isEqual,
+    valueWithout: () => value,
+    write: (next) => {
+      if (isEqual(value, next)) return false;
+      if (next !== undefined) place.emit(write(place, next));
+      else if (place.format === 1) return null;
+      else place.emit({ ...(write(place, value) as LwwOp<unknown>), value: undefined, isUnset: true });
+      return true;
+    },
+  };
+}
+
+function mvCell(place: Place): Cell {
   const shape = place.shape as RegisterShape;
-  const state = place.get<MvStore<unknown> & LwwRegister<unknown>>();
-  const dots = shape.readAll === null ? lwwDots(state) : state.entries.map(({ dot }) => dot);
+  const store = snapshotOf(place.get<MvStore<unknown>>().entries);
   // In a map, a register or flag without any write is an absent key, so its value is undefined.
   const isInMap = place.parent!.shape.kind === "map";
-  const value = isInMap && dots.length === 0 ? undefined : shape.read(state);
+  const value = isInMap && store.entries.length === 0 ? undefined : shape.read(store);
+  const write: MvWrite = (next, isFallback, clock) =>
+    place.emit(amended(shape.write(place, next) as MvOp<unknown>, isFallback, clock));
   return {
-    writes: namesOf(dots),
+    writes: namesOf(store.entries.map(({ dot }) => dot)),
+    fallbacks: fallbacksOf(store, (other) => shape.isEqual(other, value)),
     value,
-    valueWithout: (writes) => shape.read({ ...state, entries: without(state.entries, writes) }),
-    write: (next) => {
+    isEqual: shape.isEqual,
+    valueWithout: (writes) => shape.read(without(store, writes)),
+    write: (next, { isFallback }) => {
       if (shape.isEqual(value, next)) return false;
-      if (next !== undefined) place.emit(shape.write(place, next));
+      if (next !== undefined) write(next, isFallback);
       else if (isInMap) place.removeFromMap();
-      else return null;
+      else if (place.format === 1) return null;
+      else write(undefined, true);
+      return true;
+    },
+    replaceOwn: (next, { isFallback }) => {
+      if (next === undefined && isInMap) place.removeFromMap(ownClockOf(place));
+      else if (next === undefined && place.format === 1) return false;
+      else write(next, isFallback || next === undefined, ownWriteOf(store, place));
       return true;
     },
   };
@@ -74,28 +121,45 @@ function memberCell(place: Place, member: unknown): Cell {
   const value = entry !== undefined;
   return {
     writes: namesOf(entry?.adds.entries ?? []),
+    fallbacks: [],
     value,
+    isEqual: Object.is,
     valueWithout: () => true,
     write: (next) => {
       if (next === value) return false;
       place.emit(next ? type.add(place.seen(), place.actor, member) : type.remove(place.get(), member));
       return true;
     },
+    replaceOwn: (next) => {
+      if (!next) place.emit({ kind: "remove", clock: ownClockOf(place), values: [member] });
+      return !next;
+    },
   };
 }
 
 function presenceCell(place: Place, key: string): Cell {
   const { type } = place.shape as TableShape | MovableShape;
-  const entries = tableOf(place.get()).get(place.nameOf(key))?.presence.store.entries ?? [];
+  const store = snapshotOf(tableOf(place.get()).get(place.nameOf(key))?.presence.store.entries ?? []);
   const value = type.get(place.get<never>(), key) !== undefined;
+  const write: MvWrite = (next, isFallback, clock) => {
+    const show = "add" in type ? type.add : type.restore;
+    const edit = (next ? show : type.remove)(place.get<never>(), place.actor, key) as TableOp<unknown, unknown>;
+    place.emit({ ...edit, op: amended(edit.op as MvOp<unknown>, isFallback, clock) });
+  };
   return {
-    writes: namesOf(entries.map(({ dot }) => dot)),
+    writes: namesOf(store.entries.map(({ dot }) => dot)),
+    fallbacks: fallbacksOf(store, (other) => other === value),
     value,
-    valueWithout: (writes) => without(entries, writes).every((entry) => entry.value),
-    write: (next) => {
-      if (next === value) return false;
-      const show = "add" in type ? type.add : type.restore;
-      place.emit((next ? show : type.remove)(place.get<never>(), place.actor, key));
+    isEqual: Object.is,
+    valueWithout: (writes) => effectiveEntries(without(store, writes)).every((entry) => entry.value),
+    write: (next, { isFallback }) => {
+      if (next !== value) write(next, isFallback);
+      return next !== value;
+    },
+    replaceOwn: (next, { isFallback }) => {
+      // Format 1 has no fallbacks, and an ordinary delete would hide the key that another user has added too.
+      if (!next && place.format === 1) return false;
+      write(next, isFallback, ownWriteOf(store, place));
       return true;
     },
   };
@@ -107,7 +171,9 @@ function slotCell(place: Place, id: string): Cell {
   const { dot } = list().slotOf(id)!;
   return {
     writes: [nameOf(dot)],
+    fallbacks: [],
     value: dot,
+    isEqual: Object.is,
     valueWithout: () => dot,
     write: (slot) => {
       const position = list().positionOf(id);
@@ -117,14 +183,27 @@ function slotCell(place: Place, id: string): Cell {
   };
 }
 
-function lwwDots({ current }: LwwRegister<unknown>): Dot[] {
-  return current === null ? [] : [{ actor: current.actor, counter: current.timeUs }];
+function amended(op: MvOp<unknown>, isFallback: boolean, supersedes: Clock = op.supersedes): MvOp<unknown> {
+  return isFallback ? { ...op, supersedes, fallback: "" } : { ...op, supersedes };
+}
+
+function ownWriteOf({ entries }: MvStore<unknown>, { actor }: Place): Clock {
+  return Clock.of(entries.flatMap(({ dot }) => (dot.actor === actor ? [dot] : [])));
+}
+
+function fallbacksOf({ entries }: MvStore<unknown>, holds: (value: unknown) => boolean): string[] {
+  return entries.flatMap(({ dot, value, fallback }) => (fallback !== undefined && holds(value) ? [nameOf(dot)] : []));
 }
 
 function namesOf(dots: readonly Dot[]): string[] {
   return dots.length === 0 ? [""] : dots.map(nameOf);
 }
 
-function without<T>(entries: readonly MvEntry<T>[], writes: ReadonlySet<string>): MvEntry<T>[] {
-  return entries.filter(({ dot }) => !writes.has(nameOf(dot)));
+/** Returns a store with a copy of the entries, because later operations change the array in place. */
+function snapshotOf<T>(entries: readonly MvEntry<T>[]): MvStore<T> {
+  return { entries: [...entries], deferred: new Clock() };
+}
+
+function without<T>({ entries }: MvStore<T>, writes: ReadonlySet<string>): MvStore<T> {
+  return snapshotOf(entries.filter(({ dot }) => !writes.has(nameOf(dot))));
 }

@@ -1,48 +1,69 @@
 /** Reverts an undo step by making ordinary operations, so that any peer can receive the undo like any other edit. */
+import { checksumOf } from "../document/erasure.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
-import { type Content, type CounterShape, type ListShape, type MapShape, plainOf } from "../document/shape.ts";
+import type { Content, CounterShape, ListShape, MapShape, RegisterShape } from "../document/shape.ts";
+import { plainOf } from "../document/shape.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import type { DotRange } from "../lists/origin-run.ts";
 import { gCounter } from "../types/counters.ts";
 import type { MvOp } from "../types/mv-store.ts";
-import { cellOf, nameOf } from "./cell.ts";
+import { type Cell, cellOf, nameOf, ownClockOf } from "./cell.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Renaming, Step } from "./step.ts";
-import { isCreatedBy, liveSum } from "./step.ts";
+import { isCreatedBy, liveSum, partOf } from "./step.ts";
 
 /**
- * The result of reverting one part of a step: whether its value changed, or the reason why its type cannot be reverted.
+ * The result of reverting one part of a step: whether that counts as an undo, or the reason why its type cannot be
+ * reverted. It counts if the value changed, or if this user's share of an edit that several users made was taken back.
+ * An obstacle that `isPartial` lets the rest of the step be undone.
  */
-type Outcome = boolean | { readonly obstacle: string };
+type Outcome = boolean | Obstacle;
+type Obstacle = { readonly obstacle: string; readonly isPartial?: boolean };
 /**
  * The context for reverting one entry of an undo step: its `place` in the document's draft, its key `part` in the step,
  * and the list that collects renamed dots.
  */
-type Site = { readonly place: Place; readonly part: string; readonly renamings: Renaming[] };
+type Site = {
+  readonly step: Step;
+  readonly place: Place;
+  readonly part: string;
+  readonly renamings: Renaming[];
+  /** True for an undo in format 2, whose writes are fallbacks. A redo repeats an edit, so its writes are ordinary. */
+  readonly isFallback: boolean;
+};
 
 /**
- * Makes the operations that undo `step`. `isVisible` in the result is true if the document's `read()` value changed. It
- * must be called inside an update, because it throws TypeError for an irreversible edit only after changing the other
- * parts. Hidden values are reverted too, or restoring them later would bring the step's edits back.
+ * Makes the operations that revert `step`. `isEffective` in the result is false if the history should go on to the next
+ * step. It must be called inside an update, because it throws TypeError for an irreversible edit only after changing
+ * the other parts. Hidden values are reverted too, or restoring them later would bring the step's edits back.
  */
-export function revert(step: Step, root: Place): { readonly isVisible: boolean; readonly renamings: Renaming[] } {
+export function revert(
+  step: Step,
+  root: Place,
+  direction: "undo" | "redo",
+): { readonly isEffective: boolean; readonly renamings: Renaming[] } {
   const renamings: Renaming[] = [];
-  const obstacles: { readonly place: Place; readonly obstacle: string }[] = [];
-  let isVisible = false;
+  const obstacles: (Obstacle & { readonly place: Place })[] = [];
+  const isFallback = direction === "undo" && root.format === 2;
+  let isEffective = false;
   // Revert the presence of map keys last, and inner keys before outer ones, because a key is removed only if its value
   // has become empty.
   const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
   const entries = [...step].sort(([, a], [, b]) => Math.sign(depthOf(b) - depthOf(a)) || 0);
   for (const [part, entry] of entries) {
     const place = entry.place.within(root);
-    const outcome = revertEntry(entry, { place, part, renamings });
+    const isErased = partOf({ ...entry, place }) !== part;
+    if (isErased) continue;
+    const outcome = revertEntry(entry, { step, place, part, renamings, isFallback });
     if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
-    else if (outcome && place.isShown()) isVisible = true;
+    else if (outcome && place.isShown()) isEffective = true;
   }
   // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
   // normally hidden now, but a peer may have kept it visible.
-  const blocked = obstacles.find(({ place }) => place.isShown() && !isCreatedBy(step, place));
-  if (blocked === undefined) return { isVisible, renamings };
+  const blocked = obstacles.find(
+    ({ place, isPartial }) => !(isPartial && isEffective) && place.isShown() && !isCreatedBy(step, place),
+  );
+  if (blocked === undefined) return { isEffective, renamings };
   throw new TypeError(
     `The edit of ${JSON.stringify(blocked.place.names())} cannot be undone, because ${blocked.obstacle}. ` +
       "The document is unchanged, and the history has dropped this step. Give such edits an origin that it ignores.",
@@ -71,47 +92,93 @@ function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }
       const start = range.counter - piece.counter;
       const last = { actor: range.actor, counter: range.counter + range.length - 1 };
       const op = list().prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
-      place.emit(op);
+      place.emit(place.format === 1 ? op : { ...op, isCopy: true });
       renamings.push({ part, range, counter: op.dot.counter });
     }
   }
   return ranges.length > 0 || deleted.length > 0;
 }
 
-function revertCell(entry: CellEntry, { place, part, renamings }: Site): Outcome {
+function revertCell(entry: CellEntry, site: Site): Outcome {
+  const { place, part, renamings, isFallback } = site;
   const target = { aspect: entry.aspect, place, key: entry.key };
   const cell = cellOf(target);
-  const others = cell.writes.filter((name) => !entry.own.has(name));
-  if (others.length === cell.writes.length) return false;
-  const hasChanged = cell.write(others.length === 0 ? entry.value : cell.valueWithout(entry.own));
-  if (hasChanged === null) return { obstacle: `the type ${(place.shape as { name: string }).name} cannot be unset` };
-  if (others.length === 0) renamings.push({ part, from: entry.replaced, to: cellOf(target).writes });
-  return hasChanged;
+  // Fallbacks with one value count as one write, because their users have restored the same earlier write.
+  const own = cell.fallbacks.some((name) => entry.own.has(name))
+    ? new Set([...entry.own, ...cell.fallbacks])
+    : entry.own;
+  const others = cell.writes.filter((name) => !own.has(name));
+  if (others.length === cell.writes.length) return isFallback && wasAlsoMadeByPeer(entry, cell, place);
+  const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
+  if (outcome === null) {
+    const obstacle = `the type ${(place.shape as RegisterShape).name} cannot be unset without the option { format: 2 }`;
+    return { obstacle, isPartial: true };
+  }
+  if (others.length === 0 || isReplaceable(entry, cell, place))
+    renamings.push({ part, from: entry.replaced, to: cellOf(target).writes.filter((name) => !others.includes(name)) });
+  return outcome;
 }
 
-function revertCounter(entry: CounterEntry, { place, part, renamings }: Site): Outcome {
+/** Takes back this user's write of a cell that also holds concurrent writes of others. */
+function withdraw(entry: CellEntry, cell: Cell, site: Site): boolean | null {
+  if (!isReplaceable(entry, cell, site.place) || !cell.replaceOwn!(entry.value, site))
+    return cell.write(cell.valueWithout(entry.own), site);
+  return !cell.isEqual(entry.written, entry.value);
+}
+
+/**
+ * True if the earlier value can take the place of this user's write without competing with other users' values. Format
+ * 1 has no fallbacks, so there the others must have made the same edit, or undone it.
+ */
+function isReplaceable({ own, value, written }: CellEntry, cell: Cell, { format }: Place): boolean {
+  return format === 2 || [value, written].some((each) => cell.isEqual(each, cell.valueWithout(own)));
+}
+
+/**
+ * True if another user seems to have made the step's edit too, and perhaps undone it, in a cell that keeps no trace of
+ * concurrent edits: a last-writer-wins register, or a removed member or map key. Nothing is left to revert then, but
+ * skipping the step would undo an earlier edit by surprise.
+ */
+function wasAlsoMadeByPeer({ aspect, own, value, written }: CellEntry, cell: Cell, place: Place): boolean {
+  const keepsNoTrace = aspect === "register" ? own.has("") || !cell.replaceOwn : aspect === "member" && own.has("");
+  const isPeers = cell.writes.every((name) => name !== "" && !name.endsWith(`@${place.actor}`));
+  if (!keepsNoTrace || !isPeers || cell.isEqual(value, written)) return false;
+  return cell.isEqual(cell.value, value) || cell.isEqual(cell.value, written);
+}
+
+function revertCounter(entry: CounterEntry, { step, place, part, renamings, isFallback }: Site): Outcome {
   const { name, add } = place.shape as CounterShape;
   if (name === gCounter.name) return { obstacle: `the type ${name} cannot be lowered` };
   const amount = entry.amount - liveSum(entry, place);
+  const { removed } = entry;
+  const wasPresent = (step.get(partOf({ aspect: "key", place })) as KeyEntry | undefined)?.wasPresent;
   // Restored additions need a new dot even if they sum to 0, so that earlier undo steps can still refer to them.
-  if (amount === 0 && entry.erased.length === 0) return false;
+  if (amount === 0 && (removed.length === 0 || !wasPresent)) return false;
   const before = isPresent(place);
-  const op = add(place, amount);
-  place.emit(op);
-  if (entry.erased.length > 0) renamings.push({ part, from: entry.erased, to: [nameOf((op as MvOp<number>).dot)] });
+  const op = add(place, amount) as MvOp<number>;
+  const isRestore = isFallback && removed.length > 0;
+  place.emit(isRestore ? { ...op, fallback: `${checksumOf(removed).toString(36)} ${amount}` } : op);
+  if (removed.length > 0) renamings.push({ part, from: removed, to: [nameOf(op.dot)] });
   return amount !== 0 || !before;
 }
 
 function revertKey({ wasPresent }: KeyEntry, { place }: Site): Outcome {
   if (isPresent(place) === wasPresent) return false;
+  const map = place.parent!;
+  const { type } = map.shape as MapShape;
   if (wasPresent) {
-    const map = place.parent!;
-    map.emit((map.shape as MapShape).type.touch(map.seen(), map.actor, place.key));
+    map.emit(type.touch(map.seen(), map.actor, place.key));
     return true;
   }
   const value = plainOf(place.shape, place.get());
   const isEmpty = typeof value === "number" ? value === 0 : Object.keys(value as object).length === 0;
   if (isEmpty) place.removeFromMap();
+  else {
+    // Withdraw this user's share in the key, so that it disappears once the other users have undone their edits too.
+    let hasOwnWrites = false;
+    type.store.nested!.forEachLive(place.get(), (actor) => (hasOwnWrites ||= actor === place.actor));
+    if (!hasOwnWrites) place.removeFromMap(ownClockOf(place));
+  }
   return isEmpty;
 }
 

@@ -2,7 +2,9 @@
  * One step of an undo history. For each part of the document that its updates touched, it records how to revert that
  * part. It keeps only the net effect, so an undo never restores a value from the middle of the step.
  */
+import type { Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
+import { generationsOf } from "../document/erasure.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
 import type { AnyMap, Content, CounterShape, ListOp, ListShape, ListState, MapShape } from "../document/shape.ts";
@@ -13,6 +15,7 @@ import type { MvOp, MvStore } from "../types/mv-store.ts";
 import type { MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp } from "../types/record.ts";
+import { isErasure } from "../types/table.ts";
 import { type CellTarget, cellOf, nameOf } from "./cell.ts";
 
 export type ListEntry = {
@@ -23,11 +26,13 @@ export type ListEntry = {
   readonly deleted: (DotRange & { readonly content: Content })[];
 };
 export type CellEntry = CellTarget & {
-  /** The cell's value before the step. `replaced` has the ids of the writes that it held then. */
-  readonly value: unknown;
+  /** The ids of the writes from before the step that it replaced, and in `value` the value that they gave the cell. */
   readonly replaced: readonly string[];
+  readonly value: unknown;
+  /** The value that this step's writes give the cell. */
+  readonly written: unknown;
   /** The ids of the writes that this step left in the cell, and of later writes with which an undo restored them. */
-  own: Set<string>;
+  readonly own: Set<string>;
   /** True if this entry is for the presence of a key or item that was absent before the step. */
   readonly isCreation: boolean;
 };
@@ -38,19 +43,19 @@ export type CounterEntry = {
   amount: number;
   /**
    * The step's individual additions to a `counter`, each with the ids of its writes. An undo skips an addition that a
-   * peer has already erased by removing the counter's key.
+   * peer has already removed with the counter's key.
    */
   parts: { readonly amount: number; readonly own: Set<string> }[];
-  /** The ids of the additions that this step erased by removing the counter's map key. */
-  readonly erased: string[];
+  /** The ids of the additions that this step removed with the counter's map key. */
+  readonly removed: string[];
 };
 /** Records whether a map's key was present before the undo step. `place` is the place of that key's value. */
 export type KeyEntry = { readonly aspect: "key"; readonly place: Place; readonly wasPresent: boolean };
 export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
 
 /**
- * An undo step: one entry for each part of the document that it changed. The map's keys encode the part's aspect and
- * path, so they are the same in all steps.
+ * An undo step: one entry for each part of the document that it changed. The map's keys come from `partOf`, so they are
+ * the same in all steps.
  */
 export type Step = Map<string, Entry>;
 
@@ -105,7 +110,7 @@ export function rename(step: Step, renaming: Renaming, actor: string): void {
     for (let i = 0; i < bounds.length; i += 2)
       entry.inserted.addRange(actor, bounds[i]! + shift, bounds[i + 1]! + shift);
   }
-  if (entry === undefined || !("from" in renaming)) return;
+  if (entry === undefined || !("from" in renaming) || renaming.from.length === 0) return;
   const { from, to } = renaming;
   const isRestored = (own: Set<string>): boolean =>
     entry.aspect === "counter" ? from.some((name) => own.has(name)) : from.every((name) => own.has(name));
@@ -128,13 +133,15 @@ export function liveSum({ parts }: CounterEntry, place: Place): number {
 }
 
 function recordItem(step: Step, place: Place, { kind, key, op }: MovableOp<unknown>): () => void {
+  if (isErasure({ kind, op })) return NOTHING;
   if (kind === "update") return record(step, place.at(key), op);
   const isMove = kind === "place" && place.get<MovableList<unknown>>().slotOf(key) !== undefined;
   return recordCell(step, { aspect: isMove ? "slot" : "presence", place, key });
 }
 
 function recordKey(step: Step, place: Place, op: MapOp<unknown, unknown>): () => void {
-  if (op.kind === "remove") return all(op.keys.map((key) => recordErasure(step, place.at(key))));
+  if (op.kind === "remove")
+    return op.erasure ? NOTHING : all(op.keys.map((key) => recordRemoval(step, place.at(key), op.clock)));
   const value = place.at(op.key);
   const isPresent = (place.shape as MapShape).type.get(place.get(), op.key) !== undefined;
   if (!isPresent) recordPresence(step, value, false);
@@ -142,21 +149,24 @@ function recordKey(step: Step, place: Place, op: MapOp<unknown, unknown>): () =>
 }
 
 /**
- * Records the removal of a map's key. A map erases a removed value instead of hiding it, so the step saves every part
- * of that value.
+ * Records the removal of a map's key. A map drops a removed value instead of hiding it, so the step saves every part
+ * of that value. The removal affects only the writes that `clock` covers.
  */
-function recordErasure(step: Step, place: Place): () => void {
-  const { shape } = place;
+function recordRemoval(step: Step, place: Place, clock: Clock): () => void {
+  const { shape, parent } = place;
+  const { updates } = parent!.get<AnyMap>().entries.get(parent!.nameOf(place.key))!;
+  if (!updates.some((actor, counter) => clock.has(actor, counter))) return NOTHING;
   recordPresence(step, place, true);
   if (shape.kind === "map")
-    return all(shape.type.keys(place.get<AnyMap>()).map((key) => recordErasure(step, place.at(key))));
+    return all(shape.type.keys(place.get<AnyMap>()).map((key) => recordRemoval(step, place.at(key), clock)));
   if (shape.kind === "set")
     return all(shape.type.values(place.get()).map((key) => recordCell(step, { aspect: "member", place, key })));
   if (shape.kind !== "counter") return recordCell(step, { aspect: "register", place });
   const entry = counterEntry(step, place);
-  entry.amount += shape.read(place.get()) - liveSum(entry, place);
+  const entries = place.get<MvStore<number>>().entries.filter(({ dot }) => clock.has(dot.actor, dot.counter));
+  entry.amount += shape.read({ entries }) - liveSum(entry, place);
   entry.parts = [];
-  for (const { dot } of place.get<MvStore<number>>().entries) entry.erased.push(nameOf(dot));
+  for (const { dot } of entries) entry.removed.push(nameOf(dot));
   return NOTHING;
 }
 
@@ -169,17 +179,28 @@ function recordPresence(step: Step, place: Place, wasPresent: boolean): void {
 }
 
 function recordCell(step: Step, target: CellTarget): () => void {
-  const { value, writes } = cellOf(target);
+  const before = cellOf(target);
+  const { writes } = before;
   const part = partOf(target);
   const earlier = step.get(part) as CellEntry | undefined;
   // If a peer has written the cell since this step's earlier write, start a new entry, so that an undo goes back only
   // to the peer's value.
   const isContinued = earlier !== undefined && writes.every((name) => earlier.own.has(name));
-  const isCreation = earlier?.isCreation ?? (target.aspect === "presence" && value === false);
-  const entry = isContinued ? earlier : { ...target, value, replaced: writes, own: new Set<string>(), isCreation };
-  step.set(part, entry);
+  const isCreation = earlier?.isCreation ?? (target.aspect === "presence" && before.value === false);
   return () => {
-    entry.own = new Set(cellOf(target).writes);
+    const after = cellOf(target);
+    const kept = new Set(after.writes.filter((name) => name !== "" && writes.includes(name)));
+    const added = after.writes.filter((name) => !kept.has(name));
+    const replaced = writes.filter((name) => !kept.has(name));
+    if (added.length === 0 && replaced.length === 0) return;
+    const value = kept.size > 0 && replaced.length > 0 ? before.valueWithout(kept) : before.value;
+    const written = kept.size > 0 && added.length > 0 ? after.valueWithout(kept) : after.value;
+    // An undo that only withdraws a write adds none. It can be redone while the other writes remain, or none does.
+    const own = new Set(added.length > 0 ? added : [...kept, ""]);
+    step.set(
+      part,
+      isContinued ? { ...earlier, own, written } : { ...target, value, replaced, written, own, isCreation },
+    );
   };
 }
 
@@ -221,7 +242,7 @@ function recordList(step: Step, place: Place, op: ListOp): void {
 }
 
 function counterEntry(step: Step, place: Place): CounterEntry {
-  return entryOf<CounterEntry>(step, { aspect: "counter", place, amount: 0, parts: [], erased: [] });
+  return entryOf<CounterEntry>(step, { aspect: "counter", place, amount: 0, parts: [], removed: [] });
 }
 
 /**
@@ -233,8 +254,13 @@ function entryOf<E extends Entry>(step: Step, first: E): E {
   return step.get(part) as E;
 }
 
-function partOf({ aspect, place, key }: Pick<CellTarget, "place" | "key"> & Pick<Entry, "aspect">): string {
-  return JSON.stringify([aspect, place.names(), key === undefined ? null : place.nameOf(key)]);
+/**
+ * Returns the key of a part of the document in an undo step. It encodes the part's aspect, its path and the generations
+ * along that path, so an erasure gives the part a new key.
+ */
+export function partOf({ aspect, place, key }: Pick<CellTarget, "place" | "key"> & Pick<Entry, "aspect">): string {
+  const generations = generationsOf(aspect === "presence" || aspect === "slot" ? place.at(key) : place);
+  return JSON.stringify([aspect, place.names(), key === undefined ? null : place.nameOf(key), generations]);
 }
 
 function all(calls: readonly (() => void)[]): () => void {

@@ -73,8 +73,9 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
 
   /**
    * Undoes the last step, in an update whose origin is this history. It skips steps whose undo no longer changes the
-   * document's value, and returns false if no step does. If the step edited a type that cannot be undone, it throws
-   * TypeError with the type's name, leaves the document unchanged, and drops that step.
+   * document's value, and returns false if no step does. An edit that another user has made too is not skipped: it
+   * disappears when both have undone it. If the step edited a type that cannot be undone, it throws TypeError with the
+   * type's name, leaves the document unchanged, and drops that step.
    */
   undo(): boolean {
     return this.#revertLast(this.#undos, this.#redos);
@@ -118,17 +119,17 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     while (from.length > 0) {
       const step = from.pop()!;
       this.endStep();
-      const isVisible = this.#document.update((root) => {
-        const { isVisible, renamings } = revert(step, root);
+      const isEffective = this.#document.update((root) => {
+        const { isEffective, renamings } = revert(step, root, from === this.#undos ? "undo" : "redo");
         // Apply the renamed dots to all histories now. The update can no longer fail, and its listeners, which may undo
         // again, have not run yet.
         for (const recorder of this.#document.recorders) recorder.rename(renamings, root.actor);
         this.#inverseTo = to;
-        return isVisible;
+        return isEffective;
       }, this);
       // Reset this here too, because an update without operations never commits, so `#stepFor` has not cleared it.
       this.#inverseTo = null;
-      if (isVisible) return true;
+      if (isEffective) return true;
     }
     return false;
   }

@@ -13,6 +13,19 @@ function stepper(document, history) {
   return (edit) => [document.update(edit), history.endStep()][0];
 }
 
+/** Erases a key or an item at any depth, if there is one. */
+function eraseRandomly(editor, random): void {
+  if (!("erase" in editor)) {
+    if (!("read" in editor)) eraseRandomly(random.pick(Object.values(editor)), random);
+    return;
+  }
+  const keys = editor.ids?.() ?? Object.keys(editor.read());
+  if (keys.length === 0) return;
+  const key = random.pick(keys);
+  if (random.below(2) === 0) editor.erase(key);
+  else eraseRandomly((editor.get ?? editor.at)(key), random);
+}
+
 function boards() {
   const [a, b] = pair({ cards: movableList(card) }, ({ cards }) => {
     for (const text of "abc") cards.get(cards.push()).text.push(text);
@@ -24,9 +37,9 @@ function boards() {
 
 test("for one writer, undo and redo revisit each earlier value", () => {
   for (let seed = 0; seed < sweep(72, 6_000); seed++) {
-    const { random, create, edit } = drawHistory(seed, UNDOABLE);
-    const document = create();
-    document.fields.more?.last.set(0);
+    const { random, type, edit } = drawHistory(seed, UNDOABLE);
+    const document = new crdt.CrdtDocument(type, { format: random.pick([1, 2]), random });
+    if (document.format === 1) document.fields.more?.last.set(0);
     const history = new UndoHistory(document);
     const copy = follow(document);
     const values = [canonical(copy)];
@@ -53,11 +66,11 @@ test("for one writer, undo and redo revisit each earlier value", () => {
   }
 }, 600_000);
 
-test("with several writers, undo and redo converge, and their patches are right", () => {
+test("with several writers, undo, redo and erasing converge, and their patches are right", () => {
   for (let seed = 0; seed < sweep(48, 3_000); seed++) {
-    const { random, type, create, edit } = drawHistory(seed, UNDOABLE);
-    const first = create();
-    first.fields.more?.last.set(0);
+    const { random, type, edit } = drawHistory(seed, UNDOABLE);
+    const first = new crdt.CrdtDocument(type, { format: random.pick([1, 2]), random });
+    if (first.format === 1) first.fields.more?.last.set(0);
     const peers = [0, 200, 65_536].map((logBytesMax) => {
       const document = crdt.CrdtDocument.load(type, first.save(), { logBytesMax, random });
       return { document, history: new UndoHistory(document, { stepsMax: 5 }), copy: follow(document) };
@@ -65,7 +78,8 @@ test("with several writers, undo and redo converge, and their patches are right"
     for (let step = 0; step < 50; step++) {
       const { document, history } = random.pick(peers);
       const action = random.pick(["edit", "edit", "edit", "endStep", "undo", "undo", "redo", "sync", "sync"]);
-      if (action === "edit") document.update(edit);
+      if (action === "edit" && first.format === 2 && random.below(5) === 0) eraseRandomly(document.fields, random);
+      else if (action === "edit") document.update(edit);
       else if (action === "sync") sync(document, random.pick(peers).document);
       else history[action]();
     }
@@ -130,16 +144,14 @@ test("undo of a delete restores nested values, with the edits and the move that 
   expect(b.read().cards[1].parts).toEqual(["part"]);
 });
 
-test("undo of a move returns to the old neighbours, unless a peer has moved or deleted the item too", () => {
+test("undo of a move returns to the old neighbours, unless a peer has moved the item too", () => {
   const { b, history, step, ids, texts } = boards();
   step(({ cards }) => cards.move(ids[1], 2));
   b.update(({ cards }) => cards.get(cards.insert(0)).text.push("new"));
   expect([texts()[0], history.undo(), texts()[0]]).toEqual(["new,a,c,b", true, "new,a,b,c"]);
   expect([history.redo(), texts()[0]]).toEqual([true, "new,a,c,b"]);
   b.fields.cards.move(ids[1], 0);
-  step(({ cards }) => cards.delete(ids[2]));
-  b.fields.cards.delete(ids[2]);
-  expect([texts()[0], history.undo(), texts()[0]]).toEqual(["b,new,a", false, "b,new,a"]);
+  expect([texts()[0], history.undo(), texts()[0]]).toEqual(["b,new,a,c", false, "b,new,a,c"]);
 });
 
 test("undo passes over an edit in an item that a peer has deleted, and a restore does not bring it back", () => {
@@ -152,16 +164,16 @@ test("undo passes over an edit in an item that a peer has deleted, and a restore
 });
 
 test.each([
-  ["g-counter", crdt.gCounter, (it) => it.add(1)],
-  ["mv-register(integer)", register, (it) => it.set(1)],
-  ["lww-register(json)", last, (it) => it.set(1)],
-  ["identifier-list(text)", crdt.identifierText, (it) => it.push("a")],
-])("undo refuses a %s by name and changes nothing, except in a new item", (name, type, edit) => {
+  ["g-counter", crdt.gCounter, (it) => it.add(1), "a"],
+  ["mv-register(integer)", register, (it) => it.set(1), ""],
+  ["lww-register(json)", last, (it) => it.set(1), ""],
+  ["identifier-list(text)", crdt.identifierText, (it) => it.push("a"), "a"],
+])("in format 1, undo refuses a %s by name and changes nothing, except in a new item", (name, type, edit, typed) => {
   const [document] = pair({ text: fugueText, field: type, items: movableList(type) });
   const history = new UndoHistory(document);
   const step = stepper(document, history);
   step(({ items }) => edit(items.get(items.push())));
-  step(({ text, field }) => [text.push("a"), edit(field)]);
+  step(({ text, field }) => [text.push(typed), edit(field)]);
   const [saved, value] = [document.save(), document.read()];
   expect(() => history.undo()).toThrow(`The edit of ["field"] cannot be undone, because the type ${name} `);
   expect([document.save(), document.read(), history.canRedo()]).toEqual([saved, value, false]);

@@ -1,0 +1,80 @@
+/**
+ * Erasing keys and items for good. A key or item has a generation, which is 0 at first and rises with each erasure.
+ * Cursors and undo steps remember the generations along their path, and are void once one of them has changed.
+ */
+import { ByteWriter } from "../../kit/bytes.ts";
+import { crc32 } from "../../kit/checksum.ts";
+import { Clock } from "../causal/clock.ts";
+import type { MovableList } from "../lists/movable-state.ts";
+import type { MapOp } from "../types/or-map.ts";
+import type { RecordOp, RecordState } from "../types/record.ts";
+import { type Erasure, generationOf, isErasure, type TableOp } from "../types/table.ts";
+import { type AnyTable, tableOf } from "./container.ts";
+import type { Place } from "./place.ts";
+import type { Shape } from "./shape.ts";
+
+/** Throws TypeError unless the document writes format 2. */
+export function demandErasable({ format }: Place): void {
+  if (format === 1)
+    throw new TypeError(
+      "erase needs a document with the option { format: 2 }. Release 0.10.0 and earlier ones cannot read that format.",
+    );
+}
+
+/** Erases a key or an item of `parent`, which is a table, a movable list or a map. */
+export function erase(parent: Place, key: unknown): void {
+  const generation = generationAt(parent, key) + 1;
+  if (parent.shape.kind !== "map") parent.emit({ kind: "presence", key, generation, op: null } satisfies Erasure);
+  else {
+    const remove = parent.shape.type.remove(parent.get(), key) ?? { kind: "remove", clock: new Clock(), keys: [] };
+    parent.emit({ ...remove, erasure: { actor: erasureActorOf(parent, key), counter: generation } });
+  }
+}
+
+/** Returns the generation of each level on the path to a place, outermost first. A field always has 0. */
+export function generationsOf({ parent, key }: Place): number[] {
+  return parent === null ? [] : [...generationsOf(parent), generationAt(parent, key)];
+}
+
+/**
+ * True if `op` erases something, or edits a value that has been erased. `state` must already contain the operation. A
+ * log of updates can hold erased content only in or before such an operation.
+ */
+export function touchesErased(shape: Shape, state: unknown, op: unknown): boolean {
+  if (shape.kind === "record") {
+    const { field, op: inner } = op as RecordOp;
+    return touchesErased(shape.fields.get(field)!, (state as RecordState)[field], inner);
+  }
+  if (shape.kind === "causal") return touchesErased(shape.inner, null, op);
+  if (shape.kind === "map") {
+    const edit = op as MapOp<unknown, unknown>;
+    return edit.kind === "update" ? touchesErased(shape.inner, null, edit.op) : "erasure" in edit;
+  }
+  if (shape.kind !== "table" && shape.kind !== "movable") return false;
+  const edit = op as TableOp<unknown, unknown>;
+  const entry = tableOf(state).get(shape.kind === "table" ? shape.codec.keyOf(edit.key) : (edit.key as string));
+  if (isErasure(edit) || entry === undefined || generationOf(edit) < generationOf(entry)) return true;
+  return edit.kind === "update" && touchesErased(shape.inner, entry.value, edit.op);
+}
+
+/** Returns a CRC-32 of JSON data, such as a path. */
+export function checksumOf(data: unknown): number {
+  const writer = new ByteWriter();
+  writer.text(JSON.stringify(data));
+  return crc32(writer.finish());
+}
+
+function generationAt(parent: Place, key: unknown): number {
+  const { kind } = parent.shape;
+  if (kind === "table") return generationOf(parent.get<AnyTable>().get(parent.nameOf(key)));
+  if (kind === "movable") return Number(parent.get<MovableList<unknown>>().isErased(key as string));
+  return kind === "map" ? parent.seen().max(erasureActorOf(parent, key)) : 0;
+}
+
+/**
+ * Returns the name under which a map's causal context counts the erasures of a key. A map keeps no entry for an absent
+ * key, and the name does not contain the key. No document's actor begins with "~".
+ */
+function erasureActorOf(map: Place, key: unknown): string {
+  return `~${checksumOf([...map.names(), map.nameOf(key)]).toString(36)}`;
+}

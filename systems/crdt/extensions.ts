@@ -1,0 +1,39 @@
+/**
+ * The markers that extend the encodings of states and operations for documents in format 2, which erase data and record
+ * what an undo has restored.
+ *
+ * A marker is the bytes 0x80 0x00 and a positive number. Those two bytes are not a valid LEB128 number or kind byte, so
+ * a marker can precede either. Data that uses no extension has no marker, and thus the same bytes in both formats. Only
+ * an `ExtendedReader` accepts markers, so standalone types and documents in format 1 refuse them.
+ */
+import { ByteReader, type ByteWriter } from "../kit/bytes.ts";
+
+/** A reader that accepts the markers of format 2. */
+export class ExtendedReader extends ByteReader {
+  readonly #bytes: Uint8Array;
+
+  constructor(bytes: Uint8Array, offset?: number, end?: number) {
+    super(bytes, offset, end);
+    this.#bytes = bytes;
+  }
+
+  get isAtMarker(): boolean {
+    return this.#bytes[this.offset] === 0x80 && this.#bytes[this.offset + 1] === 0;
+  }
+}
+
+/** Writes a marker with the number `value`, or nothing if `value` is 0. */
+export function writeMarker(writer: ByteWriter, value: number): void {
+  if (value === 0) return;
+  writer.u16(0x8000);
+  writer.uint(value);
+}
+
+/** Returns the number of the marker at the reader's offset, or 0 if there is none. `what` names it in errors. */
+export function readMarker(reader: ByteReader, what: string, max: number = Number.MAX_SAFE_INTEGER): number {
+  if (!(reader instanceof ExtendedReader && reader.isAtMarker)) return 0;
+  reader.u16(what);
+  const value = reader.uint(what);
+  if (value === 0 || value > max) reader.fail(`${what} is ${value}, expected 1 to ${max}.`);
+  return value;
+}
