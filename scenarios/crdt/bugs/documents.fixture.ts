@@ -14,7 +14,7 @@ function witness(breaks: string, expected: unknown, script: (board) => unknown):
       notes: crdt.crdtTable(textCodec, fugueText),
       labels: crdtMap(textCodec, crdtMap(textCodec, crdt.mvRegister(crdt.integerCodec).store).store),
     });
-    const a = new crdt.CrdtDocument(type, { random: { uint32: () => 1 } });
+    const a = new crdt.CrdtDocument(type, { format: 2, random: { uint32: () => 1 } });
     a.update(({ title, cards, labels }) => {
       title.push("abcde");
       for (const text of "xyz") cards.get(cards.push()).push(text);
@@ -43,7 +43,7 @@ export const witnessDoc2: Witness = witness("cursor", 2, ({ a }) =>
   a.fields.title.positionOf(a.fields.title.cursorAt(2)),
 );
 
-export const witnessDoc3: Witness = witness("cursor", [1, 1], ({ a, b, sync, history }) => {
+export const witnessDoc3: Witness = witness("cursor", [3, 3], ({ a, b, sync, history }) => {
   const cursor = a.fields.title.cursorAt(3);
   a.fields.title.delete(1, 3);
   history.undo();
