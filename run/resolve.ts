@@ -275,6 +275,7 @@ export function faultOptions(
     ...(clientKinds === undefined ? {} : { clientKinds }),
     ...(spared === undefined ? {} : { spared }),
     ...(faults.favouredKinds && { favouredKinds: faults.favouredKinds }),
+    ...(scenario.hasStrictServers && { hasStrictServers: true }),
     ...(faults.hasActions && { hasActions: true }),
     killsClients: faults.killsClients ?? false,
   };

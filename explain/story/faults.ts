@@ -226,6 +226,7 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
     delayedText(fault),
     isRefusing && `new connections are ${fault.kind === "reset" ? "refused" : "closed before their first byte"}`,
     isSilent && "the connection stays open, and never delivers again",
+    "primary" in fault && fault.primary === "frozen" && "the old primary hangs with its connections open",
     fault.kind === "disk-slow" && fault.minUs !== undefined && `each operation takes at least ${ms(fault.minUs)}`,
     on === "code" && delayUs === 0 && (name === "clock" ? "after a reading of the clock" : `at a goroutine in ${name}`),
     on === "command" && delayUs === 0 && `between the commands ${name.replace(" > ", " and ")}`,

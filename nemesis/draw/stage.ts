@@ -39,6 +39,8 @@ export type GenerateOptions = {
   /** The fault kinds that are drawn for clients. Default: none. */
   readonly clientKinds?: readonly FaultKind[];
   readonly spared?: Spared;
+  /** If true, a failover of Redis may leave the old primary frozen. Default: false. */
+  readonly hasStrictServers?: boolean;
   /** The fault kinds of which most plans get additional faults. Default: none. */
   readonly favouredKinds?: readonly FaultKind[];
   /** If set, faults are drawn from this learned profile of the programs (see fitted.ts), instead of by the swarm. */

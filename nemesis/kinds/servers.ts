@@ -7,10 +7,10 @@ import type { EventKind } from "../../sim/kernel.ts";
 import type { Machine } from "../../sim/machine.ts";
 import type { Random } from "../../sim/random.ts";
 import { type OnHosts, onHosts, rate } from "./fields.ts";
-import type { Executor, RecordsOf } from "./record.ts";
+import type { DrawContext, Executor, RecordsOf } from "./record.ts";
 
 type OfRequests = OnHosts & { readonly perMillion: number };
-type OfPrimary = OnHosts & { readonly primary: "dies" | "demoted" };
+type OfPrimary = OnHosts & { readonly primary: "dies" | "demoted" | "frozen" };
 
 export type ServerFaults = {
   "s3-slow-down": OfRequests;
@@ -95,13 +95,16 @@ const ofRequests = {
 
 const ofPrimary = {
   ...common,
-  effective: "the primary died or was demoted",
+  effective: "the failover began",
   resource: "primary",
   frequency: { perMille: 3_000, minUs: 100_000, maxUs: 5_000_000 },
 } as const;
 
-const primary = (): z.ZodEnum<{ dies: "dies"; demoted: "demoted" }> => z.enum(["dies", "demoted"]);
-const drawPrimary = (random: Random): OfPrimary => ({ primary: random.pick(["dies", "demoted"] as const) });
+const FATES = ["dies", "demoted", "frozen"] as const;
+const primary = (): z.ZodEnum<{ [Fate in OfPrimary["primary"]]: Fate }> => z.enum(FATES);
+const drawPrimary = (random: Random, { hasStrictServers }: DrawContext): OfPrimary => ({
+  primary: random.pick(hasStrictServers ? FATES : FATES.slice(0, 2)),
+});
 
 export const serverKinds: RecordsOf<ServerFaults> = {
   "s3-slow-down": { ...ofRequests, does: "S3 does not act, and responds with 503 `SlowDown`." },
@@ -118,9 +121,9 @@ export const serverKinds: RecordsOf<ServerFaults> = {
   "aws-batch-entry": { ...ofRequests, does: "One entry of a batch of S3 or SQS fails, in a response with status 200." },
   "redis-failover": {
     ...ofPrimary,
-    does: "The replica of Redis becomes the primary, without the writes of the last `lagUs`.",
+    does: "The replica of Redis lags for `lagUs`, and then becomes the primary without the writes of that time.",
     fields: () => ({ ...onHosts, primary: primary(), lagUs: z.int().min(0) }),
-    draw: (random) => ({ ...drawPrimary(random), lagUs: random.logarithmic(LAG_US.min, LAG_US.max) }),
+    draw: (random, context) => ({ ...drawPrimary(random, context), lagUs: random.logarithmic(LAG_US.min, LAG_US.max) }),
     directed: () => ({ primary: "dies", lagUs: LAG_US.max, forUs: 1_000_000 }),
   },
   "redis-switchover": {

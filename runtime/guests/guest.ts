@@ -1,6 +1,7 @@
 /** Defines `guest` and `guestClient`, which run unmodified Node programs on simulated hosts. */
 import { fileURLToPath } from "node:url";
 import { handleOf, offerLazily } from "../../sim/handles.ts";
+import { behavioursOn } from "../../sim/behaviours.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { current } from "../guards/kit.ts";
 import { hostHas } from "./host-behaviour.ts";
@@ -40,7 +41,10 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
   const boot: Program = (host) => {
     const { module, running } = bootGuest(tls ? withTls(host, tls) : host, program, optionsNow(), "service");
     handleOf(host).isExpected = true;
-    const offer = (): void => offerLazily(host, () => exportsOf(module));
+    const offer = (): void => {
+      if (isRedis) connectUntested(module.exports);
+      offerLazily(host, () => exportsOf(module));
+    };
     if (running === undefined) offer();
     else void running.then(offer);
   };
@@ -55,10 +59,21 @@ export function exportsOf({ exports }: { readonly exports: { readonly default?: 
   return Object.keys(exports!).length === 1 ? inner : { ...inner, ...exports };
 }
 
+/** Lets the Redis emulator list what it leaves untested. It exports nothing if it has exited during its start. */
+function connectUntested(exports: unknown): void {
+  const { seedbedUntested = {} } = (exports ?? {}) as { seedbedUntested?: object };
+  Object.assign(seedbedUntested, { report: (what: string) => current()?.leaveOut?.(what) });
+}
+
 function withRedisSettings(options: GuestOptions): GuestOptions {
   const seed = hostHas("followsRedis") ? current()!.stableSeed : undefined;
   const order = seed === undefined ? { SEEDBED_FOLLOWS_REDIS: "false" } : { SEEDBED_ORDER_SEED: seed };
-  return { ...options, env: { ...options.env, ...order, SEEDBED_FOLLOWS_LINUX: String(hostHas("followsLinux")) } };
+  const behaviours = {
+    SEEDBED_FOLLOWS_LINUX: String(hostHas("followsLinux")),
+    SEEDBED_CORRECTS_STORES: String(hostHas("correctsStores")),
+    SEEDBED_IS_STRICT: String(behavioursOn(current()!).hasStrictServers === true),
+  };
+  return { ...options, env: { ...options.env, ...order, ...behaviours } };
 }
 
 /** The function that a guest client exports. It runs one operation and resolves to its outcome. */

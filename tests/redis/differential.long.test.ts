@@ -66,9 +66,20 @@ test.each(Object.entries(DIALOGUES))("%s", (_, dialogue) =>
   }),
 );
 
+// The random commands lack WAIT, because its reply would depend on the timing of a real replica.
+test("WAIT without a replica, with valid and invalid arguments", () =>
+  expectSame(async (connection) => {
+    const answers: Answer[] = [];
+    for (const count of ["0", "1", "-1", "junk"])
+      for (const ms of ["2", "-1", "0.5", "junk"]) answers.push(await connection.ask("wait", count, ms));
+    for (const words of ["multi", "wait 1 0", "exec", "wait 1"])
+      answers.push(await connection.ask(...words.split(" ")));
+    return answers;
+  }));
+
 test("every command is compared, but those that describe the process, its clients or the time", () => {
   const steps = Object.values(DIALOGUES).flatMap((dialogue) => dialogue.split(/; |\n */).map((step) => step.slice(2)));
-  const forms = [...FORMS, ...steps, "quit"].map((form) => form.split(" ").map((word) => word.split("|")));
+  const forms = [...FORMS, ...steps, "quit", "wait"].map((form) => form.split(" ").map((word) => word.split("|")));
   const isUsed = (name: string): boolean =>
     forms.some((form) => name.split("|").every((word, i) => form[i]?.includes(word)));
   const others = [...COMMANDS.keys()].filter((name) => !isUsed(name));

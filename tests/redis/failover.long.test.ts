@@ -37,7 +37,10 @@ async function play(pair: Pair, how: How, seed: number): Promise<string[]> {
   const ends = [blocked!, ...(how === "renamed" ? [] : [client!, queuing!])].map((each) => each.closed());
   for (const each of [sentinel, listener]) void each.closed();
   blocked!.send(["blpop", "nothing", "0"]);
+  answers.push(await client!.ask("wait", "2", "20"));
   await pair.cut();
+  answers.push(await client!.ask("set", "lost", "1"), await client!.ask("wait", "1", "20"));
+  answers.push(await client!.ask("wait", "0", "0"), await client!.ask("wait", "1", "-1"));
   answers.push(...(await playSeed(client!, seed + 1, COMMANDS / 4)));
   await pair.failOver();
   answers.push(...(await Promise.all(ends)));

@@ -1,4 +1,9 @@
-/** The emulator as a process, which begins and heals each fault on its standard input. */
+/** The emulator as a process. Each line of its standard input begins a fault, and an empty line heals that fault. */
+import { createInterface } from "node:readline";
 import { seedbedFaults } from "../../servers/redis/emulator/server.ts";
 
-process.stdin.on("data", (text) => seedbedFaults!.begin(JSON.parse(String(text)), () => {})?.());
+let heal: (() => void) | undefined;
+createInterface(process.stdin).on("line", (line) => {
+  if (line === "") heal?.();
+  else heal = seedbedFaults!.begin(JSON.parse(line), () => console.log("The fault begins."));
+});

@@ -92,15 +92,16 @@ export async function emulatedPair(how: How): Promise<Pair> {
     ["runtime/boot.mjs", "tests/redis/faulty-emulator.ts", ...flags],
     /listens on/,
   );
-  let lagUs = 0;
   return {
     host,
     ports: { name, first: name + 1, second: name + 2, sentinel: name + 20_000 },
     cut: async () => {
-      lagUs = Number.MAX_SAFE_INTEGER;
+      const fault = { kind: "redis-failover", primary: how === "dies" ? how : "demoted", lagUs: 1e9, forUs: 1e9 };
+      child.stdin.write(`${JSON.stringify(fault)}\n`);
+      await printed(/fault begins/);
     },
     failOver: async () => {
-      child.stdin.write(JSON.stringify({ kind: "redis-failover", primary: how === "dies" ? how : "demoted", lagUs }));
+      child.stdin.write("\n");
       await printed(/is promoted/);
     },
   };

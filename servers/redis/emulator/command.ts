@@ -51,6 +51,11 @@ export type Wait = {
    */
   readonly nested?: Reply;
   readonly attempt: (call: Call, key: string) => Reply | undefined;
+  /**
+   * For a command that waits for something other than a key: returns its reply, or undefined if it keeps waiting.
+   * `isLate` is true once the timeout has expired.
+   */
+  readonly poll?: (isLate: boolean) => Reply | undefined;
 };
 
 export const reads = (arity: number, run: Command["run"], ...flags: Flag[]): Command => ({ arity, flags, run });

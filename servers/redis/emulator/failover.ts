@@ -9,12 +9,31 @@ import { replaceFile } from "./append-only-file.ts";
 import type { Redis, RedisParts } from "./redis.ts";
 import { type Node, Replication } from "./replication.ts";
 import { Sentinel } from "./sentinel.ts";
+import { IS_CORRECTED, IS_STRICT } from "./version.ts";
 
 /** A failover or switchover fault, as nemesis/kinds/servers.ts passes it. */
-type Fault = { readonly kind: string; readonly primary: "dies" | "demoted"; readonly lagUs?: number };
+type Fault = {
+  readonly kind: string;
+  readonly primary: "dies" | "demoted" | "frozen";
+  readonly lagUs?: number;
+  readonly forUs: number;
+};
+
+/** One step of a failover, and its time since the start of the fault. */
+type Step = readonly [afterUs: number, act: () => void];
+
+type Served = {
+  readonly node: Node;
+  /** True if the client used the node's own port rather than the main one. */
+  readonly isDirect: boolean;
+  readonly openedMs: number;
+  /** Makes the node forget the client, without closing the connection. */
+  readonly leave: () => void;
+};
 
 type Parts = RedisParts & {
-  readonly serve: (socket: Socket, redis: Redis) => void;
+  /** Serves a connection, and returns the function that makes the server forget its client. */
+  readonly serve: (socket: Socket, redis: Redis) => () => void;
   /** Persists pending changes, and then sends pending replies. */
   readonly settle: () => void;
   readonly log: (line: string) => void;
@@ -22,6 +41,8 @@ type Parts = RedisParts & {
 
 /** The offset of Sentinel's port from the main port, which gives 26379 by default. */
 const SENTINEL_OFFSET = 20_000;
+/** How long after connecting to a node a client is assumed to listen to Sentinel's announcements. */
+const SUBSCRIBING_MS = 1_000;
 
 export class Failover {
   readonly kinds: readonly string[] = ["redis-failover", "redis-switchover"];
@@ -31,11 +52,12 @@ export class Failover {
   /** The path of the file that records which node is the primary, as Sentinel's configuration file would. */
   readonly #file: string;
   readonly #listeners: Map<number, Server> = new Map();
-  /**
-   * The open client connections, each with its node. `isDirect` is true if the client used the node's own port rather
-   * than the main one.
-   */
-  readonly #sockets: Map<Socket, { readonly node: Node; readonly isDirect: boolean }> = new Map();
+  /** The open client connections, except those of a frozen node. */
+  readonly #sockets: Map<Socket, Served> = new Map();
+  /** The connections of the node that is frozen, or null if none is. */
+  #frozen: Map<Socket, Served> | null = null;
+  /** The remaining steps of the failover in progress. */
+  #steps: Step[] = [];
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -46,38 +68,91 @@ export class Failover {
   }
 
   /**
-   * Starts listening on every port that is currently closed. `onReady` is called once the main port accepts
+   * Starts listening on every closed port, except that of a dead node. `onReady` is called once the main port accepts
    * connections.
    */
   listen(onReady?: () => void): void {
     const { port } = this.#parts.options;
-    for (const node of this.replication.nodes) this.#listen(node.port, (socket) => this.#accept(socket, node, true));
+    const { nodes, down } = this.replication;
+    for (const node of nodes) if (node !== down) this.#listen(node.port, (socket) => this.#accept(socket, node, true));
     this.#listen(port + SENTINEL_OFFSET, (socket) => this.#parts.serve(socket, this.#sentinel.redis));
     this.#listen(port, (socket) => this.#accept(socket, this.replication.primary, false), onReady);
   }
 
-  /**
-   * Starts a failover fault. If the primary is demoted, the replica is promoted at once. If it dies, this returns a
-   * function that ends the fault by promoting the replica.
-   */
-  begin({ kind, primary, lagUs = 0 }: Fault, onEffect: () => void): (() => void) | undefined {
-    if (!this.kinds.includes(kind) || this.#sentinel.down !== null) return undefined;
-    const { nowMs, options, settle, log } = this.#parts;
-    const lostFromMs = lagUs === 0 ? Infinity : nowMs() - lagUs / 1000;
+  /** Starts a failover fault. Returns the function that ends it, by taking all its remaining steps at once. */
+  begin(fault: Fault, onEffect: () => void): (() => void) | undefined {
+    if (!this.kinds.includes(fault.kind) || this.#steps.length > 0) return undefined;
     onEffect();
-    if (primary === "demoted") return void this.#promote(lostFromMs);
+    const steps = this.#stepsOf(fault);
+    this.#steps = steps;
+    const takeUntil = (untilUs: number): void => {
+      while (steps.length > 0 && steps[0]![0] <= untilUs) {
+        steps.shift()![1]();
+        this.#parts.settle();
+      }
+    };
+    const timers = steps.flatMap(([us]) => (us > 0 && us < Infinity ? setTimeout(takeUntil, us / 1000, us) : []));
+    takeUntil(0);
+    return () => {
+      for (const timer of timers) clearTimeout(timer);
+      takeUntil(Infinity);
+    };
+  }
+
+  /**
+   * Returns the steps of a failover. The replica lags first. A primary that then dies or freezes is replaced halfway
+   * through the rest of the fault, and returns as the replica at its end.
+   */
+  #stepsOf({ kind, primary, lagUs = 0, forUs }: Fault): Step[] {
+    const { replication } = this;
+    const lagsUs = IS_STRICT ? Math.min(lagUs, primary === "demoted" ? forUs : forUs / 2) : 0;
+    const lostFromMs = lagUs === 0 ? Infinity : IS_STRICT ? -Infinity : this.#parts.nowMs() - lagUs / 1000;
+    const lag: Step[] = lagsUs > 0 ? [[0, () => replication.beginLag()]] : [];
+    const promote = (): void => this.#promote(lostFromMs);
+    if (primary === "demoted") return [...lag, [lagsUs, promote]];
+    const fail: Step = [lagsUs, () => this.#fail(primary)];
+    if (!IS_STRICT && primary === "dies") return [fail, [Infinity, () => this.#restore(promote)]];
+    const replace = (): void => {
+      if (kind === "redis-switchover") this.#abandonFrozen();
+      promote();
+    };
+    return [...lag, fail, [(lagsUs + forUs) / 2, replace], [Infinity, () => this.#restore()]];
+  }
+
+  #fail(how: "dies" | "frozen"): void {
+    const { options, log } = this.#parts;
     const old = this.replication.primary;
-    log("The primary dies.");
-    for (const port of [options.port, old.port]) {
-      this.#listeners.get(port)!.close();
-      this.#listeners.delete(port);
+    const own = [...this.#sockets].filter(([, { node }]) => node === old);
+    this.replication.down = old;
+    log(how === "dies" ? "The primary dies." : "The primary freezes, and keeps its connections open.");
+    if (how === "frozen") {
+      this.#frozen = new Map();
+      for (const [socket, served] of own) this.#freeze(socket, served);
+    } else {
+      for (const port of [options.port, old.port]) {
+        this.#listeners.get(port)!.close();
+        this.#listeners.delete(port);
+      }
+      for (const [socket] of own) socket.destroy();
+      for (const client of old.redis.clients) old.redis.disconnect(Object.assign(client, { isClosing: true }));
     }
-    for (const [socket, { node }] of this.#sockets) if (node === old) socket.destroy();
-    for (const client of old.redis.clients) old.redis.disconnect(Object.assign(client, { isClosing: true }));
     old.redis.scripts?.flush();
     this.#sentinel.onDeath();
-    settle();
-    return () => this.#promote(lostFromMs);
+  }
+
+  /** Stops reading from a connection. Not even the client's close gets a response. */
+  #freeze(socket: Socket, served: Served): void {
+    socket.allowHalfOpen = true;
+    socket.pause();
+    served.leave();
+    this.#sockets.delete(socket);
+    this.#frozen!.set(socket, served);
+  }
+
+  /** Leaves those connections of a frozen node open forever whose clients can hear Sentinel's announcement. */
+  #abandonFrozen(): void {
+    for (const [socket, { isDirect, openedMs }] of this.#frozen ?? [])
+      if (isDirect && openedMs + SUBSCRIBING_MS <= performance.now()) this.#frozen!.delete(socket);
   }
 
   #promote(lostFromMs: number): void {
@@ -90,7 +165,18 @@ export class Failover {
     replaceFile(this.#file, String(replication.nodes.indexOf(replication.primary)));
     this.#sentinel.onPromotion();
     this.listen();
-    this.#parts.settle();
+  }
+
+  /** Brings the node that was down back as the replica. `promote` is given if the promotion is still to be done. */
+  #restore(promote?: () => void): void {
+    const { replication } = this;
+    replication.down = null;
+    promote?.();
+    for (const socket of this.#frozen?.keys() ?? []) socket.destroy();
+    this.#frozen = null;
+    this.#sentinel.onReturn();
+    this.listen();
+    if (promote === undefined) replication.primary.redis.waiting.timeOutExpired(this.#parts.nowMs());
   }
 
   #listen(port: number, accept: (socket: Socket) => void, onReady?: () => void): void {
@@ -103,8 +189,11 @@ export class Failover {
   }
 
   #accept(socket: Socket, node: Node, isDirect: boolean): void {
-    this.#sockets.set(socket, { node, isDirect });
     socket.on("close", () => this.#sockets.delete(socket));
-    this.#parts.serve(socket, node.redis);
+    // Reading the clock is a trigger point, which older repros must not meet.
+    const openedMs = IS_CORRECTED ? performance.now() : 0;
+    const served = { node, isDirect, openedMs, leave: this.#parts.serve(socket, node.redis) };
+    if (this.#frozen !== null && node === this.replication.down) this.#freeze(socket, served);
+    else this.#sockets.set(socket, served);
   }
 }

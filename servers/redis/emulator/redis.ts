@@ -22,6 +22,8 @@ export type RedisParts = {
   /** Returns the current Unix time. */
   readonly nowMs: () => number;
   readonly journal: (change: Change) => void;
+  /** Called when a command of this client has changed the data, also through a transaction or a script. */
+  readonly onWrite?: (client: Client) => void;
   readonly onTimeToLive?: (ms: number) => void;
   readonly onExpire?: (key: string) => void;
   /** The subcommands to reject as unknown, such as "client|setinfo". */
@@ -110,6 +112,7 @@ export class Redis implements Listener {
     const [name, ...args] = words as readonly [string, ...string[]];
     const database = this.databases[client.selected]!; // SELECT has validated the index.
     const before = this.#changes;
+    const replicatedBefore = this.#replicated.length;
     let own: (readonly string[])[] | null = null;
     const call: Call = {
       redis: this,
@@ -128,6 +131,7 @@ export class Redis implements Listener {
     // recorded.
     if (command.flags.includes("write"))
       for (const each of commands) this.#replicated.push({ database: database.index, command: each });
+    if (this.#replicated.length > replicatedBefore) this.#parts.onWrite?.(client);
     return reply;
   }
 

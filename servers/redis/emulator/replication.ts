@@ -1,30 +1,32 @@
 /**
  * Emulates a primary and its replica in one process, for `--replicated yes`. The replica applies the primary's journal
- * lazily, only when a client observes it. A failover can therefore lose the latest writes, unless a client has seen
- * them on the replica.
+ * lazily, only when a client observes it, and not at all while it lags. A failover loses the writes since the lag
+ * began. A server that is not strict has no such lag: it loses the latest writes that no client has seen on the replica.
  */
 import { publish } from "./channels.ts";
 import { Client } from "./client.ts";
 import { type Command, reads } from "./command.ts";
 import { COMMANDS } from "./commands/index.ts";
-import { RedisError } from "./errors.ts";
+import { requirePrimary, waitCommand } from "./commands/wait.ts";
 import { integerOf } from "./numbers.ts";
 import { type Change, Redis, type RedisParts } from "./redis.ts";
 import { errorReply, type Reply } from "./reply.ts";
+import { IS_CORRECTED, IS_STRICT, untested } from "./version.ts";
 
 /** The primary or the replica. `applied` is the number of journal entries that its data reflects. */
 export type Node = { readonly redis: Redis; readonly port: number; applied: number };
 
 const UNBLOCKED = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
-const NO_WAIT =
-  "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to " +
-  "be writable (which is not the default) writes to replicas are just local and are not propagated.";
 
 export class Replication {
   readonly nodes: readonly [Node, Node];
   primary: Node;
   /** The IP address at which clients reach this process. */
   address = "127.0.0.1";
+  /** The node that has died or is frozen, or null if both are up. */
+  down: Node | null = null;
+  /** While the replica lags: the clients that have written since the lag began. Otherwise null. */
+  #unreplicated: Set<Client> | null = null;
   readonly #parts: RedisParts;
   readonly #journal: { readonly change: Change; readonly atMs: number }[] = [];
 
@@ -34,10 +36,13 @@ export class Replication {
     const commands = new Map([...COMMANDS, ...this.#commands()]);
     const nodeOf = (port: number): Node => {
       const journal = (change: Change): void => {
+        // A lagging replica removes its expired keys itself. The primary may have extended their life.
+        if (node.redis.isReplica && this.#unreplicated !== null) return;
         node.applied = this.#journal.push({ change, atMs: parts.nowMs() });
         parts.journal(change);
       };
-      const node: Node = { redis: new Redis({ ...parts, commands, journal }), port, applied: 0 };
+      const onWrite = (client: Client): void => void this.#unreplicated?.add(client);
+      const node: Node = { redis: new Redis({ ...parts, commands, journal, onWrite }), port, applied: 0 };
       return node;
     };
     this.nodes = [nodeOf(parts.options.port + 1), nodeOf(parts.options.port + 2)];
@@ -57,8 +62,15 @@ export class Replication {
     this.primary.applied = this.#journal.push({ change: [{ database, command }], atMs: -Infinity });
   }
 
-  /** Applies all outstanding journal entries to the replica. Call it before the replica serves any command. */
+  /** Makes the replica lag: it gets no further write before its promotion. */
+  beginLag(): void {
+    this.catchUp();
+    this.#unreplicated = new Set();
+  }
+
+  /** Applies all outstanding journal entries to the replica, unless it lags. Call it before it serves any command. */
   catchUp(): void {
+    if (this.#unreplicated !== null) return;
     const { replica } = this;
     const client = new Client(-1, "primary", () => {});
     replica.redis.isLoading = true;
@@ -79,6 +91,7 @@ export class Replication {
     const journal = this.#journal;
     const kept = Math.max(this.replica.applied, journal.findLastIndex(({ atMs }) => atMs < lostFromMs) + 1);
     const lost = journal.splice(kept).length;
+    this.#unreplicated = null;
     this.catchUp();
     this.primary = this.replica;
     [old.redis.isReplica, this.primary.redis.isReplica] = [true, false];
@@ -104,18 +117,14 @@ export class Replication {
       const run: Command["run"] = (call, args) => change(usual.run(call, args), call.redis, args);
       return [name, { ...usual, run }] satisfies [string, Command];
     };
-    const wait: Command["run"] = ({ redis }, args) => {
-      if (redis.isReplica) throw new RedisError(NO_WAIT);
-      if (args.map((each) => integerOf(each))[0]! > 0) this.catchUp();
-      return Number(this.replica.applied === this.#journal.length);
-    };
     return [
-      ["wait", reads(3, wait, "noscript")],
+      ["wait", this.#waitCommand()],
       changed("role", (_, { isReplica }) => {
         const { address, primary, replica } = this;
         const offset = this.#journal.length;
         if (isReplica) return ["slave", address, primary.port, "connected", offset];
-        return ["master", offset, [[address, String(replica.port), String(offset)]]];
+        const applied = this.#unreplicated === null ? offset : replica.applied;
+        return ["master", offset, this.down === replica ? [] : [[address, String(replica.port), String(applied)]]];
       }),
       changed("hello", (reply, { isReplica }) => withField(reply, "role", isReplica ? "replica" : "master")),
       changed("info", (reply, redis) => withLines(reply, /role:master\r\n.*/, this.#infoOf(redis))),
@@ -126,8 +135,24 @@ export class Replication {
     ];
   }
 
+  #waitCommand(): Command {
+    if (IS_STRICT) return waitCommand(({ client }) => Number(this.down === null && !this.#unreplicated?.has(client)));
+    const catchUpFor = (wanted: number): number => {
+      untested.report('a Redis replica that lags during WAIT (edition: "0.11")');
+      if (wanted > 0) this.catchUp();
+      return Number(this.replica.applied === this.#journal.length);
+    };
+    if (IS_CORRECTED) return waitCommand((_, wanted) => catchUpFor(wanted));
+    const run: Command["run"] = (call, args) => {
+      requirePrimary(call);
+      return catchUpFor(args.map((each) => integerOf(each))[0]!);
+    };
+    return reads(3, run, "noscript");
+  }
+
   #infoOf({ isReplica }: Redis): string[] {
     const { address, primary, replica } = this;
+    if (!isReplica && this.down === replica) return ["role:master", "connected_slaves:0"];
     return isReplica
       ? ["role:slave", `master_host:${address}`, `master_port:${primary.port}`, "master_link_status:up"]
       : ["role:master", "connected_slaves:1", `slave0:ip=${address},port=${replica.port},state=online`];

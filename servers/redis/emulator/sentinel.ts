@@ -14,8 +14,6 @@ const SHARED = /^(?:ping|auth|quit|client\|.*|p?(?:un)?subscribe)$/;
 
 export class Sentinel {
   readonly redis: Redis;
-  /** The node that has died and is not yet back, or null if both are up. */
-  down: Node | null = null;
   readonly #replication: Replication;
   /** The master names that clients have queried. */
   readonly #names: Set<string> = new Set();
@@ -37,20 +35,26 @@ export class Sentinel {
 
   onDeath(): void {
     const { address, primary } = this.#replication;
-    this.down = primary;
     this.#announce("+sdown", (name) => `master ${name} ${address} ${primary.port}`);
     this.#announce("+odown", (name) => `master ${name} ${address} ${primary.port} #quorum 1/1`);
   }
 
-  /** Publishes the events of a completed failover. An old primary that was down is now back as the replica. */
+  /** Publishes the events of a completed failover. */
   onPromotion(): void {
     const { address, primary, replica } = this.#replication;
+    this.#announce("+switch-master", (name) => `${name} ${address} ${replica.port} ${address} ${primary.port}`);
+    this.#announceReplica("+slave");
+  }
+
+  /** Publishes that the old primary, which was down, is back as the replica. */
+  onReturn(): void {
+    this.#announceReplica("-sdown");
+  }
+
+  #announceReplica(event: string): void {
+    const { address, primary, replica } = this.#replication;
     const [old, now] = [replica, primary].map(({ port }) => `${address} ${port}`);
-    const ofReplica = (name: string): string => `slave ${address}:${replica.port} ${old} @ ${name} ${now}`;
-    this.#announce("+switch-master", (name) => `${name} ${old} ${now}`);
-    this.#announce("+slave", ofReplica);
-    if (this.down !== null) this.#announce("-sdown", ofReplica);
-    this.down = null;
+    this.#announce(event, (name) => `slave ${address}:${replica.port} ${old} @ ${name} ${now}`);
   }
 
   get #known(): string[] {
@@ -68,7 +72,7 @@ export class Sentinel {
       this.#facts(each, primary, { "num-slaves": 1, "num-other-sentinels": 0, quorum: 1 });
     if (subcommand === "masters") return this.#known.map(ofPrimary);
     const link = {
-      "master-link-status": this.down ? "err" : "ok",
+      "master-link-status": this.#replication.down ? "err" : "ok",
       "master-host": address,
       "master-port": primary.port,
     };
@@ -90,7 +94,8 @@ export class Sentinel {
 
   #facts(name: string, node: Node, more: { readonly [fact: string]: string | number }): Reply {
     const role = node.redis.isReplica ? "slave" : "master";
-    const flags = node === this.down ? `s_down,o_down,${role},disconnected` : role;
+    const down = node.redis.isReplica ? "s_down" : "s_down,o_down";
+    const flags = node === this.#replication.down ? `${down},${role},disconnected` : role;
     const facts = { name, ip: this.#replication.address, port: node.port, flags, "role-reported": role, ...more };
     return { kind: "map", pairs: Object.entries(facts).map(([fact, value]) => [fact, String(value)]) };
   }

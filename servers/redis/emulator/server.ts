@@ -56,6 +56,8 @@ const file = options.appendonly === "yes" ? load(primary()) : null;
 /** The handle through which the nemesis injects a failover, or null without replication. */
 export const seedbedFaults: Failover | null = failover;
 
+export { untested as seedbedUntested } from "./version.ts";
+
 /** The replies for each socket that are held back until the preceding changes have been persisted. */
 const pending = new Map<Socket, string>();
 /** The connections to close once their pending replies have been sent. */
@@ -170,7 +172,8 @@ async function loadLua(): Promise<void> {
 
 const isHeld = (client: Client, redis: Redis): boolean => lua === "loading" || redis.waiting.has(client);
 
-function serve(socket: Socket, redis: Redis): void {
+/** Serves a connection. Returns the function that forgets its client. */
+function serve(socket: Socket, redis: Redis): () => void {
   const reader = new RequestReader();
   const client: Client = redis.connect(`${socket.remoteAddress}:${socket.remotePort}`, (reply) => {
     const text = encode(reply, client.protocol);
@@ -214,6 +217,7 @@ function serve(socket: Socket, redis: Redis): void {
     if (Math.abs(redis.nowMs() - tickedMs) >= TICK_MS && !IS_OLDER_REPRO) tick();
     else settle();
   });
+  return leave;
 }
 
 const onReady = (): void => log(`Redis ${VERSION} (emulator) listens on port ${options.port}.`);

@@ -42,12 +42,14 @@ export class Waiting {
     }
   }
 
-  /** Sends a null array to each blocked client whose timeout has expired, and unblocks it. */
+  /** Unblocks each client whose `poll` has a reply. Sends a null array to the others whose timeout has expired. */
   timeOutExpired(nowMs: number): void {
     for (const waiter of [...this.#waiters.values()]) {
-      if (waiter.deadlineMs > nowMs) continue;
+      const isLate = waiter.deadlineMs <= nowMs;
+      const reply = waiter.poll?.(isLate);
+      if (reply === undefined && !isLate) continue;
       this.#waiters.delete(waiter.client);
-      waiter.client.send(NO_ARRAY);
+      waiter.client.send(reply ?? NO_ARRAY);
     }
   }
 

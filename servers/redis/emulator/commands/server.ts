@@ -6,7 +6,8 @@ import { parseSetting } from "../options.ts";
 import { inHashOrder } from "../order.ts";
 import { matches } from "../patterns.ts";
 import { OK, type Reply } from "../reply.ts";
-import { IS_OLDER_REPRO, VERSION } from "../version.ts";
+import { IS_CORRECTED, IS_OLDER_REPRO, VERSION } from "../version.ts";
+import { waitCommand } from "./wait.ts";
 
 /** The settings with constant values that CONFIG GET reports, because clients query them. */
 const CONSTANT_SETTINGS: { readonly [name: string]: string } = {
@@ -32,6 +33,7 @@ export const SERVER: Commands = {
     return [String(Math.floor(us / 1_000_000)), String(us % 1_000_000)];
   }),
   info: reads(-1, info),
+  ...(IS_CORRECTED && { wait: waitCommand(() => 0) }),
   role: reads(1, () => ["master", 0, []]),
   "config|get": reads(
     -3,
