@@ -81,7 +81,9 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
   if (report === "old") return refuse(`${name} runs an earlier version. ${howToJoin}`);
   // Wait if there is no report yet, or if it has an id that is newer than this member's roster, which may be about to
   // catch up.
-  const silence = `${name} did not respond. ${howToJoin} If it is running, check that it can reach every member by name.`;
+  const silence =
+    `${name} did not respond. ${howToJoin} If it is running, check that it can reach every member by name, ` +
+    "and that its release of Seedbed is not older than the group's.";
   if (report === undefined || (report.id >= roster.nextId && !situation.isSurveyOver))
     return seat === undefined || isVoting ? wait(silence) : underWay;
   if (seat !== undefined && (report.id === 0 ? report.ticket === seat.ticket : report.id === seat.id))
