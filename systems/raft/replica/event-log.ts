@@ -66,7 +66,11 @@ export class EventLog {
     this.#wasInstalling = node.isInstalling;
     const nowUs = this.#host.clock.monotonicUs();
     if (nowUs < this.#nextCheckUs) return;
-    this.#nextCheckUs = nowUs + this.#settings.raft.heartbeatUs;
+    const { heartbeatUs, electionTimeoutUsMax } = this.#settings.raft;
+    const wasBlocked = nowUs - this.#nextCheckUs > electionTimeoutUsMax;
+    this.#nextCheckUs = nowUs + heartbeatUs;
+    // After a block, as by a large snapshot, the peers only seem silent until their queued messages are processed.
+    if (wasBlocked) return;
     this.#checkPeers(nowUs);
     this.#checkQuorum(nowUs);
   }

@@ -79,6 +79,23 @@ test.each([true, false])(
   },
 );
 
+test("a follower that was blocked itself reports no outage", () => {
+  const lines: string[] = [];
+  return withHosts({ members: THREE, ...logging(lines) }, async (hosts) => {
+    await hosts.start(THREE, {}, true);
+    const [follower] = followers(hosts) as [string];
+    const { control } = hosts;
+    const apply = () => {
+      control.world.block(control.host(follower).incarnation, 3_000_000);
+      return 0;
+    };
+    await hosts.start([follower], { apply });
+    await hosts.add(hosts.leader(), 1);
+    await hosts.wait(5);
+    expect(lines.filter((line) => line.includes("quorum"))).toEqual([]);
+  });
+});
+
 test("changes and snapshots are logged, at a limited rate", () => {
   const lines: string[] = [];
   const raft = { snapshotThresholdEntries: 2, snapshotKeepEntries: 0, hasGrowingSnapshotThreshold: false };
