@@ -13,6 +13,7 @@ import { Journal } from "../../systems/kit/journal.ts";
 import { CORE_DISK_POINTS, feature, HEALING_ALL, outsiders } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { BoardUser } from "./board.ts";
+import { DeployedDevice } from "./document-deploys.ts";
 import { AwkwardListeners } from "./document-listeners.ts";
 import { documentOrders } from "./document-orders.ts";
 import { relay } from "./document-relay.ts";
@@ -85,7 +86,8 @@ export const crdtDocument: Scenario = scenario({
       const survivors = running(control, nodes);
       const [first, ...others] = survivors.map((node) => views.get(node)?.());
       if (first === undefined || others.some((view) => view !== first)) return "the nodes have different documents";
-      const lost = stored.find(({ id, host }) => survivors.includes(host) && !first.includes(`"id":${id},`));
+      const isKept = (id: number): boolean => first.includes(`"id":${id},`) && first.includes(`"operation":${id}}`);
+      const lost = stored.find(({ id, host }) => survivors.includes(host) && !isKept(id));
       return lost === undefined ? null : `the acknowledged update ${lost.id} is lost`;
     };
     const eventually = [{ name: "crdt-converged", withinUs: 5_000_000, pending }];
@@ -106,6 +108,7 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
   const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
   const { logBytesMax } = settings;
   const board = await BoardUser.start(host, { nodes, logBytesMax, isAwkward, streamOf });
+  const device = await DeployedDevice.start(host, { nodes, logBytesMax, streamOf });
   let edits = 0;
   const edit = (id: number, isValid: boolean, random: HostRandom): void => {
     const after = random.pick([null, ...document.fields.open.read()]);
@@ -132,11 +135,12 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
     channels.send(host.random.pick(nodes), event.changes);
   });
   if (isAwkward) listeners.addAwkward();
-  host.observe("document.view", () => () => JSON.stringify(document.read()) + board.summary());
+  host.observe("document.view", () => () => JSON.stringify(document.read()) + board.summary() + device.summary());
   channels.keepAsking(nodes);
   return {
     invoke: async ({ f, value }) => {
       const boardStored = board.act(streamOf(`board ${value}`));
+      const deviceStored = device.act(streamOf(`device ${value}`), value as number);
       try {
         listeners.during(() => edit(value as number, f === "edit", streamOf(`edit ${value}`)));
       } catch (error) {
@@ -145,6 +149,7 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
       }
       await stored;
       await boardStored;
+      await deviceStored;
       host.observe("document.stored", () => value);
       return { type: "ok" };
     },

@@ -2,9 +2,15 @@
 export class DecodeError extends Error {
   /** The position in the bytes at which decoding failed. */
   readonly offset: number;
-  constructor(offset: number, message: string) {
+  /**
+   * Set only if the bytes are intact but unusable. A `CrdtDocument` uses "incompatible-record" for the bytes of a record
+   * that it cannot combine with its own.
+   */
+  declare readonly code?: string;
+  constructor(offset: number, message: string, code?: string) {
     super(`byte ${offset}: ${message}`);
     this.name = "DecodeError";
     this.offset = offset;
+    if (code !== undefined) this.code = code;
   }
 }

@@ -8,6 +8,7 @@ import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
+import { benchDocumentSync } from "./crdt/document-sync.ts";
 import { benchDocuments } from "./crdt/documents.ts";
 import { benchCrdtScale } from "./crdt/scale.ts";
 import { benchEngines } from "./engines.ts";
@@ -69,6 +70,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
   ["crdt-documents", benchDocuments],
+  ["crdt-sync", benchDocumentSync],
   ["crdt", benchCrdt],
   ["crdt-scale", benchCrdtScale],
   ["engines", benchEngines],

@@ -1,6 +1,6 @@
 /**
- * A size-limited log of a document's recent updates. It lets a peer that is slightly behind catch up without receiving
- * the whole document.
+ * A size-limited log of a document's recent updates. A peer that is slightly behind receives them, which is cheaper than
+ * merging a state.
  */
 import type { Clock } from "../causal/clock.ts";
 import type { Encoded } from "./format.ts";
@@ -8,7 +8,9 @@ import type { Encoded } from "./format.ts";
 export class ChangeLog {
   // Invariant: holds distinct committed updates in causal order. It can have gaps, because merged snapshots and
   // oversized updates are not logged in full.
-  readonly #changes: Encoded[] = [];
+  #changes: Encoded[] = [];
+  /** The number of evicted updates at the start of `#changes`. They are removed in batches, because a shift is slow. */
+  #evicted = 0;
   readonly #bytesMax: number;
   #bytes = 0;
 
@@ -17,19 +19,24 @@ export class ChangeLog {
   }
 
   get changes(): readonly Encoded[] {
-    return this.#changes;
+    return this.#changes.slice(this.#evicted);
   }
 
   clear(): void {
-    this.#changes.length = 0;
+    this.#changes = [];
+    this.#evicted = 0;
     this.#bytes = 0;
   }
 
   add(change: Encoded): void {
     if (change.bytes.length > this.#bytesMax) return;
-    this.#changes.push(change);
+    this.#changes.push({ actor: change.actor, sequence: change.sequence, bytes: change.bytes });
     this.#bytes += change.bytes.length;
-    while (this.#bytes > this.#bytesMax) this.#bytes -= this.#changes.shift()!.bytes.length;
+    while (this.#bytes > this.#bytesMax) this.#bytes -= this.#changes[this.#evicted++]!.bytes.length;
+    if (2 * this.#evicted > this.#changes.length) {
+      this.#changes = this.#changes.slice(this.#evicted);
+      this.#evicted = 0;
+    }
   }
 
   /**
@@ -37,9 +44,9 @@ export class ChangeLog {
    * already.
    */
   merge(news: readonly Encoded[], theirs: Clock): void {
-    const ours = this.#changes.splice(0);
+    const ours = this.changes;
     const isKnown = ({ actor, sequence }: Encoded): boolean => theirs.has(actor, sequence);
-    this.#bytes = 0;
+    this.clear();
     // Put the updates that the sender lacks last. Otherwise the sender's updates could evict them just before it asks
     // for them.
     const ordered = ours.filter(isKnown).concat(
@@ -58,8 +65,8 @@ export class ChangeLog {
     for (const { actor, counter } of ours.entries) count += Math.max(0, counter - theirs.get(actor));
     const missing: Encoded[] = [];
     for (let i = this.#changes.length - 1; missing.length < count; i--) {
-      const change = this.#changes[i];
-      if (change === undefined) return null;
+      if (i < this.#evicted) return null;
+      const change = this.#changes[i]!;
       if (!theirs.has(change.actor, change.sequence)) missing.push(change);
     }
     return missing.reverse();

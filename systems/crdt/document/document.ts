@@ -3,26 +3,37 @@
  * Updates are exchanged as operations, and applied in causal order.
  */
 import { discardPromise, shown } from "../../kit/demands.ts";
-import type { Actor } from "../causal/clock.ts";
+import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, equalStates } from "../crdt.ts";
 import { ExtendedReader } from "../extensions.ts";
 import { validateAndDecode } from "../op-validation.ts";
 import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
-import type { RecordFields, RecordOp, RecordType } from "../types/record.ts";
+import { crdtRecord, type RecordFields, type RecordOp, type RecordType } from "../types/record.ts";
+import type { ValueCodec } from "../value-codec.ts";
 import { assertWhole } from "../violation.ts";
+import { randomActor } from "./actor-name.ts";
 import { withAnyClock } from "./any-clock.ts";
 import { ChangeLog } from "./change-log.ts";
-import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
 import { touchesErased } from "./erasure.ts";
-import type { Change, Save } from "./format.ts";
-import { changeOf, decodeChanges, decodeVersion, encodeChanges, encodeVersion } from "./format.ts";
+import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
+import type { Change, Delta, EarlyDelta, Message, Received, Save } from "./format.ts";
+import {
+  changeOf,
+  completed,
+  decodeChanges,
+  decodeVersion,
+  encodeChanges,
+  encodeDelta,
+  encodeVersion,
+} from "./format.ts";
+import { History } from "./history.ts";
 import { attachInternals, type Recorder } from "./internals.ts";
 import { type DocumentEvent, Listeners, type PatchEvent } from "./listeners.ts";
 import { type Patch, PatchWriter } from "./patch-list.ts";
 import { diff, watch } from "./patches.ts";
 import { Place } from "./place.ts";
 import { Schema } from "./schema.ts";
-import { plainOf, type Shape, shapeOf } from "./shape.ts";
+import { plainOf, type RecordShape } from "./shape.ts";
 import { States, type Watcher } from "./states.ts";
 
 export type DocumentOptions = {
@@ -32,8 +43,8 @@ export type DocumentOptions = {
    */
   readonly format?: 1 | 2;
   /**
-   * Maximum total size in bytes of the recent updates that the document keeps and includes in saves. A peer that is
-   * further behind receives the whole document. Default: 65,536.
+   * Maximum total size in bytes of the recent updates that the document keeps. In format 1, saves include them, and a
+   * peer that is further behind receives the whole document. Default: 65,536.
    */
   readonly logBytesMax?: number;
   /**
@@ -42,12 +53,17 @@ export type DocumentOptions = {
    */
   readonly random?: { uint32(): number };
   /**
-   * Earlier versions of the record. They are needed only if an old save fails to load after you added fields. A
+   * Earlier versions of the record. They are needed only if a save of format 1 fails to load after you added fields. A
    * document recognizes an earlier record by itself if the new fields are the last ones of the outermost record.
    * Otherwise it can recognize any added fields if it has up to 14 fields in total, 4 added fields if it has up to 25,
    * and 3 if it has up to 46. Nested fields count. Default: none.
    */
   readonly earlier?: readonly CrdtType<unknown, unknown>[];
+  /**
+   * Custom codecs that other versions of the record use. The document needs them to keep fields that it does not know.
+   * Each must have its own `tag`. Default: none.
+   */
+  readonly codecs?: readonly ValueCodec<unknown>[];
 };
 
 /** The options of `update` and `receive`. */
@@ -64,11 +80,10 @@ type Call = {
   readonly origin: unknown;
   readonly isLocal: boolean;
   readonly applied: Change[];
-  /**
-   * The fields that a merged snapshot changed. Null if the call merged no snapshot, and empty if there are no
-   * subscribers.
-   */
-  merged: string[] | null;
+  /** The document's version before the call, if the call merged a snapshot. Otherwise null. */
+  before: Clock | null;
+  /** The fields that merged snapshots changed. Empty if there are no subscribers. */
+  readonly merged: string[];
   /** The patches for the call's changes. Null if the document has no observers, so that none are computed. */
   readonly patches: Patch[] | null;
   readonly watchers: Watcher[];
@@ -79,6 +94,11 @@ type Call = {
  * excludes them, so a peer's `changesSince` sends them again.
  */
 const WAITING_COUNT_MAX = 100_000;
+/** The same limit for partial states. */
+const EARLY_COUNT_MAX = 1_000;
+/** Missing updates of up to this total size are sent as they are, without trying whether a partial state is smaller. */
+const FEW_BYTES = 256;
+const NO_RECORD = crdtRecord({});
 const ASYNC_UPDATE = "An update cannot be an async function or return a promise. Await first, and then update.";
 
 /**
@@ -106,12 +126,14 @@ export class CrdtDocument<F extends RecordFields> {
   /** The editor of each field. Outside `update`, each edit is an update of its own. */
   readonly fields: Editors<F>;
   readonly #type: RecordType;
-  readonly #schema: Schema;
-  readonly #shape: Shape;
+  #schema: Schema;
+  readonly #shape: RecordShape;
   readonly #actor: Actor;
   readonly #states: States;
   readonly #log: ChangeLog;
-  readonly #waiting: HoldBack<Change> = new HoldBack(WAITING_COUNT_MAX);
+  readonly #history: History = new History();
+  readonly #waiting: HoldBack<Received> = new HoldBack(WAITING_COUNT_MAX);
+  readonly #early: EarlyDelta[] = [];
   readonly #listeners: Listeners = new Listeners();
   readonly #recorders: Set<Recorder> = new Set();
 
@@ -122,21 +144,18 @@ export class CrdtDocument<F extends RecordFields> {
    * @throws {CrdtError} With the code "out-of-range" if `logBytesMax` is not an integer from 0.
    */
   constructor(type: RecordType<F>, options: DocumentOptions = {}) {
-    const { format = 1, logBytesMax = 65_536, random, earlier = [], ...rest } = options;
+    const { format = 1, logBytesMax = 65_536, random, earlier = [], codecs = [], ...rest } = options;
     if (type?.fields === undefined) throw new TypeError("A document needs the result of crdtRecord({ … }).");
     for (const name of Object.keys(rest))
-      throw new TypeError(`"${name}" is no option: use format, logBytesMax, random or earlier.`);
+      throw new TypeError(`"${name}" is no option: use format, logBytesMax, random, earlier or codecs.`);
     if (format !== 1 && format !== 2) throw new TypeError(`The option "format" is ${shown(format)}, expected 1 or 2.`);
     assertWhole(logBytesMax, 0, "logBytesMax");
-    // biome-ignore lint/style/noRestrictedGlobals: A browser has no Host. Simulated programs pass `random`.
-    const name = random ? new Uint8Array(6).map(() => random.uint32()) : crypto.getRandomValues(new Uint8Array(6));
-    this.#actor = btoa(String.fromCharCode(...name));
+    this.#actor = randomActor(random);
     this.#type = withAnyClock(type) as RecordType;
-    this.#schema = new Schema(this.#type, earlier);
-    this.#schema.format = format;
-    this.#shape = shapeOf(this.#type);
+    this.#schema = Schema.of({ own: this.#type, earlier, codecs }, format);
+    this.#shape = this.#schema.shape as RecordShape;
     this.#log = new ChangeLog(logBytesMax);
-    this.#states = new States(this.#type);
+    this.#states = new States(this.#schema.named);
     this.fields = editorOf(this.#place()) as Editors<F>;
     attachInternals(this, {
       committed: new Place(this.#shape, {
@@ -154,7 +173,7 @@ export class CrdtDocument<F extends RecordFields> {
 
   /**
    * Creates a document from the result of `save`, and throws the same errors as `receive`. The record may have more
-   * fields than the saved one, also in nested records. Those fields start empty.
+   * fields than the saved one, also in nested records. Those fields start empty. In format 2, it may also lack fields.
    */
   static load<F extends RecordFields>(
     type: RecordType<F>,
@@ -164,6 +183,15 @@ export class CrdtDocument<F extends RecordFields> {
     const document = new CrdtDocument(type, options);
     if (!document.receive(saved)) throw new TypeError("These changes need earlier ones. Load the result of save().");
     return document;
+  }
+
+  /**
+   * Creates a document without a record, for a server that stores and forwards documents. It has no editors, writes
+   * format 2, and learns the fields from the bytes that it receives. It is empty if `saved` is undefined.
+   */
+  static open(saved?: Uint8Array | ArrayBuffer, options?: Omit<DocumentOptions, "format">): CrdtDocument<RecordFields> {
+    const all = { ...options, format: 2 } as const;
+    return saved === undefined ? new CrdtDocument(NO_RECORD, all) : CrdtDocument.load(NO_RECORD, saved, all);
   }
 
   /** The format in which the document writes now. See the option `format`. */
@@ -220,7 +248,7 @@ export class CrdtDocument<F extends RecordFields> {
       const watcher = recorder.begin(origin);
       if (watcher !== null) call.watchers.push(watcher);
     }
-    this.#commit(changeOf(this.#type, version.next(this.#actor), needs, ops), call);
+    this.#commit(changeOf(this.#schema, version.next(this.#actor), needs, ops), call);
     this.#notify(call);
     return result;
   }
@@ -249,44 +277,86 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Returns the changes that a peer with the given `version()` lacks, for that peer's `receive`. If the log of recent
-   * updates no longer has them all, returns a whole save.
+   * Returns the changes that a peer with the given `version()` lacks, for that peer's `receive`. In format 1, returns a
+   * whole save if the log of recent updates no longer has them all.
+   *
+   * @throws {DecodeError} Like `receive`, if the version is damaged or its record is incompatible.
    */
   changesSince(version: Uint8Array | ArrayBuffer): Uint8Array {
-    const missing = this.#log.between(decodeVersion(this.#schema, version), this.#states.committed.version);
-    return missing === null ? this.save() : encodeChanges(this.#schema, missing);
+    const [theirs, format] = decodeVersion(this.#schema, version);
+    if (format === 2) this.#adopt(this.#schema.inFormat2());
+    return this.#changesSince(theirs);
   }
 
-  /** Returns the whole document with its recent updates, for `load` or `receive`. */
+  #changesSince(theirs: Clock): Uint8Array {
+    const { committed } = this.#states;
+    const missing = this.#log.between(theirs, committed.version);
+    const updates = missing === null ? null : encodeChanges(this.#schema, missing);
+    if (this.format === 1) return updates ?? this.save();
+    if (updates !== null && (updates.length <= FEW_BYTES || missing!.length === 1)) return updates;
+    const state = encodeDelta(this.#schema, this.#history.since(this.#schema.shape, committed, theirs));
+    return updates !== null && updates.length <= state.length ? updates : state;
+  }
+
+  /** Returns the whole document, for `load` or `receive`. */
   save(): Uint8Array {
-    return encodeChanges(this.#schema, this.#log.changes, this.#states.committed);
+    const { committed } = this.#states;
+    if (this.format === 1) return encodeChanges(this.#schema, this.#log.changes, committed);
+    return encodeDelta(this.#schema, this.#history.whole(committed));
   }
 
   /**
    * Applies changes or a save, in any order and any number of times. Returns false if some of the changes must wait for
-   * earlier ones. Waiting changes are not included in saves. The bytes may come from a record with fewer fields.
+   * earlier ones. Waiting changes are not included in saves. The bytes may come from a record with fewer fields. In
+   * format 2, they may also have unknown fields, which the document keeps and forwards.
    *
-   * @throws {DecodeError} If the bytes are damaged, or belong to any other record. Nothing changes.
+   * @throws {DecodeError} If the bytes are damaged, or with the code "incompatible-record" if their record has a retyped
+   * field or no field in common with this one. Nothing changes.
    * @throws {CrdtError} If a field's type refuses an update. Only the updates before that one stay applied.
    * @throws {TypeError} If it is called inside `update`.
    */
   receive(bytes: Uint8Array | ArrayBuffer, options?: ChangeOptions): boolean {
     if (this.#states.isUpdating) throw new TypeError("A document cannot receive changes inside an update.");
-    const [changes, save] = decodeChanges(this.#schema, bytes);
     const { version } = this.#states.committed;
+    const message = decodeChanges(this.#schema, bytes, version);
     const call = this.#begin(options?.origin, false);
-    if (save !== undefined && !version.covers(save.version)) this.#merge(save, call);
     try {
-      for (const change of changes) {
-        if (isDeliverable(change, version)) this.#apply(change, call);
-        else if (!version.has(change.actor, change.sequence)) this.#waiting.add(change);
-      }
+      this.#take(message, call);
+      this.#release(call);
+    } finally {
+      if (call.before !== null || call.applied.length > 0) this.#notify(call);
+    }
+    return message.early === undefined && message.changes.every(({ actor, sequence }) => version.has(actor, sequence));
+  }
+
+  /** Applies the parts of a message whose dependencies have arrived, and lets the others wait. */
+  #take({ schema, changes, snapshot, early }: Message, call: Call): void {
+    const { version } = this.#states.committed;
+    this.#adopt(schema);
+    if (early !== undefined && this.#early.length < EARLY_COUNT_MAX) this.#early.push(early);
+    if (snapshot !== undefined && !version.covers(snapshot.version)) this.#merge(snapshot, call);
+    for (const change of changes) {
+      if (isDeliverable(change, version)) this.#apply(change, call);
+      else if (!version.has(change.actor, change.sequence)) this.#waiting.add(change);
+    }
+  }
+
+  /** Applies the waiting updates and partial states whose dependencies have arrived. */
+  #release(call: Call): void {
+    const { version } = this.#states.committed;
+    for (;;) {
       for (let next = this.#waiting.takeReady(version); next !== null; next = this.#waiting.takeReady(version))
         this.#apply(next, call);
-    } finally {
-      if (call.merged !== null || call.applied.length > 0) this.#notify(call);
+      const ready = this.#early.findIndex(({ base }) => version.covers(base));
+      if (ready < 0) return;
+      this.#take(decodeChanges(this.#schema, this.#early.splice(ready, 1)[0]!.bytes, version), call);
     }
-    return changes.every(({ actor, sequence }) => version.has(actor, sequence));
+  }
+
+  #adopt(schema: Schema): void {
+    if (schema.format !== this.format) this.#log.clear();
+    if (schema.union !== this.#schema.union) this.#states.widen(schema.named);
+    this.#schema = schema;
   }
 
   /**
@@ -302,42 +372,65 @@ export class CrdtDocument<F extends RecordFields> {
     const { state } = this.#states.committed;
     const watchers: Watcher[] =
       patches === null ? [] : [(op) => watch(this.#shape, state, op, new PatchWriter(patches))];
-    return { origin, isLocal, applied: [], merged: null, patches, watchers };
+    return { origin, isLocal, applied: [], before: null, merged: [], patches, watchers };
   }
 
-  #apply(change: Change, call: Call): void {
+  #apply(update: Received, call: Call): void {
+    const change = completed(this.#schema, update);
     this.#states.attempt([], () => change.ops.forEach(this.#states.stage, this.#states));
     this.#commit(change, call);
   }
 
-  #commit(change: Change, { applied, watchers }: Call): void {
-    this.#states.commit(change, watchers);
-    const { state } = this.#states.committed;
-    if (this.format === 2 && change.ops.some((op) => touchesErased(this.#shape, state, op))) this.#log.clear();
-    else this.#log.add({ actor: change.actor, sequence: change.sequence, bytes: change.bytes });
-    applied.push(change);
+  #commit(change: Change, call: Call): void {
+    const { shape, format } = this.#schema;
+    const { committed } = this.#states;
+    this.#states.commit(change, call.watchers);
+    this.#history.record(shape, committed, change);
+    // Erased content must not reach peers through the log. They receive a partial state instead.
+    if (format === 2 && change.ops.some((op) => touchesErased(shape, committed.state, op))) this.#log.clear();
+    else this.#log.add(change);
+    call.applied.push(change);
   }
 
-  #merge(theirs: Save, call: Call): void {
-    const news = theirs.log.filter(({ actor, sequence }) => !this.#states.committed.version.has(actor, sequence));
-    this.#states.merge(theirs, (before, after) => {
-      const fields = this.#listeners.hasSubscribers ? Object.keys(before) : [];
-      call.merged = fields.filter((at) => !equalStates(this.#type.fields[at]!, before[at], after[at]));
-      if (call.patches !== null) diff(this.#shape, before, after, new PatchWriter(call.patches));
+  #merge(theirs: Save | Delta, call: Call): void {
+    const { committed } = this.#states;
+    const before = committed.version.copy();
+    const isPartial = "base" in theirs && !theirs.base.isEmpty;
+    this.#states.merge(theirs, isPartial, (old, merged) => {
+      call.before ??= withoutChanges(before, call.applied);
+      for (const [field, shape] of this.#shape.fields) {
+        if (theirs.state[field] === undefined) continue;
+        if (call.patches !== null) diff(shape, old[field], merged[field], new PatchWriter(call.patches).at(field));
+        if (!this.#listeners.hasSubscribers) continue;
+        // The marks of a partial state tell what is new, without the cost of encoding the field twice.
+        const isChanged = isPartial
+          ? theirs.marks.children?.get(field)?.since(before)
+          : !equalStates(this.#schema.named.fields[field]!, old[field], merged[field]);
+        if (isChanged) call.merged.push(field);
+      }
     });
-    // Either side's log may hold content that the other side has erased.
-    if (this.format === 2) this.#log.clear();
-    else this.#log.merge(news, theirs.version);
+    this.#history.merge(this.#schema.shape, committed.state, theirs, before);
+    // In format 2, either side's log may hold content that the other side has erased.
+    if ("log" in theirs && (this.format === 1 || before.isEmpty)) {
+      const news = theirs.log.filter(({ actor, sequence }) => !before.has(actor, sequence));
+      this.#log.merge(news, theirs.version);
+    } else this.#log.clear();
   }
 
-  #notify({ origin, isLocal, applied, merged, patches }: Call): void {
+  #notify({ origin, isLocal, applied, before, merged, patches }: Call): void {
     let event: DocumentEvent | null = null;
     if (this.#listeners.hasSubscribers) {
       const fields = new Set(merged);
-      for (const { ops } of applied) for (const { field } of ops) fields.add(field);
-      const changes = merged === null ? encodeChanges(this.#schema, applied) : this.save();
+      for (const { ops } of applied) for (const { field } of ops) if (this.#shape.fields.has(field)) fields.add(field);
+      const changes = before === null ? encodeChanges(this.#schema, applied) : this.#changesSince(before);
       event = { fields: [...fields], changes, isLocal, origin };
     }
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });
   }
+}
+
+/** Returns the version from which applying `changes` has led to `version`. */
+function withoutChanges(version: Clock, changes: readonly Change[]): Clock {
+  const earlier = new Map(changes.toReversed().map(({ actor, sequence }) => [actor, sequence - 1]));
+  return Clock.of(version.entries.map(({ actor, counter }) => ({ actor, counter: earlier.get(actor) ?? counter })));
 }

@@ -71,6 +71,11 @@ function generationAt(parent: Place, key: unknown): number {
   return kind === "map" ? parent.seen().max(erasureActorOf(parent, key)) : 0;
 }
 
+/** True if an actor in a map's causal context counts the erasures of a key. */
+export function isErasureActor(actor: string): boolean {
+  return actor.startsWith("~");
+}
+
 /**
  * Returns the name under which a map's causal context counts the erasures of a key. A map keeps no entry for an absent
  * key, and the name does not contain the key. No document's actor begins with "~".

@@ -1,121 +1,238 @@
 /**
- * The binary format of a document's versions, changes and saves. Each starts with a CRC-32, the format version, a
- * CRC-32 of the schema and a kind byte. The rest is a clock, a list of changes, or a snapshot followed by its most
- * recent changes.
+ * The binary formats of a document's versions, changes and saves. All bytes start with a CRC-32 and the format's number.
+ *
+ * Format 1 continues with a CRC-32 of the record's signature, and a kind byte. The rest is a clock, a list of changes,
+ * or a snapshot followed by its most recent changes.
+ *
+ * Format 2 continues with the kind byte, which also says whether the record's signature follows. The rest is a clock, a
+ * list of changes, or a whole or partial state with its history. The signature is in every version and save, and
+ * accompanies each actor's first update. So a document that has any update of an actor knows that actor's fields.
  */
-import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
-import { Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
+import { DecodeError } from "../../kit/decode-error.ts";
+import { compareText } from "../../kit/text.ts";
+import { type Actor, Clock, type Dot, readDot, writeDot } from "../causal/clock.ts";
 import { ExtendedReader } from "../extensions.ts";
 import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
-import { type Schema, widen } from "./schema.ts";
+import { Marks } from "./marks.ts";
+import type { Schema } from "./schema.ts";
+import { INCOMPATIBLE_RECORD } from "./signature.ts";
 
+export type Format = 1 | 2;
 export type Encoded = { readonly actor: string; readonly sequence: number; readonly bytes: Uint8Array };
-/** One update of a document. It causally depends on its actor's previous update and on the updates in `needs`. */
-export type Change = Encoded & { readonly needs: Clock; readonly ops: readonly RecordOp[] };
+/** An update in either format. It causally depends on its actor's previous update and on the updates in `needs`. */
+export type Received = Encoded & {
+  readonly format: Format;
+  readonly needs: Clock;
+  /** Null if the update has not been decoded yet, because its actor's record was unknown. */
+  readonly ops: readonly RecordOp[] | null;
+};
+/** One update of a document, with its operations. */
+export type Change = Received & { readonly ops: readonly RecordOp[] };
 /** A document's state at `version`. `heads` has the updates of `version` on which no other update depends. */
 export type Snapshot = { readonly version: Clock; readonly heads: Clock; readonly state: RecordState };
 /**
- * A decoded save: a snapshot, and in `log` the most recent updates that it already contains. Those are not applied
+ * A save of format 1: a snapshot, and in `log` the most recent updates that it already contains. Those are not applied
  * again, only kept for peers.
  */
-export type Save = Snapshot & { readonly log: Encoded[] };
+export type Save = Snapshot & { readonly log: Change[] };
+/**
+ * A state of format 2, for a document that has the updates in `base`. It is whole if `base` is empty. Otherwise both
+ * clocks leave out the actors whose updates `base` implies. history.ts explains the other fields.
+ */
+export type Delta = Snapshot & {
+  readonly base: Clock;
+  readonly marks: Marks;
+  readonly unmarked: Clock;
+  readonly successors: ReadonlyMap<Actor, Dot>;
+};
+/** A partial state that cannot be decoded or merged until the document has the updates in `base`. */
+export type EarlyDelta = { readonly base: Clock; readonly bytes: Uint8Array };
+/** The decoded result of `changesSince` or `save`. `schema` is what the document's schema becomes by receiving it. */
+export type Message = {
+  readonly schema: Schema;
+  readonly changes: readonly Received[];
+  readonly snapshot?: Save | Delta | undefined;
+  readonly early?: EarlyDelta;
+};
+/** The start of encoded data. `written` is the type that decodes the rest, or null if the record is not recognized. */
+type Header = { reader: ByteReader; format: Format; kind: number; schema: Schema; written: RecordType | null };
 
 const KIND = { version: 0, changes: 1, snapshot: 2 } as const;
+/** The bit of the kind byte that says that a signature follows. */
+const HAS_SIGNATURE = 4;
+/** The bits of the byte that describes an actor of a state in format 2. */
+const ACTOR = { isHead: 1, hasSuccessor: 2, hasBase: 4 } as const;
 
-export function changeOf(type: RecordType, dot: Dot, needs: Clock, ops: readonly RecordOp[]): Change {
+export function changeOf(schema: Schema, dot: Dot, needs: Clock, ops: readonly RecordOp[]): Change {
   const writer = new ByteWriter();
+  const { format, encoding } = schema;
   writeDot(writer, dot);
   needs.write(writer);
-  for (const op of ops) type.writeOp(writer, op);
-  return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes: writer.finish() };
+  for (const op of ops) encoding.writeOp(writer, op);
+  return { actor: dot.actor, sequence: dot.counter, format, needs, ops, bytes: writer.finish() };
+}
+
+/** Returns a received update with its operations, encoded in the document's present format. */
+export function completed(schema: Schema, update: Received): Change {
+  if (update.ops === null) return readChange(schema.encoding, 2, update.bytes, () => true) as Change;
+  if (update.format === schema.format) return update as Change;
+  return changeOf(schema, { actor: update.actor, counter: update.sequence }, update.needs, update.ops);
 }
 
 export function encodeVersion(schema: Schema, version: Clock): Uint8Array {
-  const writer = begin(schema, KIND.version);
+  const writer = begin(schema, KIND.version, true);
   version.write(writer);
   return sealChecksum(writer.finish());
 }
 
-export function decodeVersion(schema: Schema, bytes: Uint8Array | ArrayBuffer): Clock {
-  const [reader] = open(schema, bytes);
-  if (reader.byte() !== KIND.version) reader.failBefore("expected the result of version().");
+/** Decodes a peer's version, and returns it with its format. */
+export function decodeVersion(schema: Schema, bytes: Uint8Array | ArrayBuffer): [Clock, Format] {
+  const header = open(schema, bytes);
+  const { reader, format, kind } = header;
+  // An answer in format 2 describes its own fields, so the record of a peer in format 1 need not be known.
+  if (schema.format === 1) demandRecord(header);
+  if (kind !== KIND.version) reader.failBefore("expected the result of version().");
   const version = Clock.read(reader);
   reader.end();
-  return version;
+  return [version, format];
 }
 
+/** Encodes updates. With a `snapshot` that contains them, the result is a save of format 1. */
 export function encodeChanges(schema: Schema, changes: readonly Encoded[], snapshot?: Snapshot): Uint8Array {
-  const writer = begin(schema, snapshot === undefined ? KIND.changes : KIND.snapshot);
+  const hasFirst = changes.some(({ sequence }) => sequence === 1);
+  const writer = begin(schema, snapshot === undefined ? KIND.changes : KIND.snapshot, hasFirst);
   if (snapshot !== undefined) {
     snapshot.version.write(writer);
     snapshot.heads.write(writer);
-    schema.type.writeState(writer, snapshot.state);
+    schema.encoding.writeState(writer, snapshot.state);
   }
   for (const { bytes } of changes) writer.blob(bytes);
   return sealChecksum(writer.finish());
 }
 
-/**
- * Decodes the result of `changesSince` or `save` into the changes to apply and the save, if there is one. Data written
- * with an earlier version of the record is converted to the current version.
- */
-export function decodeChanges(schema: Schema, bytes: Uint8Array | ArrayBuffer): [Change[], Save | undefined] {
-  const [reader, written] = open(schema, bytes);
-  const kind = reader.byte();
+export function encodeDelta(schema: Schema, delta: Delta): Uint8Array {
+  const { version, base } = delta;
+  const writer = begin(schema, KIND.snapshot, base.isEmpty || base.size < version.size);
+  writer.uint(version.size);
+  for (const dot of version.entries) {
+    const have = base.get(dot.actor);
+    const successor = delta.successors.get(dot.actor);
+    const hasSuccessor = successor !== undefined && version.has(successor.actor, successor.counter);
+    const isHead = delta.heads.get(dot.actor) === dot.counter;
+    writeDot(writer, dot);
+    writer.byte((isHead ? ACTOR.isHead : 0) | (hasSuccessor ? ACTOR.hasSuccessor : 0) | (have > 0 ? ACTOR.hasBase : 0));
+    if (hasSuccessor) writeDot(writer, successor);
+    if (have > 0) writer.uint(dot.counter - have);
+  }
+  delta.unmarked.write(writer);
+  schema.encoding.writeState(writer, delta.state);
+  delta.marks.write(writer, schema.shape, delta.state);
+  return sealChecksum(writer.finish());
+}
+
+/** Decodes the result of `changesSince` or `save` for a document that has the version `ours`. */
+export function decodeChanges(current: Schema, given: Uint8Array | ArrayBuffer, ours: Clock): Message {
+  const header = open(current, given);
+  const { reader, format, schema } = header;
+  const written = demandRecord(header);
+  const kind = header.kind & (format === 2 ? ~HAS_SIGNATURE : ~0);
   if (kind !== KIND.changes && kind !== KIND.snapshot)
     reader.failBefore("expected the result of changesSince() or save().");
-  const save = kind === KIND.snapshot ? readSave(schema, written, reader) : undefined;
-  const changes: Change[] = [];
+  if (kind === KIND.snapshot && format === 2) {
+    const actors = readActors(reader);
+    if (ours.covers(actors.base)) return { schema, changes: [], snapshot: readDelta(reader, schema, actors) };
+    return { schema, changes: [], early: { base: actors.base, bytes: new Uint8Array(new Uint8Array(given)) } };
+  }
+  const save = kind === KIND.snapshot ? readSave(written, reader) : undefined;
+  const isKnown = (actor: Actor): boolean => format === 1 || header.kind !== kind || ours.has(actor, 1);
+  const changes: Received[] = [];
   while (reader.remaining > 0) {
-    const change = readChange(schema, written, reader.blob("a change"));
-    const { actor, sequence } = change;
-    if (save?.version.has(actor, sequence)) save.log.push({ actor, sequence, bytes: change.bytes });
+    let change = readChange(written, format, reader.blob("a change"), isKnown);
+    // Re-encode a change from an earlier record, because format 1 encodes a field by its index, which added fields shift.
+    if (written !== schema.encoding)
+      change = changeOf(schema, { actor: change.actor, counter: change.sequence }, change.needs, change.ops!);
+    if (save?.version.has(change.actor, change.sequence)) save.log.push(change as Change);
     else changes.push(change);
   }
-  return [changes, save];
+  return { schema, changes, snapshot: save };
 }
 
-function readSave({ type }: Schema, written: RecordType, reader: ByteReader): Save {
-  const version = Clock.read(reader);
-  const heads = Clock.read(reader);
-  const state = written.readState(reader);
-  return { version, heads, state: written === type ? state : widen(type, state), log: [] };
+function readSave(written: RecordType, reader: ByteReader): Save {
+  return { version: Clock.read(reader), heads: Clock.read(reader), state: written.readState(reader), log: [] };
 }
 
-function readChange({ type }: Schema, written: RecordType, bytes: Uint8Array): Change {
-  const reader = new ExtendedReader(bytes);
-  const ops: RecordOp[] = [];
-  const dot = readDot(reader);
+function readActors(reader: ByteReader): Pick<Delta, "version" | "heads" | "base" | "successors"> {
+  const [version, heads, base] = [new Clock(), new Clock(), new Clock()];
+  const successors = new Map<Actor, Dot>();
+  for (let rest = reader.count("the number of actors", 3); rest > 0; rest--) {
+    const dot = readDot(reader);
+    if (!version.isEmpty && compareText(version.entries.at(-1)!.actor, dot.actor) >= 0)
+      reader.fail("the actors of a state are not ascending.");
+    const flags = reader.byte("the flags of an actor");
+    if (flags > 7) reader.failBefore("the flags of an actor have an unknown bit.");
+    version.raiseTo(dot);
+    if (flags & ACTOR.isHead) heads.raiseTo(dot);
+    if (flags & ACTOR.hasSuccessor) successors.set(dot.actor, readDot(reader));
+    if (flags & ACTOR.hasBase) base.raise(dot.actor, dot.counter - reader.uint("the number of new updates"));
+  }
+  for (const { actor, counter } of successors.values())
+    if (!version.has(actor, counter)) reader.fail("a successor is an update that the state lacks.");
+  return { version, heads, base, successors };
+}
+
+function readDelta(reader: ByteReader, schema: Schema, actors: ReturnType<typeof readActors>): Delta {
+  const unmarked = Clock.read(reader);
+  if (!actors.version.covers(unmarked)) reader.fail("an unmarked update is one that the state lacks.");
+  const state = schema.encoding.readState(reader);
+  const marks = Marks.read(reader, schema.shape, state, actors.version);
+  reader.end();
+  return { ...actors, unmarked, state, marks };
+}
+
+function readChange(type: RecordType, format: Format, bytes: Uint8Array, isKnown: (actor: Actor) => boolean): Received {
+  const reader = format === 2 ? new ExtendedReader(bytes) : new ByteReader(bytes);
+  const { actor, counter: sequence } = readDot(reader);
   const needs = Clock.read(reader);
-  while (reader.remaining > 0) ops.push(written.readOp(reader));
-  // Re-encode a change from an earlier record, because an operation's encoding has its field's index, which added
-  // fields shift.
-  if (written !== type) return changeOf(type, dot, needs, ops);
-  return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes };
+  const ops: RecordOp[] | null = sequence === 1 || isKnown(actor) ? [] : null;
+  while (ops !== null && reader.remaining > 0) ops.push(type.readOp(reader));
+  return { actor, sequence, format, needs, ops, bytes };
 }
 
-function begin({ checksum, format }: Schema, kind: number): ByteWriter {
+function begin(schema: Schema, kind: number, needsSignature: boolean): ByteWriter {
   const writer = new ByteWriter();
+  const hasSignature = schema.format === 2 && needsSignature;
   writer.skip(CHECKSUM_BYTES);
-  writer.byte(format);
-  writer.u32(checksum);
-  writer.byte(kind);
+  writer.byte(schema.format);
+  if (schema.format === 1) writer.u32(schema.checksum);
+  writer.byte(hasSignature && kind !== KIND.version ? kind | HAS_SIGNATURE : kind);
+  if (hasSignature) writer.blob(schema.signature);
   return writer;
 }
 
-function open(schema: Schema, bytes: Uint8Array | ArrayBuffer): [ByteReader, written: RecordType] {
-  if (typeof bytes?.byteLength !== "number") throw new TypeError("Expected a Uint8Array or an ArrayBuffer.");
-  const reader = openChecksum(new Uint8Array(bytes));
+function open(current: Schema, given: Uint8Array | ArrayBuffer): Header {
+  if (typeof given?.byteLength !== "number") throw new TypeError("Expected a Uint8Array or an ArrayBuffer.");
+  const bytes = given instanceof Uint8Array ? given : new Uint8Array(given);
+  let reader = openChecksum(bytes);
   const format = reader.byte("the format");
-  if (format !== 1 && format !== 2)
-    reader.failBefore(`the document has format ${format}; this library reads formats 1 and 2.`);
-  const written = schema.find(reader.u32());
-  if (written !== null && format === 2) schema.format = 2;
-  if (written !== null)
-    return [format === 1 ? reader : new ExtendedReader(new Uint8Array(bytes), reader.offset), written];
-  return reader.fail(
-    `the schema is not ${schema.type.name}. If the writer has more fields, upgrade this application. ` +
-      'If it has fewer, list its record in the option "earlier". Fields cannot be removed, renamed or retyped.',
-  );
+  if (format === 1) {
+    const written = current.find(reader.u32());
+    return { reader, format, kind: reader.byte(), schema: current, written };
+  }
+  if (format !== 2) return reader.failBefore(`the document has format ${format}; this library reads formats 1 and 2.`);
+  reader = new ExtendedReader(bytes, reader.offset);
+  const kind = reader.byte();
+  const hasSignature = kind === KIND.version || (kind & HAS_SIGNATURE) !== 0;
+  const schema = current.inFormat2(hasSignature ? reader.blob("the record") : undefined);
+  return { reader, format, kind, schema, written: schema.encoding };
+}
+
+function demandRecord({ written, schema }: Header): RecordType {
+  if (written !== null) return written;
+  const message =
+    `the schema is not ${schema.own.name}. If the writer has more fields, upgrade this application, or give the writer ` +
+    'the option "format: 2". If it has fewer, list its record in the option "earlier". In format 1, fields cannot be ' +
+    "removed, renamed or retyped.";
+  throw new DecodeError(CHECKSUM_BYTES + 5, message, INCOMPATIBLE_RECORD);
 }

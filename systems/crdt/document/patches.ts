@@ -30,6 +30,8 @@ export function watch(shape: Shape, state: unknown, op: unknown, out: PatchWrite
   switch (shape.kind) {
     case "record": {
       const { field, op: inner } = op as RecordOp;
+      // A field that only other versions of the record have is not shown.
+      if (!shape.fields.has(field)) return () => {};
       return watch(shape.fields.get(field)!, (state as RecordState)[field], inner, out.at(field));
     }
     case "causal":

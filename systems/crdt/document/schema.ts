@@ -1,149 +1,106 @@
-/**
- * A document's record type, and its earlier versions, which have fewer fields.
- *
- * Encoded data identifies its record only by a checksum, which keeps the update for a keystroke small. An earlier
- * record is therefore found by leaving out fields until the checksum matches. An unrelated record matches a candidate
- * with a probability below 4 in a million, and its data must then still decode.
- */
-import { crc32 } from "../../kit/checksum.ts";
-import { compareText } from "../../kit/text.ts";
+/** The record and the format in which a document reads and writes. A schema is immutable, and a document replaces it. */
 import type { CrdtType } from "../crdt.ts";
-import { crdtRecord, isRecord, type RecordState, type RecordType, recordSignature } from "../types/record.ts";
-import { isContainer, tableOf, withInner } from "./container.ts";
+import { isRecord, type RecordState, type RecordType } from "../types/record.ts";
+import type { ValueCodec } from "../value-codec.ts";
+import { isContainer, tableOf } from "./container.ts";
+import { checksumOf, findEarlier, isPartOf } from "./earlier-records.ts";
+import type { Format } from "./format.ts";
+import { withNamedFields } from "./named-fields.ts";
+import { type Shape, shapeOf } from "./shape.ts";
+import { unite } from "./signature.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
-/**
- * A field of a record, for the search for earlier versions. `index` numbers the fields of all nesting levels in
- * declaration order. If the field's type is a record or a container of records, `inner` has that record's fields,
- * sorted by name. Otherwise it is null.
- */
-type Field = { readonly name: string; readonly type: AnyType; readonly index: number; readonly inner: Field[] | null };
+/** What the application has told a document about its records. */
+type Declared = {
+  readonly own: RecordType;
+  readonly earlier: readonly AnyType[];
+  readonly codecs: readonly ValueCodec<unknown>[];
+};
+/** What is derived from a record. All documents that have the record share it. */
+type Derived = Pick<Schema, "named" | "shape" | "signature" | "checksum">;
 
-/**
- * Maximum number of sets of omitted fields that the search for an earlier record tries. That covers every subset of 14
- * fields, up to 4 omitted fields of 25, or up to 3 of 46.
- */
-const CANDIDATES_MAX = 16_384;
-const KNOWN_MAX = 1_000;
+const DERIVED = new WeakMap<RecordType, Derived>();
 
 export class Schema {
-  readonly type: RecordType;
+  readonly format: Format;
+  /** The application's record. */
+  readonly own: RecordType;
+  /** The record with all fields that the document has learned from peers. In format 1, it is the application's. */
+  readonly union: RecordType;
+  /** The variant of `union` that encodes the names of fields, and can merge partial states. */
+  readonly named: RecordType;
+  /** The variant of `union` that encodes in `format`. */
+  readonly encoding: RecordType;
+  readonly shape: Shape;
+  readonly signature: Uint8Array;
   readonly checksum: number;
-  /** The format in which the document writes. It becomes 2 for good once the document has read that format. */
-  format: 1 | 2 = 1;
-  /** A cache of record types by checksum. Null marks a checksum for which the search found no record. */
-  readonly #known: Map<number, RecordType | null>;
+  readonly #declared: Declared;
 
-  /** Throws TypeError unless each of the `earlier` records can be turned into `type` just by adding fields. */
-  constructor(type: RecordType, earlier: readonly AnyType[]) {
-    if (!Array.isArray(earlier) || !earlier.every((each) => isPartOf(each, type)))
-      throw new TypeError(`The option "earlier" must list records whose fields are all in ${type.name}.`);
-    this.type = type;
-    this.checksum = checksumOf(type.signature);
-    this.#known = new Map([...earlier, type].map((each) => [checksumOf(each.signature), each]));
+  private constructor(declared: Declared, format: Format, union: RecordType) {
+    const { named, shape, signature, checksum } = derivedFrom(union);
+    this.#declared = declared;
+    this.format = format;
+    this.own = declared.own;
+    this.union = union;
+    this.named = named;
+    this.encoding = format === 2 ? named : union;
+    this.shape = shape;
+    this.signature = signature;
+    this.checksum = checksum;
   }
 
-  /** Returns the current or earlier record type that has this checksum, or null if none is found. */
+  /** Throws TypeError unless each of the `earlier` records can be turned into `own` just by adding fields. */
+  static of(declared: Declared, format: Format): Schema {
+    const { own, earlier, codecs } = declared;
+    if (!Array.isArray(earlier) || !earlier.every((each) => isPartOf(each, own)))
+      throw new TypeError(`The option "earlier" must list records whose fields are all in ${own.name}.`);
+    if (!Array.isArray(codecs) || !codecs.every((codec) => typeof codec?.keyOf === "function"))
+      throw new TypeError('The option "codecs" must list codecs, such as textCodec.');
+    return new Schema(declared, format, own);
+  }
+
+  /**
+   * Returns the schema after the document has received bytes of format 2, which may have a peer's `signature`. Throws
+   * DecodeError if the peer's record is incompatible.
+   */
+  inFormat2(signature?: Uint8Array): Schema {
+    const union = signature === undefined ? this.union : unite(this.union, signature, this.own, this.#declared.codecs);
+    return this.format === 2 && union === this.union ? this : new Schema(this.#declared, 2, union);
+  }
+
+  /** Returns the record that has this checksum in format 1, or null if none is found. */
   find(checksum: number): RecordType | null {
-    if (this.#known.has(checksum)) return this.#known.get(checksum)!;
-    const found = search(this.type, checksum);
-    if (this.#known.size < KNOWN_MAX) this.#known.set(checksum, found);
-    return found;
+    if (checksum === this.checksum) return this.union;
+    const listed = this.#declared.earlier.find((each) => checksumOf(each) === checksum) as RecordType | undefined;
+    return listed ?? findEarlier(this.own, checksum) ?? findEarlier(this.union, checksum);
   }
 }
 
-function checksumOf(signature: ArrayLike<number>): number {
-  return crc32(new Uint8Array(signature));
-}
-
-/**
- * Converts the state of an earlier record to `type` by adding empty fields. This creates no update, so all devices get
- * the same state.
- */
-export function widen(type: RecordType, state: RecordState): RecordState {
-  const fields = Object.entries(type.fields).map(([name, inner]) => {
-    if (!Object.hasOwn(state, name)) return [name, inner.create()];
-    return [name, widenValue(inner, state[name])];
-  });
-  return Object.fromEntries(fields);
-}
-
-function widenValue(type: AnyType, state: unknown): unknown {
-  if (isRecord(type)) return widen(type, state as RecordState);
-  if (!isContainer(type)) return state;
-  const table = tableOf(state);
-  for (const [id, entry] of table) table.set(id, { ...entry, value: widenValue(type.inner, entry.value) });
-  return state;
-}
-
-function isPartOf(part: AnyType, whole: AnyType): boolean {
-  if (isContainer(part) && isContainer(whole))
-    return `${prefixOf(part, part.inner)}` === `${prefixOf(whole, whole.inner)}` && isPartOf(part.inner, whole.inner);
-  if (!isRecord(part) || !isRecord(whole)) return `${part?.signature}` === `${whole.signature}`;
-  const { fields } = whole;
-  return Object.entries(part.fields).every(
-    ([name, type]) => Object.hasOwn(fields, name) && isPartOf(type, fields[name]!),
-  );
-}
-
-function search(record: RecordType, checksum: number): RecordType | null {
-  let count = 0;
-  const innerOf = (core: AnyType): Field[] | null => (isRecord(core) ? fieldsOf(core) : null);
-  const fieldsOf = ({ fields }: RecordType): Field[] =>
-    Object.entries(fields)
-      .map(([name, type]) => ({ name, type, index: count++, inner: innerOf(coreOf(type)) }))
-      .sort((a, b) => compareText(a.name, b.name));
-  const all = fieldsOf(record);
-  for (const isAdded of candidates(count)) {
-    const kept = (fields: Field[]): Field[] => fields.filter(({ index }) => !isAdded(index));
-    const signatureOf = (fields: Field[]): Uint8Array =>
-      recordSignature(
-        kept(fields).map(({ name, type, inner }) => [
-          name,
-          inner ? signatureAround(type, signatureOf(inner)) : type.signature,
-        ]),
-      );
-    const recordOf = (fields: Field[]): RecordType =>
-      crdtRecord(
-        Object.fromEntries(
-          kept(fields).map(({ name, type, inner }) => [name, inner ? withCore(type, recordOf(inner)) : type]),
-        ),
-      );
-    if (crc32(signatureOf(all)) === checksum) return recordOf(all);
+function derivedFrom(record: RecordType): Derived {
+  let derived = DERIVED.get(record);
+  if (derived === undefined) {
+    const shape = shapeOf(record);
+    const named = withNamedFields(record) as RecordType;
+    derived = { named, shape, signature: new Uint8Array(record.signature), checksum: checksumOf(record) };
+    DERIVED.set(record, derived);
   }
-  return null;
-}
-
-/** Returns the innermost value type, after unwrapping all tables and movable lists. */
-function coreOf(type: AnyType): AnyType {
-  return isContainer(type) ? coreOf(type.inner) : type;
-}
-
-function withCore(type: AnyType, core: AnyType): AnyType {
-  return isContainer(type) ? withInner(type, withCore(type.inner, core)) : core;
-}
-
-/** Returns the container's own part of its signature, by removing the signature of its `inner` type from the end. */
-function prefixOf(type: AnyType, inner: AnyType): number[] {
-  return type.signature.slice(0, -inner.signature.length);
-}
-
-function signatureAround(type: AnyType, core: Uint8Array): Uint8Array | number[] {
-  return isContainer(type) ? [...prefixOf(type, coreOf(type)), ...core] : core;
+  return derived;
 }
 
 /**
- * Yields guesses of which field indexes were added since an earlier record. It first tries every suffix of the fields,
- * and then subsets in order of increasing size.
+ * Adds an empty value for each field of `type` that the state lacks, at any depth. This creates no update, so all
+ * devices get the same state.
  */
-function* candidates(count: number): Generator<(index: number) => boolean> {
-  for (let first = count - 1; first >= 0; first--) yield (index) => index >= first;
-  const sets: number[][] = [[]];
-  for (const smaller of sets) {
-    for (let next = (smaller.at(-1) ?? -1) + 1; next < count && sets.length < CANDIDATES_MAX; next++) {
-      const added = [...smaller, next];
-      sets.push(added);
-      yield (index) => added.includes(index);
+export function widen(type: AnyType, state: unknown): void {
+  if (isContainer(type)) {
+    if (isRecord(type.inner) || isContainer(type.inner))
+      for (const { value } of tableOf(state).values()) widen(type.inner, value);
+  } else if (isRecord(type)) {
+    const record = state as RecordState;
+    for (const [name, inner] of Object.entries(type.fields)) {
+      if (Object.hasOwn(record, name) && record[name] !== undefined) widen(inner, record[name]);
+      // An assignment would not create a field named "__proto__".
+      else Object.defineProperty(record, name, { value: inner.create(), writable: true, enumerable: true });
     }
   }
 }

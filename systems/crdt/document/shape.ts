@@ -72,6 +72,8 @@ export type SetShape = { readonly kind: "set"; readonly type: OrSetType<unknown>
 export type CounterShape = {
   readonly kind: "counter";
   readonly name: string;
+  /** True if the state is an `MvStore` with an entry for each update. */
+  readonly hasEntries?: true;
   read(state: unknown): number;
   add(writer: Writer, amount: number): unknown;
 };
@@ -185,7 +187,7 @@ function storeShape({ name, signature: [tag], codec, nested }: DotStore<unknown,
   if (codec === undefined) throw new TypeError(`A map needs the .store of a built-in type, but got ${name}.`);
   if (tag === TYPE_TAG.counter) {
     const add = (writer: Writer, n: number): unknown => counter.add(writer.seen(), writer.actor, n);
-    return { kind: "counter", name, read: (store: MvStore<number>) => counter.valueOf(store), add };
+    return { kind: "counter", name, hasEntries: true, read: (store: MvStore<number>) => counter.valueOf(store), add };
   }
   if (nested !== undefined) return { kind: "map", type: crdtMap(codec, nested), codec, inner: storeShape(nested) };
   if (tag === TYPE_TAG.orSet) return { kind: "set", type: orSet(codec), codec };

@@ -7,6 +7,7 @@ import { applyValidated } from "../crdt.ts";
 import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { CrdtError } from "../violation.ts";
 import type { Change, Snapshot } from "./format.ts";
+import { widen } from "./schema.ts";
 import { reshare, unshare } from "./unshare.ts";
 
 /**
@@ -21,7 +22,7 @@ export class States {
   // share parts with the committed state, and copies such a part before changing it.
   readonly draft: RecordState;
   #ops: RecordOp[] | null = null;
-  readonly #type: RecordType;
+  #type: RecordType;
 
   constructor(type: RecordType) {
     this.#type = type;
@@ -31,6 +32,13 @@ export class States {
 
   get isUpdating(): boolean {
     return this.#ops !== null;
+  }
+
+  /** Changes the type to one with more fields, which start empty. */
+  widen(type: RecordType): void {
+    this.#type = type;
+    widen(type, this.committed.state);
+    widen(type, this.draft);
   }
 
   /**
@@ -79,15 +87,17 @@ export class States {
 
   /**
    * Merges a snapshot, or throws CrdtError if it is invalid. An empty document adopts the snapshot's state without
-   * copying it. `compare` is called with the states before and after the merge.
+   * copying it. `compare` is called with the states before and after the merge. If the snapshot `isPartial`, its
+   * records may lack fields. Otherwise the missing fields are added to it.
    */
-  merge(theirs: Snapshot, compare: (before: RecordState, after: RecordState) => void): void {
+  merge(theirs: Snapshot, isPartial: boolean, compare: (before: RecordState, after: RecordState) => void): void {
     const { state, version, heads } = this.committed;
+    if (!isPartial) widen(this.#type, theirs.state);
     const found = this.#type.validateMerge(this.draft, theirs.state);
     if (found !== null) throw new CrdtError(found);
     const isEmpty = version.isEmpty;
     if (isEmpty) Object.assign(this.draft, theirs.state);
-    else this.#type.merge(this.#draftFor(null), theirs.state);
+    else this.#type.merge(this.#draftForMerge(theirs.state), theirs.state);
     compare(state, this.draft);
     if (isEmpty) Object.assign(state, theirs.state);
     else this.#type.merge(state, theirs.state);
@@ -96,7 +106,14 @@ export class States {
     version.merge(theirs.version);
   }
 
-  #draftFor(op: RecordOp | null): RecordState {
+  #draftForMerge(other: RecordState): RecordState {
+    for (const [field, inner] of Object.entries(this.#type.fields))
+      if (other[field] !== undefined)
+        this.draft[field] = unshare(inner, this.draft[field], this.committed.state[field], null);
+    return this.draft;
+  }
+
+  #draftFor(op: RecordOp): RecordState {
     return unshare(this.#type, this.draft, this.committed.state, op) as RecordState;
   }
 }

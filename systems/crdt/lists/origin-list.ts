@@ -257,6 +257,27 @@ export class OriginList<C> {
     return list;
   }
 
+  /**
+   * Returns a delta with each actor's elements from the counter `firstOf(actor)` on. It has the deletes of those
+   * elements, and with `hasAllDeletes` also all others.
+   */
+  since(firstOf: (actor: Actor) => number, hasAllDeletes: boolean): OriginList<C> {
+    const delta = new OriginList(this.rule, this.kind);
+    for (const actor of this.#actors) delta.#number(actor);
+    if (hasAllDeletes) delta.#deleted.merge(this.#deleted);
+    for (const [number, actor] of this.#actors.entries()) {
+      const first = firstOf(actor);
+      for (const run of this.#index.overlapping(number, first, Infinity)) {
+        const piece = this.#cut(run, Math.max(0, first - run.counter), run.length, run.isLive);
+        if (!piece.isLive) delta.#deleted.addRange(actor, piece.counter, piece.counter + piece.length - 1);
+        delta.#addPending(piece);
+      }
+    }
+    delta.addCopies(this.#copies?.toArray().filter(({ actor, counter, length }) => counter + length > firstOf(actor)));
+    delta.#drain();
+    return delta;
+  }
+
   validateMerge(other: OriginList<C>): Violation | null {
     if (this.#actors.length === 0) return null;
     const numbers = other.#actors.map((name) => this.#numberOf(name) ?? UNKNOWN);

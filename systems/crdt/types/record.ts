@@ -86,9 +86,7 @@ export function isRecord(type: CrdtType<unknown, unknown>): type is RecordType {
 }
 
 /** Returns the type signature of a record with these fields, which must be sorted by name. */
-export function recordSignature(
-  fields: readonly [name: string, signature: Uint8Array | readonly number[]][],
-): Uint8Array {
+function recordSignature(fields: readonly [name: string, signature: Uint8Array | readonly number[]][]): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(TYPE_TAG.record);
   writer.uint(fields.length);

@@ -1,0 +1,121 @@
+/**
+ * The third document on each node of `crdt-document`, in format 2. The node is upgraded and rolled back at random among
+ * three versions of its record, and sometimes works offline for longer than its log of updates lasts.
+ */
+import type { Host, HostRandom } from "../../sim/host.ts";
+import * as crdt from "../../systems/crdt/index.ts";
+import { Journal } from "../../systems/kit/journal.ts";
+import { ALL_FIELDS, editNotes, erasedContentIn, type Notes, RECORDS, tallyOf, typeNotes } from "./document-records.ts";
+import { type Relay, relay } from "./document-relay.ts";
+import { difference, isSame } from "./plain-copy.ts";
+
+const PORT = 7104;
+/** The longest absence. It is well below the time that the nodes have to converge. */
+const AWAY_US_MAX = 2_500_000;
+const NEVER_WRITES = { random: { uint32: (): number => 0 } };
+
+type Options = { readonly nodes: readonly string[]; readonly logBytesMax: number; streamOf(name: string): HostRandom };
+
+export class DeployedDevice {
+  readonly #host: Host;
+  readonly #options: Options;
+  #document: Notes;
+  #deploys = 0;
+  #journal: Journal | null = null;
+  #channels: Relay | null = null;
+  #absences = 0;
+  #stored: Promise<void> = Promise.resolve();
+  #summary = "";
+
+  static async start(host: Host, options: Options): Promise<DeployedDevice> {
+    const device = new DeployedDevice(host, options);
+    const current = (): Notes => device.#document;
+    const files = { folder: "/notes", name: "notes", bytesMax: 6000, snapshot: () => [current().save()] };
+    // The journal may have been written by any version of the record.
+    device.#journal = await Journal.open(host, { ...files, absorb: (bytes) => current().receive(bytes) });
+    const peer = {
+      version: () => current().version(),
+      changesSince: (version: Uint8Array) => device.#withoutErased(current().changesSince(version)),
+    };
+    device.#channels = relay(
+      host,
+      PORT,
+      peer,
+      (bytes) => current().receive(bytes),
+      () => device.#absences === 0,
+    );
+    device.#channels.keepAsking(options.nodes);
+    device.#subscribe();
+    device.#check();
+    return device;
+  }
+
+  private constructor(host: Host, options: Options) {
+    this.#host = host;
+    this.#options = options;
+    this.#document = this.#deploy();
+  }
+
+  /** Returns a string that is equal on nodes that have converged. It includes the fields that the node does not know. */
+  summary(): string {
+    return this.#summary;
+  }
+
+  /** Edits the document, perhaps after a deploy or while offline. Resolves when the changes are on disk. */
+  act(random: HostRandom, operation: number): Promise<void> {
+    if (random.chance(200_000)) {
+      const saved = this.#document.save();
+      this.#document = this.#deploy();
+      this.#document.receive(saved);
+      this.#subscribe();
+    }
+    if (random.chance(100_000)) {
+      const awayUs = random.below(AWAY_US_MAX);
+      this.#absences += 1;
+      this.#host.spawn("absence", () => this.#host.timers.sleep(awayUs).then(() => void (this.#absences -= 1)));
+      typeNotes(this.#document, random, random.between(10, 60));
+    }
+    editNotes(this.#document, random, operation);
+    this.#check();
+    return this.#stored;
+  }
+
+  /** Returns an empty document with a random version of the record. */
+  #deploy(): Notes {
+    const random = this.#options.streamOf(`deploy ${++this.#deploys}`);
+    const { logBytesMax } = this.#options;
+    return new crdt.CrdtDocument(random.pick(RECORDS) as typeof ALL_FIELDS, { format: 2, logBytesMax, random });
+  }
+
+  #subscribe(): void {
+    this.#document.subscribe(({ changes, isLocal }) => {
+      this.#stored = this.#journal!.append(changes);
+      this.#channels!.send(this.#host.random.pick(this.#options.nodes), changes);
+      if (!isLocal) this.#check();
+    });
+  }
+
+  /** Checks that the document's save has every edit that its facts name, and that the document shows its part of them. */
+  #check(): void {
+    const whole = crdt.CrdtDocument.load(ALL_FIELDS, this.#withoutErased(this.#document.save()), NEVER_WRITES);
+    const { actual, expected } = tallyOf(whole);
+    this.#host.always(isSame(actual, expected), "document-deploys", () => difference(actual, expected));
+    const [shown, value] = [this.#document.read(), whole.read()];
+    const known = partOf(value, shown);
+    this.#host.always(isSame(shown, known), "document-deploys", () => `the device shows ${difference(shown, known)}`);
+    this.#summary = JSON.stringify(value);
+  }
+
+  #withoutErased(bytes: Uint8Array): Uint8Array {
+    const found = erasedContentIn(this.#document, bytes);
+    this.#host.always(found === undefined, "document-erased", () => `a save or a catch-up has ${found}`);
+    return bytes;
+  }
+}
+
+/** Returns `value` with only the fields that `shown` has, at the top and in each card. */
+function partOf(value: ReturnType<Notes["read"]>, shown: ReturnType<Notes["read"]>): object {
+  const pick = (from: object, like: object = {}): object =>
+    Object.fromEntries(Object.entries(from).filter(([field]) => field in like));
+  return { ...pick(value, shown), cards: value.cards.map((card) => pick(card, shown.cards[0])) };
+}

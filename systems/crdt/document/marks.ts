@@ -1,0 +1,260 @@
+/**
+ * The index from a document's updates to the parts of its state that they changed. A version counts updates, while each
+ * list numbers its own elements, so this index is needed to find what a peer lacks. It holds no content.
+ *
+ * The index is a tree that follows the state: a node has a child for each field, key, member or item that was changed.
+ * Its size depends on the state and the number of actors, and only logarithmically on the number of updates.
+ */
+import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { type Actor, Clock, type Dot } from "../causal/clock.ts";
+import type { Causal } from "../causal/dot-store.ts";
+import type { MovableOp } from "../lists/movable-list.ts";
+import type { MvOp } from "../types/mv-store.ts";
+import type { MapOp } from "../types/or-map.ts";
+import type { OrSetOp } from "../types/or-set.ts";
+import type { RecordOp, RecordState } from "../types/record.ts";
+import { compareKeys, type ValueKey } from "../value-codec.ts";
+import { tableOf } from "./container.ts";
+import { touchesErased } from "./erasure.ts";
+import type { ListOp, Shape } from "./shape.ts";
+
+/**
+ * Consecutive inserts of one actor into one list or counter, up to the update `sequence`. `counter` is the lowest
+ * number that an inserted element has, and `bytes` estimates the size of the elements.
+ */
+type Span = { sequence: number; counter: number; bytes: number };
+/** The update that an operation belongs to, and the approximate size of the operation's content. */
+export type Cause = { readonly dot: Dot; readonly bytes: number };
+type Entries = ReadonlyMap<ValueKey, { readonly value: unknown }>;
+
+/**
+ * A peer whose version lies inside a span receives the whole span. So spans are joined only while the result has at
+ * most `SPAN_BYTES`, plus `SPAN_SHARE` of the later spans, which that peer lacks anyway.
+ */
+const SPAN_BYTES = 32;
+const SPAN_SHARE = 0.25;
+/** A limit that keeps the sum of sizes from a peer encodable. */
+const BYTES_MAX = 1e12;
+
+/** One node of the index. */
+export class Marks {
+  /** Each actor's last update that changed this value in a way that `spans` and `children` do not record. */
+  changed: Clock = new Clock();
+  /** Each actor's inserts, or its erasures in a map, in ascending order of `sequence`. */
+  spans: Map<Actor, Span[]> | null = null;
+  children: Map<ValueKey, Marks> | null = null;
+
+  /** Returns the lowest counter of the actor's recorded inserts, or Infinity if there are none. */
+  firstCounter(actor: Actor): number {
+    return this.spans?.get(actor)?.reduce((lowest, { counter }) => Math.min(lowest, counter), Infinity) ?? Infinity;
+  }
+
+  /** Records an operation that has been applied to `state`, the value of this node. */
+  record(shape: Shape, state: unknown, op: unknown, cause: Cause): void {
+    switch (shape.kind) {
+      case "record": {
+        const { field, op: inner } = op as RecordOp;
+        this.#child(field).record(shape.fields.get(field)!, (state as RecordState)[field], inner, cause);
+        return;
+      }
+      case "causal":
+        // An erasure in a map changes the causal context, even if the erased key is nested or absent.
+        if (touchesErased(shape, state, op)) this.#insert(cause.dot, 0, 0);
+        this.record(shape.inner, (state as Causal<unknown>).store, op, cause);
+        return;
+      case "list": {
+        const edit = op as ListOp;
+        if (shape.family === "opaque" || edit.kind !== "insert") break;
+        const { length } = edit.content;
+        this.#insert(cause.dot, edit.dot.counter, shape.isText ? length : Math.max(length, cause.bytes));
+        return;
+      }
+      case "counter":
+        if (!shape.hasEntries) break;
+        this.#insert(cause.dot, (op as MvOp<number>).dot.counter, 4);
+        return;
+      case "register":
+        break;
+      default:
+        this.#recordKeyed(shape, entriesOf(shape, state)!, op, cause);
+        return;
+    }
+    this.changed.raiseTo(cause.dot);
+  }
+
+  #recordKeyed(shape: Shape, entries: Entries, op: unknown, cause: Cause): void {
+    const edit = op as MovableOp<unknown> | MapOp<unknown, unknown> | OrSetOp<unknown>;
+    const idOf = (key: unknown): ValueKey => ("codec" in shape ? shape.codec.keyOf(key) : (key as string));
+    if (edit.kind === "place") this.#insert(cause.dot, edit.op.dot.counter, SPAN_BYTES);
+    const keys = edit.kind === "remove" ? ("keys" in edit ? edit.keys : edit.values) : [];
+    if (edit.kind !== "remove") {
+      const key = "key" in edit ? edit.key : edit.value;
+      const entry = entries.get(idOf(key));
+      if (entry !== undefined) {
+        if (edit.kind === "update")
+          this.#child(idOf(key)).record((shape as { inner: Shape }).inner, entry.value, edit.op, cause);
+        else if (edit.kind !== "place") this.#child(idOf(key)).changed.raiseTo(cause.dot);
+        return;
+      }
+      this.children?.delete(idOf(key));
+    }
+    // The operation removed keys, or its key has left the state. Such a change is recorded for the whole collection.
+    for (const key of keys) if (!entries.has(idOf(key))) this.children?.delete(idOf(key));
+    this.changed.raiseTo(cause.dot);
+  }
+
+  #child(id: ValueKey): Marks {
+    let child = this.children?.get(id);
+    if (child === undefined) (this.children ??= new Map()).set(id, (child = new Marks()));
+    return child;
+  }
+
+  #insert({ actor, counter: sequence }: Dot, counter: number, bytes: number): void {
+    const spans = this.spans?.get(actor);
+    const last = spans?.at(-1);
+    if (last === undefined) (this.spans ??= new Map()).set(actor, [{ sequence, counter, bytes }]);
+    else if (last.sequence === sequence || last.bytes + bytes <= SPAN_BYTES) extend(last, { sequence, counter, bytes });
+    else this.spans!.set(actor, thinned([...spans!, { sequence, counter, bytes }]));
+  }
+
+  /** Returns a copy with only the marks of updates that `version` lacks, or null if there are none. */
+  since(version: Clock): Marks | null {
+    let news: Marks | null = null;
+    for (const dot of this.changed.entries)
+      if (!version.has(dot.actor, dot.counter)) (news ??= new Marks()).changed.raiseTo(dot);
+    for (const [actor, spans] of this.spans ?? []) {
+      const have = version.get(actor);
+      if (spans.at(-1)!.sequence <= have) continue;
+      const later = spans.filter(({ sequence }) => sequence > have).map((span) => ({ ...span }));
+      ((news ??= new Marks()).spans ??= new Map()).set(actor, later);
+    }
+    for (const [id, child] of this.children ?? []) {
+      const below = child.since(version);
+      if (below !== null) ((news ??= new Marks()).children ??= new Map()).set(id, below);
+    }
+    return news;
+  }
+
+  /** Takes over `news`, the marks of later updates, after their changes were merged into `state`. */
+  absorb(shape: Shape, state: unknown, news: Marks): void {
+    this.changed.merge(news.changed);
+    for (const [actor, spans] of news.spans ?? [])
+      (this.spans ??= new Map()).set(actor, thinned([...(this.spans.get(actor) ?? []), ...spans]));
+    for (const [id, child] of news.children ?? []) {
+      const part = partOf(shape, state, id);
+      if (part !== null) this.#child(id).absorb(part.shape, part.state, child);
+    }
+    if (news.changed.isEmpty) return;
+    for (const id of this.children?.keys() ?? []) if (partOf(shape, state, id) === null) this.children!.delete(id);
+  }
+
+  /** Encodes the marks of `state`. A child is identified by its position in the state, to avoid repeating its key. */
+  write(writer: ByteWriter, shape: Shape, state: unknown): void {
+    const ids = this.children === null ? [] : idsOf(shape, state);
+    const count = ids.filter((id) => this.children!.has(id)).length;
+    writer.uint(4 * count + (this.spans === null ? 0 : 2) + (this.changed.isEmpty ? 0 : 1));
+    if (!this.changed.isEmpty) this.changed.write(writer);
+    if (this.spans !== null) writeSpans(writer, this.spans);
+    let skipped = 0;
+    for (const id of ids) {
+      const child = this.children!.get(id);
+      skipped += 1;
+      if (child === undefined) continue;
+      const part = partOf(shape, state, id)!;
+      writer.uint(skipped - 1);
+      child.write(writer, part.shape, part.state);
+      skipped = 0;
+    }
+  }
+
+  /** Decodes the marks of `state`, whose updates must all be in `version`. */
+  static read(reader: ByteReader, shape: Shape, state: unknown, version: Clock): Marks {
+    const marks = new Marks();
+    const header = reader.uint("the header of a mark");
+    if (header % 2 === 1) marks.changed = Clock.read(reader);
+    if (!version.covers(marks.changed)) reader.fail("a mark names an update that the state lacks.");
+    if (header % 4 >= 2) marks.spans = readSpans(reader, version);
+    const ids = header < 4 ? [] : idsOf(shape, state);
+    for (let rest = Math.floor(header / 4), at = -1; rest > 0; rest--) {
+      at += 1 + reader.uint("the position of a mark");
+      const id = ids[at] ?? reader.fail("a mark belongs to no value.");
+      const part = partOf(shape, state, id)!;
+      (marks.children ??= new Map()).set(id, Marks.read(reader, part.shape, part.state, version));
+    }
+    return marks;
+  }
+}
+
+/** Returns the entries of a collection that has keys, or null for any other value. */
+function entriesOf(shape: Shape, state: unknown): Entries | null {
+  if (shape.kind === "causal") return entriesOf(shape.inner, (state as Causal<unknown>).store);
+  if (shape.kind === "table" || shape.kind === "movable") return tableOf(state);
+  return shape.kind === "map" || shape.kind === "set" ? (state as { entries: Entries }).entries : null;
+}
+
+/** Returns the sorted names of a value's parts. */
+function idsOf(shape: Shape, state: unknown): ValueKey[] {
+  if (shape.kind !== "record") return [...(entriesOf(shape, state)?.keys() ?? [])].sort(compareKeys);
+  return [...shape.fields.keys()].filter((field) => (state as RecordState)[field] !== undefined).sort();
+}
+
+/** The shape of a set's member, which has no parts. */
+const MEMBER = { kind: "register" } as Shape;
+
+/** Returns the part of a value that has this name, or null if there is none. */
+function partOf(shape: Shape, state: unknown, id: ValueKey): { shape: Shape; state: unknown } | null {
+  if (shape.kind === "causal") return partOf(shape.inner, (state as Causal<unknown>).store, id);
+  if (shape.kind === "record") return { shape: shape.fields.get(id as string)!, state: (state as RecordState)[id] };
+  const entry = entriesOf(shape, state)?.get(id);
+  return entry === undefined ? null : { shape: "inner" in shape ? shape.inner : MEMBER, state: entry.value };
+}
+
+/** Extends a span by the one that follows it. Counters start again from 1 in a key that was erased. */
+function extend(span: Span, next: Span): void {
+  span.sequence = next.sequence;
+  span.counter = Math.min(span.counter, next.counter);
+  span.bytes = Math.min(span.bytes + next.bytes, BYTES_MAX);
+}
+
+/** Joins adjacent spans as far as the limits allow. It modifies the spans. */
+function thinned(spans: readonly Span[]): Span[] {
+  const kept = [spans.at(-1)!];
+  let laterBytes = 0;
+  for (let i = spans.length - 2; i >= 0; i--) {
+    const span = spans[i]!;
+    const next = kept.at(-1)!;
+    if (span.bytes + next.bytes <= SPAN_BYTES + SPAN_SHARE * laterBytes) extend(span, kept.pop()!);
+    else laterBytes += next.bytes;
+    kept.push(span);
+  }
+  return kept.reverse();
+}
+
+function writeSpans(writer: ByteWriter, all: ReadonlyMap<Actor, readonly Span[]>): void {
+  writer.uint(all.size);
+  for (const [actor, spans] of all) {
+    writer.name(actor);
+    writer.uint(spans.length - 1);
+    for (const [i, { sequence, counter, bytes }] of spans.entries()) {
+      writer.uint(sequence - (spans[i - 1]?.sequence ?? 0) - 1);
+      writer.uint(counter);
+      writer.uint(bytes);
+    }
+  }
+}
+
+function readSpans(reader: ByteReader, version: Clock): Map<Actor, Span[]> {
+  const all = new Map<Actor, Span[]>();
+  for (let actors = reader.count("the number of actors with inserts", 5); actors > 0; actors--) {
+    const actor = reader.name("the actor of a span");
+    const spans: Span[] = [];
+    let sequence = 0;
+    for (let rest = reader.count("the number of spans", 3); rest >= 0; rest--) {
+      sequence += 1 + reader.uint("the end of a span");
+      spans.push({ sequence, counter: reader.uint("the start of a span"), bytes: reader.uint("the size of a span") });
+    }
+    if (!version.has(actor, sequence)) reader.fail("a span names an update that the state lacks.");
+    all.set(actor, spans);
+  }
+  return all;
+}

@@ -1,0 +1,143 @@
+/**
+ * Cuts a partial state out of a document's state. A partial state is a delta: a peer that lacks only the marked updates
+ * merges it, and gets the same result as from the whole state. It shares objects with the state, so encode it at once.
+ */
+import { type Actor, Clock } from "../causal/clock.ts";
+import { DotContext } from "../causal/dot-context.ts";
+import type { Causal } from "../causal/dot-store.ts";
+import { IdentifierList } from "../lists/identifier-list.ts";
+import { MovableList } from "../lists/movable-state.ts";
+import type { OriginList } from "../lists/origin-list.ts";
+import type { DotRange } from "../lists/origin-run.ts";
+import type { MvStore } from "../types/mv-store.ts";
+import type { OrSetStore } from "../types/or-set.ts";
+import type { RecordState } from "../types/record.ts";
+import type { ValueKey } from "../value-codec.ts";
+import { type AnyTable, tableOf } from "./container.ts";
+import { isErasureActor } from "./erasure.ts";
+import { Marks } from "./marks.ts";
+import type { AnyMap, MovableShape, Shape, TableShape } from "./shape.ts";
+
+type OmitDot = (actor: Actor, counter: number) => void;
+
+const NO_MARKS = new Marks();
+
+/** Returns the part of `state` that the updates in `marks` have changed. Registers and plain counters stay whole. */
+export function cut(shape: Shape, state: unknown, marks: Marks): unknown {
+  switch (shape.kind) {
+    case "record": {
+      const part = { ...shape.blank };
+      for (const [field, inner] of shape.fields) {
+        const child = marks.children?.get(field);
+        part[field] = child && cut(inner, (state as RecordState)[field], child);
+      }
+      return part;
+    }
+    case "table":
+      return cutTable(shape, tableOf(state), marks, []);
+    case "movable": {
+      const slots = cutOrigins((state as MovableList<unknown>).slots, marks);
+      const ids = [...slots.runs(), ...slots.pending()].flatMap(({ content }) => content?.map(({ id }) => id) ?? []);
+      return new MovableList(slots, cutTable(shape, tableOf(state), marks, ids) as MovableList<unknown>["table"]);
+    }
+    case "list":
+      if (shape.family === "origin") return cutOrigins(state as OriginList<unknown>, marks);
+      return shape.family === "identifier" ? cutIdentifiers(state as IdentifierList<unknown>, marks) : state;
+    case "causal": {
+      const { seen, store } = state as Causal<unknown>;
+      const omitted: DotRange[] = [];
+      const omit: OmitDot = (actor, counter) => void omitted.push({ actor, counter, length: 1 });
+      const part = cutStore(shape.inner, store, marks, new Clock(), omit);
+      if (marks.spans === null)
+        seen.forEachRange(
+          (actor, _low, high) => isErasureActor(actor) && omitted.push({ actor, counter: 1, length: high }),
+        );
+      return { seen: without(seen, omitted), store: part };
+    }
+    default:
+      return state;
+  }
+}
+
+/** Returns the marked entries of a table, and those with the given `ids`. */
+function cutTable(shape: TableShape | MovableShape, table: AnyTable, marks: Marks, ids: readonly ValueKey[]): AnyTable {
+  const part: AnyTable = new Map();
+  for (const id of new Set([...(marks.children?.keys() ?? []), ...ids])) {
+    const entry = table.get(id);
+    if (entry === undefined) continue;
+    const child = marks.children?.get(id);
+    const value = child === undefined ? shape.type.inner.create() : entry.value;
+    part.set(id, { ...entry, value: cut(shape.inner, value, child ?? NO_MARKS) });
+  }
+  return part;
+}
+
+/** A list does not record when an element was deleted, so after any delete, all deleted dots are sent. */
+function cutOrigins<C>(list: OriginList<C>, marks: Marks): OriginList<C> {
+  return list.since((actor) => marks.firstCounter(actor), !marks.changed.isEmpty);
+}
+
+function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): IdentifierList<unknown> {
+  const part = new IdentifierList(list.kind);
+  const actors = list.actors();
+  const firsts = actors.map((actor) => marks.firstCounter(actor));
+  const omitted: DotRange[] = [];
+  for (const actor of actors) part.actorNumber(actor);
+  for (const run of list.runs()) {
+    const { counter, digit, length } = run;
+    const known = Math.min(length, Math.max(0, firsts[run.actor]! - counter));
+    if (known > 0) omitted.push({ actor: actors[run.actor]!, counter, length: known });
+    if (known === length) continue;
+    const content = list.kind.slice(run.content, known, length);
+    part.load({ ...run, counter: counter + known, digit: digit + known, length: length - known, content });
+  }
+  part.seen.merge(without(list.seen, omitted));
+  return part;
+}
+
+/**
+ * Returns the marked part of a dot store, and reports each live dot that it leaves out. `kept` has the dots that the
+ * enclosing key of a map names. Those are in the partial state's context, so leaving them out would remove them.
+ */
+function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock, omit: OmitDot): unknown {
+  const isKept = (actor: Actor, counter: number): boolean => kept.get(actor) === counter;
+  if (shape.kind === "counter") {
+    const { entries, deferred } = store as MvStore<number>;
+    const news = entries.filter(({ dot: { actor, counter } }) => {
+      const isSent = counter >= marks.firstCounter(actor) || isKept(actor, counter);
+      if (!isSent) omit(actor, counter);
+      return isSent;
+    });
+    return { entries: news, deferred };
+  }
+  if (shape.kind !== "set" && shape.kind !== "map") return store;
+  const { entries, deferred } = store as OrSetStore<unknown> | AnyMap;
+  const part = new Map<ValueKey, unknown>();
+  for (const [id, entry] of entries) {
+    const dots = "adds" in entry ? entry.adds : entry.updates;
+    const child = marks.children?.get(id);
+    if (child === undefined && !dots.some(isKept)) {
+      dots.forEach(omit);
+      if (shape.kind === "map") shape.type.store.nested!.forEachLive(entry.value, omit);
+    } else if (shape.kind === "set") part.set(id, entry);
+    else part.set(id, { ...entry, value: cutStore(shape.inner, entry.value, child ?? NO_MARKS, dots, omit) });
+  }
+  return { entries: part, deferred };
+}
+
+/**
+ * Returns a causal context without the omitted dots. A merge removes each dot that the context has and the state lacks,
+ * so the result conveys all removals, and leaves the omitted values as they are.
+ */
+function without(seen: DotContext, omitted: DotRange[]): DotContext {
+  const gaps = new DotContext();
+  omitted.sort((a, b) => a.counter - b.counter);
+  for (const { actor, counter, length } of omitted) gaps.addRange(actor, counter, counter + length - 1);
+  const rest = new DotContext();
+  seen.forEachRange((actor, low, high) => {
+    const bounds = [low - 1, ...gaps.within(actor, low, high), high + 1];
+    for (let i = 0; i < bounds.length; i += 2)
+      if (bounds[i]! + 1 < bounds[i + 1]!) rest.addRange(actor, bounds[i]! + 1, bounds[i + 1]! - 1);
+  });
+  return rest;
+}

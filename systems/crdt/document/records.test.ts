@@ -1,0 +1,136 @@
+/** Documents in format 2 whose records differ, and the decoding of that format. */
+import { expect, test } from "vitest";
+import { sweep } from "../../../tests/sweep.ts";
+import { ByteWriter } from "../../kit/bytes.ts";
+import { sealChecksum } from "../../kit/checksum.ts";
+import * as crdt from "../index.ts";
+import { drawHistory, FIELDS, follow, sync } from "./histories.fixture.ts";
+
+const { CrdtDocument, crdtRecord, fugueText, movableList, pnCounter, textCodec } = crdt;
+const open = (fields, options = {}) => new CrdtDocument(crdtRecord(fields), { format: 2, ...options });
+const OLD = { title: fugueText, cards: movableList(crdtRecord({ text: fugueText })) };
+const NEW = { ...OLD, likes: pnCounter, cards: movableList(crdtRecord({ text: fugueText, ["__proto__"]: pnCounter })) };
+
+function errorOf(work: () => unknown) {
+  try {
+    work();
+  } catch (error) {
+    return error;
+  }
+}
+
+test("an old device shows its own fields, and keeps the others through a rollback", () => {
+  const [old, upgraded] = [open(OLD, { format: 1 }), open(NEW)];
+  const id = old.fields.cards.push();
+  const [copy, stored, named] = [follow(old), [old.save()], []];
+  upgraded.receive(stored[0]);
+  old.subscribe(({ fields }) => named.push(fields));
+  upgraded.subscribe(({ changes }) => [stored.push(changes), old.receive(changes)]);
+  upgraded.fields.likes.add(2);
+  upgraded.update(({ cards }) => [Reflect.get(cards.get(id), "__proto__").add(3), cards.get(id).text.push("a")]);
+  expect([old.read(), copy]).toEqual([0, 1].map(() => ({ title: "", cards: [{ text: "a" }] })));
+  expect([old.format, named]).toEqual([2, [[], ["cards"]]]);
+
+  const rolledBack = open(OLD);
+  for (const bytes of stored.toReversed()) rolledBack.receive(bytes);
+  for (const device of [old, rolledBack])
+    expect(JSON.stringify(CrdtDocument.load(crdtRecord(NEW), device.save()).read())).toBe(
+      JSON.stringify(upgraded.read()),
+    );
+});
+
+test("a server without the record stores and forwards every type", () => {
+  const more = { total: crdt.counter, grown: crdt.gCounter, numbers: crdt.rgaList(crdt.numberCodec) };
+  const { type, edit, random } = drawHistory(0, FIELDS);
+  const [a, b] = [0, 1].map(() => open({ ...type.fields, ...more }, { random }));
+  let server = CrdtDocument.open();
+  for (let i = 0; i < 20; i++) {
+    for (const device of [a, b]) [device.update(edit), sync(device, server)];
+    server = CrdtDocument.open(server.save());
+  }
+  sync(a, server);
+  expect([a.read(), server.read()]).toEqual([b.read(), {}]);
+});
+
+test("a version of format 2 makes a document answer in that format, and damaged bytes do not", () => {
+  const document = open(OLD, { format: 1 });
+  const version = CrdtDocument.open().version();
+  expect(errorOf(() => document.receive(version))).toBeInstanceOf(crdt.DecodeError);
+  expect(document.format).toBe(1);
+  document.fields.title.push("a");
+  expect(CrdtDocument.load(crdtRecord({ title: fugueText }), document.changesSince(version)).read().title).toBe("a");
+});
+
+test.each([
+  ["a retyped field", { title: pnCounter }, '"title" has another type'],
+  ["a retyped nested field", { cards: movableList(crdtRecord({ text: crdt.rgaText })) }, '"cards.text" has another'],
+  ["another container", { cards: crdt.crdtTable(textCodec, OLD.cards.inner) }, '"cards" has another type'],
+  ["no common field", { other: fugueText }, "no field in common"],
+  ["an unknown codec", { ...OLD, tags: crdt.orSet({ ...textCodec, tag: 77 }) }, 'option "codecs"'],
+])("%s is incompatible, and changes nothing", (_, fields, message) => {
+  const [document, other] = [open(OLD), open(fields)];
+  const saved = document.save();
+  for (const work of [() => document.receive(other.save()), () => document.changesSince(other.version())]) {
+    expect(errorOf(work)).toBeInstanceOf(crdt.DecodeError);
+    expect(errorOf(work)).toMatchObject({ code: "incompatible-record", message: expect.stringContaining(message) });
+  }
+  expect(document.save()).toEqual(saved);
+});
+
+test("an unknown record of format 1 is incompatible, and damage has no code", () => {
+  const saved = open(NEW, { format: 1 }).save();
+  expect(errorOf(() => open(OLD).receive(saved)).code).toBe("incompatible-record");
+  expect(errorOf(() => CrdtDocument.open(saved)).code).toBe("incompatible-record");
+  expect(errorOf(() => open(NEW).receive(saved.subarray(1)))).not.toHaveProperty("code");
+});
+
+test("unknown fields may use a custom codec of the option codecs, or of a known field", () => {
+  const codec = { ...textCodec, name: "custom", tag: 77 };
+  const type = crdtRecord({ list: crdt.fugueList(codec), tags: crdt.orSet(codec) });
+  const writer = open(type.fields);
+  writer.fields.tags.add("a");
+  for (const relay of [CrdtDocument.open(undefined, { codecs: [codec] }), open({ list: type.fields.list })]) {
+    relay.receive(writer.save());
+    expect(CrdtDocument.load(type, relay.save()).read().tags).toEqual(["a"]);
+  }
+});
+
+test("a record with too many or too deep unknown fields is refused", () => {
+  const wide = open(Object.fromEntries(Array.from({ length: 1001 }, (_, i) => [i, pnCounter])));
+  expect(wide.receive(wide.save())).toBe(true);
+  expect(() => CrdtDocument.open(wide.save())).toThrow("more than 1000 unknown fields");
+  const signature = new ByteWriter();
+  signature.raw(Uint8Array.of(crdt.TYPE_TAG.record, 1, 0));
+  signature.blob(new Uint8Array(100_000).fill(crdt.TYPE_TAG.movableList));
+  const version = new ByteWriter();
+  version.raw(Uint8Array.of(0, 0, 0, 0, 2, 0));
+  version.blob(signature.finish());
+  expect(() => CrdtDocument.open().changesSince(sealChecksum(version.finish()))).toThrow("more than 32 nested types");
+});
+
+test("altered bytes with a valid checksum are refused, or leave a document that can be saved and loaded", () => {
+  let refused = 0;
+  for (let seed = 0; seed < sweep(4, 300); seed++) {
+    const { type, edit, random } = drawHistory(seed);
+    const writer = open(type.fields, { random, logBytesMax: random.pick([0, 9999]) });
+    for (let i = 0; i < 4; i++) writer.update(edit);
+    const [first, version] = [writer.save(), writer.version()];
+    for (let i = 0; i < 4; i++) writer.update(edit);
+    const samples = [writer.save(), writer.changesSince(version), version];
+    for (let i = 0; i < 20; i++) {
+      const sample = random.pick(samples);
+      const bytes = sample.slice(0, random.below(8) === 0 ? random.between(6, sample.length) : undefined);
+      bytes[random.between(5, bytes.length - 1)] = random.pick([0, 1, 127, 255, random.below(256)]);
+      sealChecksum(bytes);
+      const server = CrdtDocument.open(random.pick([first, undefined]), { random, logBytesMax: 0 });
+      const before = server.save();
+      const error = errorOf(() => (sample === version ? server.changesSince(bytes) : server.receive(bytes)));
+      if (error instanceof crdt.DecodeError) expect(server.save(), `seed ${seed}`).toEqual(before);
+      else if (error !== undefined) expect(error, `seed ${seed}`).toBeInstanceOf(crdt.CrdtError);
+      refused += Number(error !== undefined);
+      const loadError = errorOf(() => CrdtDocument.open(server.save(), { random }));
+      expect(loadError, `seed ${seed}`).toBe(undefined);
+    }
+  }
+  expect(refused).toBeGreaterThan(20);
+}, 600_000);

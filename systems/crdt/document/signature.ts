@@ -1,0 +1,158 @@
+/**
+ * Combines a document's record with the record of a peer, which is given by its type signature. The result has the
+ * fields of both, so that a document can keep and forward fields that its application does not know.
+ */
+import { ByteReader } from "../../kit/bytes.ts";
+import { DecodeError } from "../../kit/decode-error.ts";
+import { compareText } from "../../kit/text.ts";
+import type { DotStore } from "../causal/dot-store.ts";
+import { type CrdtType, TYPE_TAG } from "../crdt.ts";
+import { jsonValueCodec } from "../json-value-codec.ts";
+import type { ContentKind } from "../lists/content.ts";
+import { fugueList, fugueText, identifierList, identifierText, rgaList, rgaText } from "../lists/lists.ts";
+import { movableList } from "../lists/movable-list.ts";
+import { gCounter, pnCounter } from "../types/counters.ts";
+import { lwwRegister } from "../types/lww-register.ts";
+import { crdtMap } from "../types/or-map.ts";
+import { orSet } from "../types/or-set.ts";
+import { crdtRecord, isRecord, type RecordType } from "../types/record.ts";
+import { counter, disableWinsFlag, enableWinsFlag, mvRegister } from "../types/registers.ts";
+import { crdtTable } from "../types/table.ts";
+import { booleanCodec, bytesCodec, integerCodec, numberCodec, textCodec, type ValueCodec } from "../value-codec.ts";
+import { isContainer, withInner } from "./container.ts";
+
+type AnyType = CrdtType<unknown, unknown>;
+type AnyCodec = ValueCodec<unknown>;
+type AnyStore = DotStore<unknown, unknown>;
+
+/** The `code` of a DecodeError for intact bytes whose record cannot be combined with the document's. */
+export const INCOMPATIBLE_RECORD = "incompatible-record";
+/** Maximum number of fields, at all levels, that a document keeps without knowing them. */
+const UNKNOWN_FIELDS_MAX = 1_000;
+/** Maximum nesting depth of the types in an unknown field. */
+const DEPTH_MAX = 32;
+
+const CODECS: readonly AnyCodec[] = [textCodec, integerCodec, numberCodec, booleanCodec, bytesCodec, jsonValueCodec];
+const PLAIN_TYPES: readonly AnyType[] = [
+  ...[fugueText, rgaText, identifierText],
+  ...[gCounter, pnCounter, counter, enableWinsFlag, disableWinsFlag],
+];
+const TYPES_OF_CODEC: { readonly [tag: number]: (codec: AnyCodec) => AnyType } = {
+  [TYPE_TAG.fugueList]: fugueList,
+  [TYPE_TAG.rgaList]: rgaList,
+  [TYPE_TAG.identifierList]: identifierList,
+  [TYPE_TAG.orSet]: orSet,
+  [TYPE_TAG.mvRegister]: mvRegister,
+  // An unknown field is never written, so its register needs no clock.
+  [TYPE_TAG.lwwRegister]: (codec) => lwwRegister({ codec, nowUs: () => 0, aheadUsMax: Infinity }),
+};
+
+/**
+ * Returns a record with the fields of `known` and of the record that has this signature. Returns `known` itself if the
+ * signature adds nothing. `own` is the application's record, and `codecs` are further custom codecs.
+ *
+ * @throws {DecodeError} If the signature is damaged, too large or incompatible.
+ */
+export function unite(known: RecordType, signature: Uint8Array, own: AnyType, codecs: readonly AnyCodec[]): RecordType {
+  if (hasSignature(known, signature)) return known;
+  const room = UNKNOWN_FIELDS_MAX - countFields(known) + countFields(own);
+  const union = new Union([...codecs, ...CODECS, ...codecsOf(own)], room);
+  if (signature[0] !== TYPE_TAG.record) throw new DecodeError(0, "the document's type is not a record.");
+  return union.of(known, signature, [], 0) as RecordType;
+}
+
+class Union {
+  readonly #codecs: readonly AnyCodec[];
+  /** The number of unknown fields that may still be added. */
+  #room: number;
+
+  constructor(codecs: readonly AnyCodec[], room: number) {
+    this.#codecs = codecs;
+    this.#room = room;
+  }
+
+  /** Combines the type at `path` with the peer's type. `known` is undefined inside an unknown field. */
+  of(known: AnyType | undefined, signature: Uint8Array, path: readonly string[], depth: number): AnyType {
+    if (known !== undefined && hasSignature(known, signature)) return known;
+    if (depth > DEPTH_MAX) throw new DecodeError(0, `an unknown field has more than ${DEPTH_MAX} nested types.`);
+    const [tag, codecTag] = signature;
+    const below = (inner: AnyType | undefined, start: number): AnyType =>
+      this.of(inner, signature.subarray(start), path, inner === undefined ? depth + 1 : 0);
+    if (tag === TYPE_TAG.record && (known === undefined || isRecord(known)))
+      return this.#record(known, signature, path, depth);
+    if (known !== undefined) {
+      const start = tag === TYPE_TAG.table ? 2 : 1;
+      if (isContainer(known) && known.signature.slice(0, start).every((byte, i) => byte === signature[i]))
+        return withInner(known, below(known.inner, start));
+      return refuse(`the field ${quoted(path)} has another type than ${known.name}. A field cannot be retyped.`);
+    }
+    if (tag === TYPE_TAG.movableList) return movableList(below(undefined, 1));
+    if (tag === TYPE_TAG.table) return crdtTable(this.#codec(codecTag, path), below(undefined, 2));
+    if (tag === TYPE_TAG.map) {
+      const { store } = below(undefined, 2) as { readonly store?: AnyStore };
+      if (store !== undefined) return crdtMap(this.#codec(codecTag, path), store);
+    }
+    const plain = PLAIN_TYPES.find((type) => hasSignature(type, signature));
+    const create = signature.length === 2 ? TYPES_OF_CODEC[tag!] : undefined;
+    return plain ?? create?.(this.#codec(codecTag, path)) ?? refuse(`the field ${quoted(path)} has an unknown type.`);
+  }
+
+  #record(known: RecordType | undefined, signature: Uint8Array, path: readonly string[], depth: number): RecordType {
+    const fields = new Map(Object.entries(known?.fields ?? {}));
+    const theirs = readFields(signature);
+    if (path.length === 0 && fields.size > 0 && theirs.length > 0 && !theirs.some(([name]) => fields.has(name)))
+      refuse(`the writer's record has no field in common with ${known!.name}.`);
+    for (const [name, inner] of theirs) {
+      const mine = fields.get(name);
+      if (mine === undefined && --this.#room < 0)
+        throw new DecodeError(0, `the record has more than ${UNKNOWN_FIELDS_MAX} unknown fields.`);
+      fields.set(name, this.of(mine, inner, [...path, name], mine === undefined ? depth + 1 : 0));
+    }
+    const isSame = known !== undefined && [...fields].every(([name, type]) => known.fields[name] === type);
+    return isSame ? known : crdtRecord(Object.fromEntries(fields));
+  }
+
+  #codec(tag: number | undefined, path: readonly string[]): AnyCodec {
+    const codec = this.#codecs.find((each) => each.tag === tag);
+    return (
+      codec ?? refuse(`the field ${quoted(path)} needs the codec with tag ${tag}. List it in the option "codecs".`)
+    );
+  }
+}
+
+function readFields(signature: Uint8Array): [name: string, signature: Uint8Array][] {
+  const reader = new ByteReader(signature, 1);
+  const fields: [string, Uint8Array][] = [];
+  for (let rest = reader.count("the number of fields", 3); rest > 0; rest--) {
+    const name = reader.text("the name of a field");
+    if (fields.length > 0 && compareText(fields.at(-1)![0], name) >= 0) reader.fail("the fields are not ascending.");
+    fields.push([name, reader.blob("the type of a field")]);
+  }
+  reader.end();
+  return fields;
+}
+
+function hasSignature(type: AnyType, signature: Uint8Array): boolean {
+  return type.signature.length === signature.length && type.signature.every((byte, i) => byte === signature[i]);
+}
+
+function countFields(type: AnyType): number {
+  if (isContainer(type)) return countFields(type.inner);
+  return isRecord(type) ? Object.values(type.fields).reduce((sum, inner) => sum + 1 + countFields(inner), 0) : 0;
+}
+
+/** Returns the codecs that a type or a dot store exposes, at any depth. */
+function codecsOf(type: AnyType | AnyStore): AnyCodec[] {
+  const parts = type as Partial<RecordType & AnyStore & { inner: AnyType; store: AnyStore }>;
+  const codec = "lengthOf" in type ? (type.create() as { kind?: ContentKind<unknown> }).kind?.codec : parts.codec;
+  const nested = [...Object.values(parts.fields ?? {}), parts.inner, parts.store, parts.nested];
+  return nested.flatMap((inner) => (inner === undefined ? [] : codecsOf(inner))).concat(codec ?? []);
+}
+
+function quoted(path: readonly string[]): string {
+  return JSON.stringify(path.join(".").slice(0, 200));
+}
+
+function refuse(message: string): never {
+  throw new DecodeError(0, message, INCOMPATIBLE_RECORD);
+}
