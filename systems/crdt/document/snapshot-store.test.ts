@@ -21,9 +21,22 @@ function plain(snapshot, editor): unknown {
   return Object.fromEntries(snapshot.map(entry));
 }
 
-test("a snapshot equals read(), whatever edits, undos, merges and listeners do, and never changes later", () => {
+/** Erases a key or an item somewhere in the editor. A table may get the key again. */
+function eraseRandomly(editor, random) {
+  if (typeof editor.read !== "function") return eraseRandomly(random.pick(Object.values(editor)), random);
+  const keys = editor.ids?.() ?? ("erase" in editor ? Object.keys(editor.read()) : []);
+  if (keys.length === 0) return;
+  const key = random.pick(keys);
+  if (random.below(3) === 0) return eraseRandomly((editor.at ?? editor.get)(key), random);
+  editor.erase(key);
+  if (random.below(2) === 0) editor.add?.(key);
+}
+
+test("a snapshot equals read(), whatever edits, erasures, undos, merges and listeners do, and never changes later", () => {
   for (let seed = 0; seed < sweep(28, 2_000); seed++) {
-    const { random, create, edit } = drawHistory(seed);
+    const { random, type, edit } = drawHistory(seed);
+    const format = random.pick([1, 2, 2]);
+    const create = (logBytesMax = 0) => new crdt.CrdtDocument(type, { logBytesMax, random, format });
     const sent = [create().save()];
     const taken: [unknown, string][] = [];
     const peers = [0, 65_536].map((logBytesMax) => {
@@ -46,7 +59,8 @@ test("a snapshot equals read(), whatever edits, undos, merges and listeners do, 
       const { document, check, store, history } = random.pick(peers);
       const action = random.below(8);
       history.endStep();
-      if (action < 4) document.update(edit, { origin: "user" });
+      if (action === 0 && format === 2) document.update((all) => eraseRandomly(all, random));
+      else if (action < 4) document.update(edit, { origin: "user" });
       else if (action === 4 && canUndo) history[random.pick(["undo", "undo", "redo"] as const)]();
       else if (action === 5) document.receive(random.pick(sent));
       else document.receive(random.pick(peers).document.changesSince(document.version()));
@@ -118,6 +132,18 @@ test("large changes arrive whole, and an observer cannot modify a snapshot", () 
     bytes.push([Uint8Array.of(1)]);
   });
   expect(JSON.stringify(snapshot())).toBe(JSON.stringify(document.read()));
+});
+
+test("many moves in one change keep the items", () => {
+  const [document] = pair({ items: movableList(fugueText) }, ({ items }) => Array.from({ length: 100 }, items.push));
+  const { snapshot } = new SnapshotStore(document);
+  const before = snapshot().items;
+  document.update(({ items }) => {
+    for (const id of items.ids()) items.move(id, 0);
+    items.get(items.push()).push("new");
+  });
+  expect(snapshot().items.map((item) => before.indexOf(item))).toEqual([...[...before.keys()].reverse(), -1]);
+  expect(snapshot().items[100].value).toBe("new");
 });
 
 test("listeners are called once for each change, until they or the store are stopped", () => {

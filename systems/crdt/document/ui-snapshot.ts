@@ -22,8 +22,8 @@ type Changes = {
   readonly inner: Map<ValueKey, Changes>;
 };
 
-/** Each splice copies the text, so a text with more splices than this in one change is read again instead. */
-const TEXT_SPLICES_MAX = 64;
+/** Each splice shifts the rest of a text or list, so one with more splices than this in a change is read again. */
+const SPLICES_MAX = 64;
 
 /** Returns the snapshot of a state. */
 export function snapshotOf(shape: Shape, state: unknown): unknown {
@@ -91,8 +91,9 @@ function update(shape: Shape, state: unknown, before: unknown, changes: Changes)
       return updateEntries(shape, state, before as readonly Entry[], changes);
     default: {
       const splices = changes.own as SplicePatch[];
-      if (typeof before !== "string") return updateArray(before as readonly unknown[], splices);
-      return splices.length > TEXT_SPLICES_MAX ? plainOf(shape, state) : splices.reduce(spliceText, before);
+      if (splices.length > SPLICES_MAX) return snapshotOf(shape, state);
+      if (typeof before === "string") return splices.reduce(spliceText, before);
+      return updateArray(before as readonly unknown[], splices);
     }
   }
 }
@@ -115,16 +116,9 @@ function updateItems(
   before: readonly Item[],
   changes: Changes,
 ): readonly Item[] {
-  const items: unknown[] = [...before];
-  const inserted = new Set<string>();
-  for (const patch of changes.own) {
-    if ("from" in patch) items.splice(patch.to, 0, ...items.splice(patch.from, 1));
-    else if ("position" in patch) {
-      // A patch lacks the ids inside its new items, so their ids only reserve the positions until the loop below.
-      splice(items, patch, patch.insertedIds!);
-      for (const id of patch.insertedIds!) inserted.add(id);
-    }
-  }
+  const items = reorder(list, before, changes.own);
+  // A patch lacks the ids inside its new items, so those items are read from the state.
+  const inserted = new Set(changes.own.flatMap((patch) => ("position" in patch ? patch.insertedIds! : [])));
   for (const id of new Set([...inserted, ...(changes.inner.keys() as Iterable<string>)])) {
     const position = list.positionOf(id);
     if (position === null) continue;
@@ -135,6 +129,20 @@ function updateItems(
     items[position] = Object.freeze({ id, value });
   }
   return Object.freeze(items as Item[]);
+}
+
+/** Returns the old items in the list's new order. The position of a new item holds a placeholder. */
+function reorder(list: MovableList<unknown>, before: readonly Item[], patches: readonly Patch[]): unknown[] {
+  if (patches.length > SPLICES_MAX) {
+    const byId = new Map(before.map((item) => [item.id, item]));
+    return list.ids().map((id) => byId.get(id));
+  }
+  const items: unknown[] = [...before];
+  for (const patch of patches) {
+    if ("from" in patch) items.splice(patch.to, 0, ...items.splice(patch.from, 1));
+    else if ("position" in patch) splice(items, patch, patch.insertedIds!);
+  }
+  return items;
 }
 
 function updateEntries(shape: KeyedShape, state: unknown, before: readonly Entry[], changes: Changes): unknown {
