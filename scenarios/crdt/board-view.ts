@@ -62,7 +62,10 @@ export class BoardView {
   wrongCursor(): string | null {
     for (const { bytes, offset, isLive, low, high } of this.#cursors) {
       const position = this.#board.fields.title.positionOf(bytes);
-      const [min, max] = isLive ? [low + offset, low + offset] : [low, high];
+      // In format 2, the cursor of a deleted character moves to a copy that an undo makes. The copy is always further
+      // right, but may be behind characters that the undo's node had not seen.
+      const end = this.#board.format === 1 ? high : this.#board.fields.title.length;
+      const [min, max] = isLive ? [low + offset, low + offset] : [low, end];
       if (position === null || position < min || position > max)
         return `a cursor is at ${position}, but the patches put it at ${min === max ? min : `${min} to ${max}`}`;
     }

@@ -1,17 +1,27 @@
 /**
  * A simulated user of the board, the second document on each node of `crdt-document`. It exercises nested types, an
- * observer, cursors and an undo history.
+ * observer, cursors, erasing and undo histories. Each boot draws its format, so most runs move from format 1 to 2.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
-import { BOARD, type Board, contradictionIn, drawOrdinaryEdit, type Edit, editPermanently } from "./board-edits.ts";
+import {
+  BOARD,
+  type Board,
+  contradictionIn,
+  drawOrdinaryEdit,
+  type Edit,
+  editPermanently,
+  editShared,
+  leakIn,
+} from "./board-edits.ts";
 import { BoardView } from "./board-view.ts";
 import { relay } from "./document-relay.ts";
 import { difference, isSame } from "./plain-copy.ts";
 
 const PORT = 7102;
 const USER = "user";
+const SHARED = "shared";
 const ON_PURPOSE = "This function throws on purpose.";
 
 type Options = {
@@ -26,6 +36,10 @@ export class BoardUser {
   readonly #board: Board;
   readonly #view: BoardView;
   readonly #history: crdt.UndoHistory;
+  /** Holds this node's shared edit until it is undone. */
+  readonly #sharedHistory: crdt.UndoHistory;
+  /** The board's version at this boot, which stands for a peer that has been away since then. */
+  readonly #firstVersion: Uint8Array;
   /**
    * True while `#checkUndoRedo` runs. The misbehaving observer makes no edits then, so that only the user's own steps
    * change the board.
@@ -36,7 +50,8 @@ export class BoardUser {
 
   static async start(host: Host, options: Options): Promise<BoardUser> {
     const { logBytesMax, streamOf } = options;
-    const board = new crdt.CrdtDocument(BOARD, { random: streamOf("board actor"), logBytesMax });
+    const format = streamOf("board format").pick([1, 2] as const);
+    const board = new crdt.CrdtDocument(BOARD, { format, random: streamOf("board actor"), logBytesMax });
     const files = { folder: "/board", name: "board", bytesMax: 6000, snapshot: () => [board.save()] };
     const journal = await Journal.open(host, { ...files, absorb: (bytes) => board.receive(bytes) });
     return new BoardUser(host, board, journal, options);
@@ -49,6 +64,8 @@ export class BoardUser {
     if (isAwkward) board.observe(() => this.#misbehave(acts));
     this.#view = new BoardView(board);
     this.#history = new crdt.UndoHistory(board, { origins: [USER], stepsMax: 8 });
+    this.#sharedHistory = new crdt.UndoHistory(board, { origins: [SHARED] });
+    this.#firstVersion = board.version();
     const channels = relay(host, PORT, board, (bytes) => this.#call(() => board.receive(bytes)));
     board.subscribe(({ changes }) => {
       this.#isUnchecked = true;
@@ -77,13 +94,14 @@ export class BoardUser {
     const history = this.#history;
     this.#checkReloaded();
     for (let count = random.between(1, 4); count > 0; count--) {
-      const action = random.below(16);
-      if (action < 5) this.#update(drawOrdinaryEdit(random), random);
-      else if (action < 8) this.#call(() => this.#board.update((all) => editPermanently(all, random)));
+      const action = random.below(19);
+      if (action < 5) this.#update(drawOrdinaryEdit(random, this.#board.format), random);
+      else if (action < 8) this.#call(() => this.#editPermanently(random));
       else if (action < 11) this.#call(() => history.undo());
       else if (action === 11) this.#call(() => history.redo());
       else if (action === 12) this.#shareCursor(random);
       else if (action === 13) this.#fail(random);
+      else if (action < 17) this.#toggleShared(random);
       else this.#checkUndoRedo(random);
       if (random.chance(600_000)) history.endStep();
     }
@@ -97,13 +115,23 @@ export class BoardUser {
     this.#call(() => this.#board.update(editAll, { origin: USER }));
   }
 
+  #editPermanently(random: HostRandom): void {
+    this.#board.update((all) => editPermanently(all, random, this.#board.format));
+  }
+
+  #toggleShared(random: HostRandom): void {
+    const board = this.#board;
+    if (this.#sharedHistory.canUndo()) this.#call(() => this.#sharedHistory.undo());
+    else this.#call(() => board.update((all) => editShared(all, random, board.format), { origin: SHARED }));
+  }
+
   /**
    * Runs an update that edits and then throws. It must leave no trace in the board, its patches or its undo history.
    */
   #fail(random: HostRandom): void {
     this.#isUnchecked = true;
     this.#update((all) => {
-      drawOrdinaryEdit(random)(all, random);
+      drawOrdinaryEdit(random, this.#board.format)(all, random);
       throw new Error(ON_PURPOSE);
     }, random);
   }
@@ -116,11 +144,13 @@ export class BoardUser {
 
   /**
    * Makes two undo steps, then checks that undoing and redoing them reproduces each intermediate value, regardless of
-   * what other nodes wrote before.
+   * what other nodes wrote before. In format 2, the undos must also return every cursor of the title to its position.
    */
   #checkUndoRedo(random: HostRandom): void {
-    const edit = drawOrdinaryEdit(random);
+    const edit = drawOrdinaryEdit(random, this.#board.format);
     const values = [this.#board.read()];
+    const { format, fields } = this.#board;
+    const cursors = Array.from({ length: format === 1 ? 0 : fields.title.length }, (_, i) => fields.title.cursorAt(i));
     this.#isCheckingUndo = true;
     for (let step = 0; step < 2; step++) {
       this.#history.endStep();
@@ -139,16 +169,34 @@ export class BoardUser {
         "document-undo",
         () => `${method} gave ${difference(actual, expected)}`,
       );
+      if (at === 0) this.#checkReturned(cursors);
     }
     this.#isCheckingUndo = false;
   }
 
+  /** Checks that the cursor with index i is at position i, in a copy of the board that has not made the undo itself. */
+  #checkReturned(cursors: readonly Uint8Array[]): void {
+    const { title } = load(this.#board.save()).fields;
+    const wrong = cursors.findIndex((cursor, i) => title.positionOf(cursor) !== i);
+    const details = (): string => `after an undo, the cursor of ${wrong} is at ${title.positionOf(cursors[wrong]!)}`;
+    this.#host.always(wrong < 0, "document-cursors", details);
+  }
+
   /**
    * Checks that the board equals a copy loaded from its own save. This catches state that depends on arrival order,
-   * which a later move or merge could repair before the nodes are compared.
+   * which a later move or merge could repair before the nodes are compared. Also checks that neither the save
+   * nor the changes for a peer have erased text.
    */
   #checkReloaded(): void {
-    const loaded = crdt.CrdtDocument.load(BOARD, this.#board.save(), { random: { uint32: () => 0 } });
+    const saved = this.#board.save();
+    const loaded = load(saved);
+    for (const [call, bytes] of Object.entries({
+      save: saved,
+      changesSince: this.#board.changesSince(this.#firstVersion),
+    })) {
+      const leak = leakIn(bytes, loaded.fields.facts.read());
+      this.#host.always(leak === null, "document-erased", () => `${call} returned ${leak}`);
+    }
     const [actual, expected] = [this.#board, loaded].map((each) => [each.fields.cards.ids(), each.read()]);
     const details = (): string => `the board differs from its loaded save: ${difference(actual, expected)}`;
     this.#host.always(isSame(actual, expected), "document-reloaded", details);
@@ -156,7 +204,7 @@ export class BoardUser {
 
   #misbehave(random: HostRandom): void {
     // Each edit triggers the observers of every node, so at a higher rate the edits would never die out.
-    if (!this.#isCheckingUndo && random.chance(20_000)) this.#board.update((all) => editPermanently(all, random));
+    if (!this.#isCheckingUndo && random.chance(20_000)) this.#editPermanently(random);
     if (!this.#isCheckingUndo && random.chance(20_000)) this.#history.undo();
     if (random.chance(100_000)) throw new Error(ON_PURPOSE);
   }
@@ -181,4 +229,9 @@ export class BoardUser {
     demand("document-cursors", this.#view.wrongCursor());
     demand("document-items", contradictionIn(this.#board, value));
   }
+}
+
+/** Loads a copy that is only read, and so needs no unique actor name. */
+function load(saved: Uint8Array): Board {
+  return crdt.CrdtDocument.load(BOARD, saved, { random: { uint32: () => 0 } });
 }

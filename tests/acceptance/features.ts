@@ -138,6 +138,21 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   raftGroup: raftGroupExample,
   kv: kvExample,
   board: boardExample,
+  erasing: async (project) => {
+    project.write({
+      "erasing.mjs": `import * as crdt from "seedbed/crdt";
+        const card = crdt.crdtRecord({ text: crdt.fugueText, due: crdt.mvRegister(crdt.textCodec) });
+        const document = new crdt.CrdtDocument(crdt.crdtRecord({ cards: crdt.movableList(card) }), { format: 2 });
+        const { cards } = document.fields;
+        const [kept, erased] = [cards.push(), cards.push()];
+        const history = new crdt.UndoHistory(document);
+        cards.get(erased).text.push("confidential");
+        cards.get(kept).due.set("Monday");
+        cards.erase(erased);
+        console.log(history.undo(), JSON.stringify(cards.read()), Buffer.from(document.save()).includes("confidential"));`,
+    });
+    expect(await project.expect("node erasing.mjs")).toContain('true [{"text":""}] false');
+  },
   busiest: async (project) => {
     const faults = [{ kind: "kill", hosts: ["busiest"], atUs: 1_000_000, forUs: 300_000 }];
     project.write({ "busiest.json": JSON.stringify({ format: 1, faults }) });

@@ -194,6 +194,8 @@ test("serve gateway names the packages that it lacks", async () => {
   expect(await project.expect("seedbed serve gateway", 64)).toContain("cloudevents@10 etcd3@1.1.2");
 });
 
+test("a document erases an item, and undoes a register's first write", () => FEATURES.erasing(project));
+
 test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));
 
 test("the example of transactions.md runs, and finds its data again", () => FEATURES.transactions(project));

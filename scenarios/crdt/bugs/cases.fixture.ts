@@ -58,4 +58,6 @@ export const CASES: { readonly [id: string]: Case } = {
   "DOC-6": { witness: documents.witnessDoc6, breaks: ["strong-convergence"] },
   "DOC-7": { witness: documents.witnessDoc7, breaks: ["undo"] },
   "DOC-8": { witness: documents.witnessDoc8, breaks: ["undo"] },
+  "DOC-9": { witness: documents.witnessDoc9, breaks: ["erased"] },
+  "DOC-10": { witness: documents.witnessDoc10, breaks: ["undo"] },
 };

@@ -25,6 +25,7 @@ export const BOARD_CHECKS: Bug["checks"] = [
   "document-items",
   "document-undo",
   "document-reloaded",
+  "document-erased",
   "crdt-converged",
   "no-uncaught-error",
 ];

@@ -83,3 +83,17 @@ export const witnessDoc8: Witness = witness("undo", { box: { width: 20 } }, ({ a
   history.undo();
   return a.read().labels;
 });
+
+export const witnessDoc9: Witness = witness("erased", { k: "new" }, ({ a, b }) => {
+  b.fields.notes.add("k").push("secret");
+  a.update(({ notes }) => [notes.add("k"), notes.erase("k"), notes.add("k").push("new")]);
+  a.receive(b.save());
+  return a.read().notes;
+});
+
+export const witnessDoc10: Witness = witness("undo", ["y", "z"], ({ a, b, sync, history, ids }) => {
+  for (const { fields } of [a, b]) fields.cards.delete(ids[0]);
+  sync();
+  history.undo();
+  return a.read().cards;
+});

@@ -411,4 +411,26 @@ export const BUGS: readonly Bug[] = [
     checks: BOARD_CHECKS,
     difficulty: "medium",
   },
+  {
+    id: "DOC-9",
+    title: "A device that missed an erasure brings the erased value back",
+    source: "invented",
+    mechanism:
+      "A table starts a new generation of an erased key, but applies operations and states of older generations to it.",
+    invariant: "an erased value never returns",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-10",
+    title: "An undo of a delete also cancels another user's delete",
+    source: "invented",
+    mechanism:
+      "The write that restores the item supersedes all live writes of its presence flag, instead of only the undone one.",
+    invariant: "an undo takes back only its own user's edit",
+    scenario: "crdt-document",
+    checks: BOARD_CHECKS,
+    difficulty: "medium",
+  },
 ];

@@ -103,10 +103,10 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   const { place, part, renamings, isFallback } = site;
   const target = { aspect: entry.aspect, place, key: entry.key };
   const cell = cellOf(target);
-  // Fallbacks with one value count as one write, because their users have restored the same earlier write.
-  const own = cell.fallbacks.some((name) => entry.own.has(name))
-    ? new Set([...entry.own, ...cell.fallbacks])
-    : entry.own;
+  // Fallbacks with one value count as one write, because their users have restored the same earlier write. A redo with
+  // a value wins over fallbacks anyway, and leaves those of other users in place, so that these users can redo too.
+  const sharesWrite = (isFallback || entry.value === undefined) && cell.fallbacks.some((name) => entry.own.has(name));
+  const own = sharesWrite ? new Set([...entry.own, ...cell.fallbacks]) : entry.own;
   const others = cell.writes.filter((name) => !own.has(name));
   if (others.length === cell.writes.length) return isFallback && wasAlsoMadeByPeer(entry, cell, place);
   const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);

@@ -67,6 +67,7 @@ test.each([...SAME_EDITS, ...SAME_EDITS_OF_FORMAT_2])("two users %s, and both un
     const { before, edited, between, after, a, histories, read } = undoBoth(row, 2, order);
     expect([between, after], order).toEqual([edited, before]);
     expect([histories[0]!.redo(), read(), histories[0]!.undo(), read()], order).toEqual([true, edited, true, before]);
+    expect([histories[1]!.redo(), read(), histories[1]!.undo(), read()], order).toEqual([true, edited, true, before]);
     expect(CrdtDocument.load(crdtRecord({ title: fugueText, it: row[1] }), a.save()).read()).toEqual(before);
   }
 });
