@@ -76,6 +76,9 @@ class Comparison {
     const kinds = olds.map((old) => openKind(expand(old, this.#before)));
     for (const each of added) {
       if (olds.some((old) => this.#isVoidForm(old, each))) continue;
+      // A variant that can stand in for an old one is a subtype of it, so readers already handle it.
+      if (olds.some((old) => this.#isSameKind(old, each, flow) && this.shapes(old, each, flow, at).length === 0))
+        continue;
       const kind = openKind(expand(each, this.#now));
       if (kind === null || !kinds.includes(kind)) changes.push(`${at}: may now be ${show(each)}`);
     }
