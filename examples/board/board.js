@@ -1,21 +1,19 @@
-// A board of cards that the tabs of one browser share. The page changes only through the document's patches.
-import { CrdtDocument, crdtRecord, fugueText, movableList, UndoHistory } from "seedbed/crdt";
+// The page of a board of cards. It changes only through the document's patches.
+import { UndoHistory } from "seedbed/crdt";
+import { persist } from "./browser-storage.js";
 import { createEditor, TYPING } from "./card-editor.js";
-import { connectTabs } from "./tabs.js";
+import { Client } from "./client.js";
+import { createBoard } from "./record.js";
 
 const PAUSE_MS = 500;
 
-const board = new CrdtDocument(crdtRecord({ cards: movableList(crdtRecord({ text: fugueText })) }));
+const name = new URLSearchParams(location.search).get("board") ?? "main";
+const board = createBoard();
 const { cards } = board.fields;
 const history = new UndoHistory(board);
 const list = document.querySelector("ol");
 const editors = new Map();
-/** By tab: the id of a card, and a cursor in its text. */
-const cursors = new Map();
-const tabs = connectTabs(board, (tab, cursor) => {
-  cursors.set(tab, cursor);
-  showCursors();
-});
+let client;
 let pause;
 
 board.observe(({ patches, origin }) => {
@@ -29,6 +27,9 @@ board.observe(({ patches, origin }) => {
 });
 
 function apply(patch) {
+  // A patch inside a card has the path ["cards", position, field]. Show any fields that you add here.
+  const [field, , cardField] = patch.path;
+  if (field !== "cards" || (patch.ids && cardField !== "text")) return;
   if (patch.ids) editors.get(patch.ids[0]).apply(patch);
   else if ("from" in patch) {
     const focused = document.activeElement;
@@ -47,7 +48,7 @@ function apply(patch) {
 }
 
 function createRow(id, { text }) {
-  const editor = createEditor(board, { id, text, onSelect: (bytes) => tabs.shareCursor({ id, bytes }) });
+  const editor = createEditor(board, { id, text, onSelect: (bytes) => client?.shareCursor({ id, bytes: [...bytes] }) });
   editors.set(id, editor);
   const row = Object.assign(document.createElement("li"), { id });
   const button = (textContent, edit) =>
@@ -68,17 +69,34 @@ function asOneStep(edit) {
 }
 
 function showCursors() {
+  const cursors = [...(client?.cursors.values() ?? [])];
   for (const [id, editor] of editors)
-    editor.showCursors([...cursors.values()].filter((it) => it?.id === id).map(({ bytes }) => bytes));
+    editor.showCursors(cursors.filter((it) => it.id === id).map(({ bytes }) => bytes));
+}
+
+function showConnection() {
+  const { status, error } = client;
+  document.querySelector("#status").textContent = error === null ? status : `${status}: ${error}`;
+  showCursors();
+}
+
+function showStorageError(error) {
+  document.querySelector("#problem").textContent = `This browser cannot keep the board for offline use: ${error}`;
 }
 
 document.querySelector("#add").onclick = () => asOneStep(cards.push);
 document.querySelector("#undo").onclick = () => history.undo();
 document.querySelector("#redo").onclick = () => history.redo();
-document.querySelector("#offline").onchange = ({ target }) => tabs.setOnline(!target.checked);
+document.querySelector("#offline").onchange = ({ target }) => (target.checked ? client.disconnect() : client.connect());
 addEventListener("keydown", (event) => {
   if (!(event.ctrlKey || event.metaKey) || event.key.toLowerCase() !== "z") return;
   event.preventDefault();
   if (event.shiftKey) history.redo();
   else history.undo();
 });
+
+// Browsers offer service workers only on HTTPS and on the local machine.
+navigator.serviceWorker?.register("/service-worker.js");
+await persist(board, `board/${name}`, showStorageError).catch(showStorageError);
+client = new Client(board, `${location.origin.replace("http", "ws")}/${encodeURIComponent(name)}`, showConnection);
+document.querySelector("fieldset").disabled = false;

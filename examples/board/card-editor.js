@@ -48,10 +48,19 @@ export function createEditor(board, { id, text, onSelect }) {
       view.dispatch({ changes, annotations: fromPatch.of(true) });
     },
     showCursors(cursors) {
-      // The character of a cursor may not have arrived yet.
-      const positions = cursors.map(board.fields.cards.get(id).text.positionOf).filter((it) => it !== null);
+      const { text } = board.fields.cards.get(id);
+      const positions = cursors.map((cursor) => positionIn(text, cursor)).filter((it) => it !== null);
       const carets = positions.map((position) => caret.range(position));
       view.dispatch({ effects: setPeers.of(Decoration.set(carets, true)) });
     },
   };
+}
+
+/** Returns the position of a peer's cursor, or null if the cursor is invalid or its character has not arrived yet. */
+function positionIn(text, cursor) {
+  try {
+    return text.positionOf(Uint8Array.from(cursor));
+  } catch {
+    return null;
+  }
 }

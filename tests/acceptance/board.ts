@@ -1,22 +1,25 @@
-/** examples/board in two tabs of a browser: Debian's chromium, or what CHROMIUM names. */
-import { context } from "esbuild";
-import { chromium, type Page } from "playwright-core";
+/** examples/board with its server, in two tabs of a browser: Debian's chromium, or what CHROMIUM names. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { build } from "esbuild";
+import { type BrowserContext, chromium, type Page } from "playwright-core";
 import { expect, onTestFinished } from "vitest";
 import { stablePort } from "../ports.ts";
 import type { Project } from "./project.ts";
 
 const WAIT = { timeout: 60_000 };
 
+const shows = (page: Page, ...cards: string[]) => expect.poll(() => cardsOf(page), WAIT).toEqual(cards);
+const hasTexts = (page: Page, ...cards: string[]) =>
+  expect.poll(async () => (await cardsOf(page)).map((it) => it.replaceAll("|", "")), WAIT).toEqual(cards);
+const hasStatus = (page: Page, status: string | RegExp) =>
+  expect.poll(() => page.getByRole("status").textContent(), WAIT).toMatch(status);
+
 /** The project needs the locked packages `board`. */
 export async function boardExample(project: Project): Promise<void> {
-  await project.expect("cp -r node_modules/seedbed/examples/board .");
-  const [a, b, problems] = await openTabs(project.at("board").folder);
-  const shows = (page: Page, ...cards: string[]) => expect.poll(() => cardsOf(page), WAIT).toEqual(cards);
+  const { a, b, problems } = await openTabs(await copyBoard(project, "board"));
 
-  for (const [i, text] of ["buy milk", "call 😀", "pay"].entries()) {
-    await a.getByRole("button", { name: "Add a card" }).click();
-    await typeAt(a, i, "End", text);
-  }
+  for (const text of ["buy milk", "call 😀", "pay"]) await addCard(a, text);
   await shows(b, "buy milk", "call 😀", "pay|");
   await typeAt(b, 0, "Home", "");
   for (let i = 0; i < 4; i++) await b.keyboard.press("ArrowRight");
@@ -31,8 +34,9 @@ export async function boardExample(project: Project): Promise<void> {
   await press(a, 1, "Up");
   await press(a, 2, "Delete");
   await typeAt(a, 1, "Home", "to ");
-  await shows(a, "call 😀", "to buy |milk!");
-  await shows(b, "buy milk", "pay|", "call 😀 Ann");
+  // A tab that is offline neither shows nor shares a cursor.
+  await shows(a, "call 😀", "to buy milk!");
+  await shows(b, "buy milk", "pay", "call 😀 Ann");
 
   // A click would take the focus from the editor, whose own cursor must survive the edits on both of its sides.
   await b.getByLabel("Offline").evaluate((box) => box.click());
@@ -50,29 +54,171 @@ export async function boardExample(project: Project): Promise<void> {
   await a.getByRole("button", { name: "Redo" }).click();
   await a.getByRole("button", { name: "Redo" }).click();
   await b.reload();
-  await expect
-    .poll(async () => (await cardsOf(b)).map((it) => it.replace("|", "")), WAIT)
-    .toEqual(inOrder("to buy oat milk!"));
+  await hasTexts(b, ...inOrder("to buy oat milk!"));
   expect(problems).toEqual([]);
 }
 
-/** Serves the example as its script `start` does. */
-async function openTabs(folder: string): Promise<[Page, Page, problems: string[]]> {
-  const build = await context({ absWorkingDir: folder, entryPoints: ["board.js"], bundle: true, outdir: "dist" });
-  onTestFinished(() => build.dispose());
-  const { port } = await build.serve({ host: "127.0.0.1", port: await stablePort(), servedir: folder });
+/** Two tabs work offline, reload, and survive a killed server, a deploy that adds fields, and its rollback. */
+export async function boardSurvives(project: Project): Promise<void> {
+  const folder = await copyBoard(project, "survives");
+  const { a, b, server, problems, openProfile } = await openTabs(folder);
+  const markup = "<img src=x onerror=alert(1)>";
+  await addCard(a, markup);
+  await hasTexts(b, markup);
+  await hasStatus(a, "saved");
+  await a.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
+
+  // An edit that was shown as saved is on the server's disk: a new profile gets it while both tabs are offline.
+  await server.kill();
+  for (const tab of [a, b]) await tab.getByLabel("Offline").check();
+  await server.start();
+  const other = await openProfile();
+  await hasTexts(other, markup);
+  await other.close();
+
+  await server.kill();
+  await b.getByLabel("Offline").uncheck();
+  await addCard(a, "from a");
+  await typeAt(b, 0, "End", " from b");
+  for (const tab of [a, b]) await hasStatus(tab, "offline");
+  await reload(a);
+  await hasTexts(a, `${markup} from b`, "from a");
+  await server.start();
+  await hasTexts(b, `${markup} from b`, "from a");
+  for (const tab of [a, b]) await hasStatus(tab, "saved");
+
+  // Tab a gets the new deploy, and tab b keeps the old one.
+  const first = { "record.js": folder.read("record.js"), "board.js": folder.read("board.js") };
+  const second = {
+    "record.js": first["record.js"]
+      .replace("movableList }", "movableList, pnCounter }")
+      .replace("{ text: fugueText }", "{ text: fugueText, votes: pnCounter }")
+      .replace("{ cards:", "{ title: fugueText, cards:"),
+    "board.js": `${first["board.js"]}\nwindow.board = board;`,
+  };
+  const deploy = async (files: typeof first): Promise<void> => {
+    await server.kill();
+    folder.write(files);
+    await bundle(folder);
+    await server.start();
+    await reload(a);
+  };
+  await deploy(second);
+  await a.evaluate("board.update(({ title, cards }) => [title.push('Plan'), cards.get(cards.idAt(1)).votes.add(3)])");
+  await typeAt(a, 1, "End", ", new");
+  await hasTexts(b, `${markup} from b`, "from a, new");
+  await typeAt(b, 1, "End", ", old");
+  await press(b, 1, "Up");
+  await hasTexts(a, "from a, new, old", `${markup} from b`);
+
+  await deploy(first);
+  await typeAt(a, 0, "End", ", back");
+  await hasTexts(b, "from a, new, old, back", `${markup} from b`);
+
+  // The server loses its data, so the new fields can only come back through tabs that do not know them.
+  await server.kill();
+  await folder.expect("rm -r data");
+  await server.start();
+  for (const tab of [a, b]) await reload(tab).then(() => hasStatus(tab, "saved"));
+  folder.write(second);
+  await bundle(folder);
+  const upgraded = await openProfile();
+  await hasStatus(upgraded, "saved");
+  expect(await upgraded.evaluate("board.read()")).toEqual({
+    title: "Plan",
+    cards: [
+      { text: "from a, new, old, back", votes: 3 },
+      { text: `${markup} from b`, votes: 0 },
+    ],
+  });
+
+  // Enough keystrokes to compact the log in IndexedDB.
+  await server.kill();
+  await upgraded.evaluate(() => navigator.serviceWorker.ready.then(() => {}));
+  await upgraded.evaluate("for (let i = 0; i < 600; i++) board.fields.title.push('!')");
+  await expect.poll(() => upgraded.evaluate(countLogEntries), WAIT).toBeLessThan(200);
+  await reload(upgraded);
+  expect(await upgraded.evaluate("board.read().title")).toBe(`Plan${"!".repeat(600)}`);
+
+  await server.start();
+  await a.goto(`${server.url}?board=../${encodeURIComponent(markup)}`);
+  await hasStatus(a, /^refused: A name must/);
+  for (const tab of [a, b]) expect(await tab.getByRole("alert").textContent()).toBe("");
+  expect(problems).toEqual([]);
+}
+
+function countLogEntries(): Promise<number> {
+  return new Promise((resolve) => {
+    indexedDB.open("board/main").onsuccess = ({ target }) => {
+      const request = target.result.transaction("log").objectStore("log").count();
+      request.onsuccess = () => resolve(request.result);
+    };
+  });
+}
+
+export async function copyBoard(project: Project, name: string): Promise<Project> {
+  await project.expect(`cp -r node_modules/seedbed/examples/board ${name}`);
+  return project.at(name);
+}
+
+/** Does what the example's script `build` does. */
+async function bundle({ folder }: Project): Promise<void> {
+  await build({ absWorkingDir: folder, entryPoints: ["board.js"], bundle: true, format: "esm", outdir: "dist" });
+}
+
+export async function startServer({ folder }: Project) {
+  const port = await stablePort();
+  let child: ReturnType<typeof spawn>;
+  const start = async (): Promise<void> => {
+    const env = { ...process.env, PORT: String(port) };
+    child = spawn(process.execPath, ["server.js"], { cwd: folder, env, stdio: ["ignore", "pipe", "ignore"] });
+    const [output] = await Promise.race([once(child.stdout!, "data"), once(child, "exit")]);
+    expect(String(output)).toContain("The board is at");
+  };
+  const kill = async (): Promise<void> => {
+    expect(child.kill("SIGKILL"), "the server was still running").toBe(true);
+    await once(child, "exit");
+  };
+  onTestFinished(() => void child.kill("SIGKILL"));
+  await start();
+  return { url: `http://127.0.0.1:${port}/`, start, kill };
+}
+
+async function openTabs(folder: Project) {
+  await bundle(folder);
+  const server = await startServer(folder);
   const executablePath = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
   const browser = await chromium.launch({ executablePath, timeout: 120_000 });
   onTestFinished(() => browser.close());
-  const tabs = await browser.newContext();
-  tabs.setDefaultTimeout(WAIT.timeout);
-  const url = `http://127.0.0.1:${port}/`;
   const problems: string[] = [];
-  tabs.on("weberror", (error) => problems.push(error.error().message));
-  tabs.on("request", (request) => void (request.url().startsWith(url) || problems.push(request.url())));
-  const [a, b] = [await tabs.newPage(), await tabs.newPage()];
-  for (const page of [a, b]) await page.goto(url);
-  return [a, b, problems];
+  const createProfile = async (): Promise<BrowserContext> => {
+    const profile = await browser.newContext();
+    profile.setDefaultTimeout(WAIT.timeout);
+    profile.on("weberror", (error) => problems.push(error.error().message));
+    profile.on("request", (request) => {
+      if (!request.url().startsWith(server.url) || request.resourceType() === "image") problems.push(request.url());
+    });
+    return profile;
+  };
+  const open = async (profile: BrowserContext): Promise<Page> => {
+    const page = await profile.newPage();
+    await page.goto(server.url);
+    return page;
+  };
+  const shared = await createProfile();
+  const [a, b] = [await open(shared), await open(shared)];
+  return { a, b, server, problems, openProfile: async () => open(await createProfile()) };
+}
+
+/** Reloads the page, and waits until it has read its storage. */
+async function reload(page: Page): Promise<void> {
+  await page.reload();
+  await page.getByRole("button", { name: "Add a card" }).click({ trial: true });
+}
+
+async function addCard(page: Page, text: string): Promise<void> {
+  await page.getByRole("button", { name: "Add a card" }).click();
+  await typeAt(page, -1, "End", text);
 }
 
 /** The text of each card, with "|" for the cursor of a peer. */
