@@ -166,7 +166,7 @@ const CORRECTIONS = {
     release: "0.11.0",
     isCommon: true,
     behaviours: {
-      correctsStores: "Redis, MySQL and MongoDB have WAIT, time zones, deadlocks and errors as the real servers do.",
+      correctsStores: "Redis, MySQL, MongoDB and SMTP have the WAIT, time zones, deadlocks and errors of real servers.",
       // Behaviours of workloads.
       crashesJointly: "Some runs of a durable `replicas` crash the servers and all participants together.",
       hasEdition011: 'The edition "0.11" has its own checks and draws. Otherwise it runs as "0.10" does.',

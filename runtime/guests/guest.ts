@@ -42,7 +42,7 @@ export function guest(entry: string | URL, given: GuestOptions & { readonly vers
     const { module, running } = bootGuest(tls ? withTls(host, tls) : host, program, optionsNow(), "service");
     handleOf(host).isExpected = true;
     const offer = (): void => {
-      if (isRedis) connectUntested(module.exports);
+      if (isRedis || file === fileURLToPath(postgresServer)) connectUntested(module.exports);
       offerLazily(host, () => exportsOf(module));
     };
     if (running === undefined) offer();
@@ -59,7 +59,7 @@ export function exportsOf({ exports }: { readonly exports: { readonly default?: 
   return Object.keys(exports!).length === 1 ? inner : { ...inner, ...exports };
 }
 
-/** Lets the Redis emulator list what it leaves untested. It exports nothing if it has exited during its start. */
+/** Lets an emulator list what it leaves untested. The emulator exports nothing if it has exited during its start. */
 function connectUntested(exports: unknown): void {
   const { seedbedUntested = {} } = (exports ?? {}) as { seedbedUntested?: object };
   Object.assign(seedbedUntested, { report: (what: string) => current()?.leaveOut?.(what) });

@@ -3,6 +3,7 @@
  * reuse its processes.
  */
 import { crc32 } from "node:zlib";
+import { type Behaviours, behavioursOn } from "../../sim/behaviours.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { eventHooks } from "../../runtime/engine/event-hooks.ts";
 import { current, runAs } from "../../runtime/guards/kit.ts";
@@ -94,6 +95,11 @@ export class LockStep {
   readonly hostName: string;
   readonly installed: Installed;
   readonly afterRun: (() => void)[] = eventHooks().afterRun;
+  readonly behaviours: Behaviours = behavioursOn(current()!);
+  /** A seed for the choices that must be the same in every boot of a run. */
+  readonly stableSeed: string = current()!.stableSeed ?? "";
+  /** Lists a noun phrase as untested. Unlike the function of strictness.ts, it also works inside `act`. */
+  readonly leaveOut: (what: string) => void = current()!.leaveOut!;
   readonly #host: Host;
   readonly #title: string;
   readonly #note: (word: number) => void = current()!.note!;
@@ -127,6 +133,12 @@ export class LockStep {
       const cause = (error as Error).message;
       this.#host.observe(UNDECIDED, (): Undecided => ({ property: this.#title.toLowerCase(), cause, remedy }));
     }
+  }
+
+  /** Returns true if the server is strict, and must therefore simulate `what`. Otherwise lists `what` as untested. */
+  simulates(what: string): boolean {
+    if (!this.behaviours.hasStrictServers) this.leaveOut(`${what} (edition: "0.11")`);
+    return this.behaviours.hasStrictServers === true;
   }
 
   /** Mixes the checksum of a server's reply into the run's digest. */

@@ -15,6 +15,7 @@ import { canIsolate } from "../live/live.fixture.ts";
 import { boardExample } from "./board.ts";
 import { gatewayExample } from "./gateway.ts";
 import { kvExample } from "./kv.ts";
+import { cleanCloseExample } from "./clean-close.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
 import { rabbitmqExample } from "./rabbitmq.ts";
@@ -93,6 +94,7 @@ export type FeatureName =
   | "transactions"
   | "crashCheck"
   | "workloads"
+  | "cleanClose"
   | "debugger"
   | "maelstrom"
   | "serve"
@@ -159,6 +161,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const output = await project.expect("seedbed run kv --seed 1 --set hasFaults=true --plan busiest.json --json");
     expect(output).toMatch(/"kill": \{\s*"injected": 1,\s*"effective": 1/);
   },
+  cleanClose: cleanCloseExample,
   workloads: async (project) => {
     await project.expect("seedbed init locked --workload lock");
     const campaign = "seedbed campaign locked/lock.scenario.mjs --seed 1 --workers 1";

@@ -44,6 +44,8 @@ test.each([
   ["sqs", "jobs-finish"],
   ["redis", "READONLY"],
   ["sentinel", "lost element"],
+  ["redis-lag", "lost element"],
+  ["redis-frozen", "during the redis-switchover"],
 ])("the bug of the client %s is found and replays, and its twin holds", expectFound);
 
 test.runIf(has("mongodb"))("a lost update in MongoDB is found and replays, and its twin holds", () =>

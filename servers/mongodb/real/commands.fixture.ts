@@ -1,5 +1,6 @@
 /** Plays commands against the installed MongoDB in a simulation. */
 import { expect } from "vitest";
+import { behavioursOn, carrying } from "../../../sim/behaviours.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { withNodeEngine } from "../../../runtime/engine/engine.ts";
@@ -31,9 +32,9 @@ export const within = (id: number): Fields => ({ ...session(id), autocommit: fal
 export const starting = (id: number): Fields => ({ ...within(id), startTransaction: true });
 export const ending = (id: number): Fields => ({ ...within(id), $db: "admin" });
 
-export function play<T>(script: (stage: Stage) => Promise<T>) {
+export function play<T>(script: (stage: Stage) => Promise<T>, { seed = "play", ...behaviours } = {}) {
   return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
-    const control = new Control({ seed: "play", engine });
+    const control = new Control({ seed, engine, behaviours: carrying({ ...behavioursOn({}), ...behaviours }) });
     let outcome: PromiseSettledResult<T> | undefined;
     let refusal: string | null = null;
     control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
@@ -69,19 +70,24 @@ export function play<T>(script: (stage: Stage) => Promise<T>) {
     expect(control.world.properties.uncaught).toEqual([]);
     if (outcome?.status === "rejected") throw outcome.reason;
     if (outcome === undefined && refusal === null) throw new Error("The script has not ended.");
-    return { result: outcome?.value as T, digest: control.world.digest.hex(), refusal };
+    return {
+      result: outcome?.value as T,
+      digest: control.world.digest.hex(),
+      refusal,
+      leftOut: [...control.world.properties.leftOut],
+    };
   });
 }
 
 /** Plays in two server processes, and demands the same result and digest. */
-export async function replayed<T>(script: (stage: Stage) => Promise<T>): Promise<T> {
-  const first = await play(script);
+export async function replayed<T>(script: (stage: Stage) => Promise<T>, options = {}): Promise<T> {
+  const first = await play(script, options);
   expect(first.refusal).toBeNull();
   const given = process.env["SEEDBED_MONGODB_BIN"] ?? "";
   // Another spelling of the directory counts as another installation.
   process.env["SEEDBED_MONGODB_BIN"] = `${installedMongodb()!.folder}/.`;
   try {
-    expect(await play(script)).toEqual(first);
+    expect(await play(script, options)).toEqual(first);
   } finally {
     process.env["SEEDBED_MONGODB_BIN"] = given;
   }

@@ -2,16 +2,23 @@
  * Rewrites a MongoDB command so that its result depends only on the data and the simulation. Refuses commands that
  * cannot be made deterministic.
  */
+import { Random } from "../../../sim/random.ts";
 import { at, type Document, document, documentsIn, isRaw, type Raw, TYPE, type Value } from "../bson.ts";
 import { nameOf } from "../wire.ts";
 import { ServerError } from "../../kit/channel.ts";
 import { SYSTEM_DATABASES } from "./mongod.ts";
+import { orderedArray, orderingStages } from "./order.ts";
 
 /**
  * The simulated time and ObjectIds that replace those of the real server. `now` is null in a view or validator
  * definition, which would otherwise keep that time forever.
  */
-export type Simulated = { readonly now: Raw | null; readonly newId: () => Raw };
+export type Simulated = {
+  readonly now: Raw | null;
+  readonly newId: () => Raw;
+  /** Returns the salt that orders the results of an operator (order.ts), or null if they are to be sorted. */
+  readonly saltFor: (operator: string) => string | null;
+};
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/));
 
@@ -29,10 +36,7 @@ const STAGES =
   $limit $lookup $match $project $redact $replaceRoot $replaceWith $set $setWindowFields $skip $sort $sortByCount
   $unionWith $unset $unwind`);
 const OPERATORS_REFUSED = words("$rand $sampleRate $where $function $accumulator $createUUID $createObjectId");
-/**
- * The operators whose results come from hash tables, in an order that differs between processes. Their results are
- * sorted.
- */
+/** The operators whose results come from hash tables, in an order that differs between processes. */
 const SET_OPERATORS = words("$setUnion $setIntersection");
 const OPTIONS_REFUSED = {
   tailable: "a tailable cursor",
@@ -48,11 +52,6 @@ export function rewrite(command: Document, simulated: Simulated): void {
   const name = nameOf(command);
   requireSupported(name, command);
   const context = DEFINITIONS.has(name) ? { ...simulated, now: null } : simulated;
-  // Drop the write concern: with one member, every write reaches a majority at once, and waiting for that would cost
-  // real time.
-  command.delete("writeConcern");
-  command.delete("maxTimeMS");
-  if (command.has("readConcern")) command.set("readConcern", new Map());
   for (const each of [command, ...documentsIn(command.get("updates")), ...documentsIn(command.get("deletes"))]) {
     for (const field of ["filter", "query", "q", "validator"]) rewriteFilter(each.get(field), context);
     for (const field of ["let", "projection", "fields"]) change(each, field, (value) => expression(value, context));
@@ -60,7 +59,7 @@ export function rewrite(command: Document, simulated: Simulated): void {
   }
   const sort = command.get("sort") ?? new Map<string, Value>();
   if (/^find/.test(name) && searchesText(command.get("filter") ?? command.get("query")) && sort instanceof Map)
-    command.set("sort", sort.set("_id", sort.get("_id") ?? 1));
+    command.set("sort", sort.set("_id", sort.get("_id") ?? directionOf(context.saltFor("$text"))));
   for (const each of documentsIn(command.get("documents"))) if (!each.has("_id")) each.set("_id", context.newId());
   for (const each of documentsIn(command.get("updates")))
     change(each, "u", (value) => update(value, each.get("upsert") ? each.get("q") : undefined, context));
@@ -68,6 +67,10 @@ export function rewrite(command: Document, simulated: Simulated): void {
     change(command, "update", (value) =>
       update(value, command.get("upsert") ? (command.get("query") ?? new Map()) : undefined, context),
     );
+}
+
+function directionOf(salt: string | null): 1 | -1 {
+  return salt === null ? 1 : new Random(salt, "direction").pick([1, -1] as const);
 }
 
 export function refuse(what: string): never {
@@ -110,11 +113,11 @@ function expression(value: Value, context: Simulated): Value {
     // The operand of a projection's $elemMatch is a filter, in which "$$NOW" is text.
     if (name !== "$elemMatch") value.set(name, expression(each, context));
   }
-  return SET_OPERATORS.has(nameOf(value)) ? sorted(value) : value;
-}
-
-function sorted(input: Value): Document {
-  return document({ $sortArray: document({ input, sortBy: 1 }) });
+  const operator = nameOf(value);
+  if (!SET_OPERATORS.has(operator) && operator !== "$setDifference") return value;
+  const salt = context.saltFor(operator);
+  // The order of $setDifference is undefined too, but it repeats.
+  return salt === null && operator === "$setDifference" ? value : orderedArray(value, salt);
 }
 
 function pipeline(stages: Value, context: Simulated): Value {
@@ -138,21 +141,21 @@ function stage(given: Document, context: Simulated): Value[] {
     for (const field of ["let", "startWith", "near"]) change(body, field, (value) => expression(value, context));
     for (const field of ["restrictSearchWithMatch", "query"]) rewriteFilter(at(body, field), context);
   } else given.set(name, expression(body, context));
-  return [given, ...orderAfter(name, body)];
+  return [given, ...orderAfter(name, body, context)];
 }
 
-/** Returns the stages to add after a pipeline stage, to sort results that MongoDB returns in arbitrary order. */
-function orderAfter(name: string, body: Value): Document[] {
+/** Returns the stages to add after a pipeline stage, to order results that MongoDB returns in arbitrary order. */
+function orderAfter(name: string, body: Value, { saltFor }: Simulated): Document[] {
   const output = name === "$group" ? body : at(body, "output");
   const sets = output instanceof Map ? [...output].filter(([, each]) => at(each, "$addToSet") !== undefined) : [];
   const fields = name === "$graphLookup" ? [String(at(body, "as"))] : sets.map(([field]) => field);
-  return [
-    ...(fields.length === 0 ? [] : [document({ $set: new Map(fields.map((field) => [field, sorted(`$${field}`)])) })]),
-    // Inhibit optimization after the added sort, which the optimizer would otherwise drop in favour of a later sort.
-    ...(name === "$group" || (name === "$match" && searchesText(body))
-      ? [document({ $sort: document({ _id: 1 }) }), document({ $_internalInhibitOptimization: new Map() })]
-      : []),
-  ];
+  const ordered = (field: string): Document => orderedArray(`$${field}`, saltFor(sets.length > 0 ? "$addToSet" : name));
+  const stages = fields.length === 0 ? [] : [document({ $set: new Map(fields.map((it) => [it, ordered(it)])) })];
+  if (name === "$match" && searchesText(body)) return orderingStages(saltFor("$text"));
+  if (name !== "$group") return stages;
+  // A constant key, as in countDocuments, gives a single group.
+  const key = at(body, "_id");
+  return [...stages, ...orderingStages(key === null || typeof key === "number" ? null : saltFor(name))];
 }
 
 /** True if the filter contains a `$text` search, whose matches come from a hash table in arbitrary order. */

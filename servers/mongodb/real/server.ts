@@ -3,6 +3,7 @@
  * while a command runs.
  */
 import type { Connection, ConnectionHandlers, Host, Timer } from "../../../sim/host.ts";
+import { Random } from "../../../sim/random.ts";
 import {
   at,
   type Document,
@@ -32,6 +33,7 @@ import {
 import { LOCK_WAIT } from "../../../runtime/engine/undecided.ts";
 import { ServerError } from "../../kit/channel.ts";
 import type { LockStep } from "../../kit/real-server.ts";
+import { rewriteConcerns } from "./concerns.ts";
 import { dump, expiries, load } from "./data.ts";
 import { type Flags, Login, PORT } from "./login.ts";
 import { type Mongod, SYSTEM_DATABASES } from "./mongod.ts";
@@ -163,7 +165,9 @@ export class Server {
     else if (typeof database === "string" && !SYSTEM_DATABASES.includes(database) && nameOf(command) !== "ping")
       mongod.mainDatabase ??= database;
     try {
-      rewrite(command, { now: date(this.#host.clock.wallUs() / 1000), newId: () => this.#newId() });
+      const now = date(this.#host.clock.wallUs() / 1000);
+      rewrite(command, { now, newId: () => this.#newId(), saltFor: (operator) => this.#saltFor(operator) });
+      rewriteConcerns(command, this.#lockStep);
     } catch (error) {
       throw error instanceof ServerError
         ? new ServerError(`${error.message} (in: ${brief(command)})`, error.remedy)
@@ -198,6 +202,9 @@ export class Server {
     const reply = this.#mongod.send(command, name.startsWith("list") ? undefined : REPLY_LEVELS);
     this.#transactions.record(command, !isOk(reply) || reply.has("writeErrors"), endOf(client));
     scrub(name, reply);
+    const values = name === "distinct" ? reply.get("values") : undefined;
+    const salt = Array.isArray(values) && values.length > 1 ? this.#saltFor(name) : null;
+    if (salt !== null) reply.set("values", new Random(salt, name).shuffle(values as Value[]));
     this.#cursors.toClient(reply);
     return reply;
   }
@@ -235,6 +242,11 @@ export class Server {
     for (const command of expiries(this.#mongod, this.#host.clock.wallUs() / 1000))
       if (this.#transactions.blocking(command).length === 0) this.#mongod.send(command);
     this.#after(EXPIRY_PERIOD_US, () => this.#expire());
+  }
+
+  /** The salt is the same throughout a run, so that episodes can compare the replies of several executions. */
+  #saltFor(operator: string): string | null {
+    return this.#lockStep.simulates(`other orders of MongoDB's ${operator}`) ? this.#lockStep.stableSeed : null;
   }
 
   #sessionOf(lsid: Value | undefined): Document {

@@ -121,7 +121,8 @@ export class Transactions {
 
   #conflicts(command: Document): boolean {
     const field = STATEMENTS.get(nameOf(command)) ?? "";
-    for (let trial = new Map(command); ; ) {
+    // A command within a transaction may have no concerns of its own.
+    for (let trial = new Map([...command].filter(([name]) => !name.endsWith("Concern"))); ; ) {
       const fields = this.#mongod.ownTransaction();
       const reply = this.#mongod.send(new Map([...trial, ...fields, ["startTransaction", true]]));
       this.#abort(fields);

@@ -10,6 +10,7 @@ import { ProcessSupervisor } from "../../kit/process-supervisor.ts";
 import { Backend } from "./backend.ts";
 import type { InstalledMysql } from "./installed.ts";
 import { flagsFor } from "./settings.ts";
+import { zoneStatements } from "./zones.ts";
 
 /** Describes the lock that a statement waits for. */
 export type Wait = {
@@ -18,8 +19,14 @@ export type Wait = {
   readonly place: string;
   /** True if the waiting transaction may hold row locks itself. */
   readonly hasLocks: boolean;
+  /** InnoDB's measure of the waiting transaction's size: its changed rows and its lock structures. */
+  readonly weight: number;
+  /** If the statement waits for a shared row lock, the name of the row's table. */
+  readonly sharedIn?: string | undefined;
 };
 
+const LOCK_WAIT = /^LOCK WAIT (\d+) lock struct.* (\d+) row lock\(s\)(?:.*undo log entries (\d+))?/m;
+const SHARED_WAIT = /^RECORD LOCKS .* of table `[^`]*`\.`([\w$]+)`.* lock mode S .*waiting$/m;
 const SLOW_START_MS = 3_000;
 const START_MS_MAX = 60_000;
 /**
@@ -40,9 +47,9 @@ export const WAITS: { readonly mariadb: string; readonly mysql: string } = {
     JOIN performance_schema.threads holder ON holder.thread_id = held.thread_id`,
 };
 
-/** Returns the cache key of the empty data directory. It depends on the server's version, path and flags. */
+/** Returns the cache key of the empty data directory. It depends on the server's version, path, flags and time zones. */
 export function imageName(installed: InstalledMysql): string {
-  const recipe = JSON.stringify([installed.server, flagsFor(installed)]);
+  const recipe = JSON.stringify([installed.server, flagsFor(installed), zoneStatements()]);
   return `mysql-${installed.version}-${createHash("sha256").update(recipe).digest("hex").slice(0, 16)}`;
 }
 
@@ -80,18 +87,21 @@ export class Daemon {
     const make = (scratch: string): void => {
       this.#initialize();
       this.#launch([]);
+      for (const sql of zoneStatements()) this.#own!.query(sql);
       this.save(scratch);
       fs.renameSync(scratch, image);
     };
     return createOnce(home, () => (fs.existsSync(image) ? image : null), make)!;
   }
 
-  start(image: string, flags: readonly string[]): void {
+  /** Starts the server from an image. Without `hasZones`, it forgets the names of time zones, as older repros need. */
+  start(image: string, flags: readonly string[], hasZones: boolean): void {
     // Always restore the redo log: MariaDB may write it through a memory mapping, which does not update its
     // modification time.
     fs.rmSync(path.join(this.#data.path, "ib_logfile0"), { force: true });
     this.#data.restore(image);
     this.#launch(flags);
+    if (!hasZones) this.#own!.query("TRUNCATE mysql.time_zone_name");
     // Hold a snapshot open, so that InnoDB cannot purge deleted rows in the background. Purging would change which rows
     // later statements lock.
     this.#own!.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");
@@ -123,14 +133,18 @@ export class Daemon {
   /** Returns the lock that the connection's statement is waiting for, or undefined if it is not waiting. */
   waitOf({ id }: Backend): Wait | undefined {
     const status = this.#own!.query("SHOW ENGINE INNODB STATUS")[0]![2]!;
-    const transaction = status.split("\n---TRANSACTION ").find((each) => each.includes(` thread id ${id}, OS thread`));
-    const [, rows, changes] = /^LOCK WAIT .* (\d+) row lock\(s\)(.*undo log)?/m.exec(transaction ?? "") ?? [];
+    // Skip the text before the transactions, which names the thread of the latest error of a foreign key.
+    const transactions = status.split("\n---TRANSACTION ").slice(1);
+    const transaction = transactions.find((each) => each.includes(` thread id ${id}, OS thread`));
+    const [, structures, rows, changes] = LOCK_WAIT.exec(transaction ?? "") ?? [];
     if (rows !== undefined) {
       const place = transaction!.match(/(?<=page no |heap no )\d+/g)?.join() ?? "";
-      return { on: "row", place, hasLocks: Number(rows) > 1 || changes !== undefined };
+      const weight = Number(structures) + Number(changes ?? 0);
+      const sharedIn = SHARED_WAIT.exec(transaction!)?.[1];
+      return { on: "row", place, hasLocks: Number(rows) > 1 || changes !== undefined, weight, sharedIn };
     }
     const state = this.#own!.query("SHOW PROCESSLIST").find(([each]) => Number(each) === id)?.[6] ?? "";
-    return /^Waiting for .* lock$/.test(state) ? { on: "table", place: state, hasLocks: false } : undefined;
+    return /^Waiting for .* lock$/.test(state) ? { on: "table", place: state, hasLocks: false, weight: 0 } : undefined;
   }
 
   /** Maps the id of each connection that waits for a row lock to the sorted ids of the connections that block it. */
@@ -143,6 +157,12 @@ export class Daemon {
     for (const [waiter, holder] of pairs.sort((x, y) => x[1]! - y[1]!))
       holders.set(waiter!, [...new Set([...(holders.get(waiter!) ?? []), holder!])]);
     return holders;
+  }
+
+  /** True if a table with this name, which needs no quoting, has a foreign key to itself. */
+  refersToItself(table: string): boolean {
+    const keys = "SELECT 1 FROM information_schema.referential_constraints";
+    return this.#own!.query(`${keys} WHERE table_name = '${table}' AND referenced_table_name = '${table}'`).length > 0;
   }
 
   /** Makes the connection's running statement fail. Its transaction stays open, and keeps its locks. */

@@ -21,7 +21,10 @@ export const mysqlServer: RealServer = {
       lockStep.act(() => {
         const server = daemons.boot(lockStep, {
           create: () => new Daemon(installed),
-          start: (daemon) => daemon.start(image ?? daemon.emptyImage(writableCacheOf(process.cwd())), settings.flags),
+          start: (daemon) => {
+            const data = image ?? daemon.emptyImage(writableCacheOf(process.cwd()));
+            daemon.start(data, settings.flags, lockStep.behaviours.correctsStores);
+          },
           boot: (daemon) => new Server(withTls(host, "mysql"), lockStep, daemon, settings),
         });
         server.listen();

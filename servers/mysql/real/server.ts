@@ -8,6 +8,7 @@ import { LOCK_WAIT } from "../../../runtime/engine/undecided.ts";
 import type { LockStep } from "../../kit/real-server.ts";
 import type { Backend } from "./backend.ts";
 import type { Daemon } from "./daemon.ts";
+import { isOnCycle, losesLocks, rivalsOf, whileBlocked } from "./locks.ts";
 import { ERRORS, greetingOf, PASSED_FLAGS, PASSED_MARIADB_FLAGS } from "./replies.ts";
 import { Session } from "./session.ts";
 import type { Settings } from "./settings.ts";
@@ -31,6 +32,7 @@ const WAKE_US = { min: 5, max: 100 };
  * 0.1 s of real time.
  */
 const DEADLOCK_US = 10_000;
+const UNSEEN_DEADLOCKS = "some deadlocks of statements that waited for MySQL's locks (docs/servers/mysql-server.md)";
 
 export class Server {
   readonly host: Host;
@@ -49,6 +51,8 @@ export class Server {
    * recent is last.
    */
   readonly #suspects: Set<Session> = new Set();
+  /** The sessions whose command waits for a row or table lock, in the order in which they began to wait. */
+  readonly waiters: Set<Session> = new Set();
 
   constructor(host: Host, lockStep: LockStep, daemon: Daemon, settings: Settings) {
     this.host = host;
@@ -97,9 +101,43 @@ export class Server {
       this.#waking.add(each);
       this.after(this.host.random.between(WAKE_US.min, WAKE_US.max), each, () => {
         this.#waking.delete(each);
-        if (each.isParked) each.attempt();
+        if (each.isParked) this.#retry(each);
       });
     }
+  }
+
+  /** Retries a waiting statement. Of several inserts of one key, the heaviest goes first, and the others may deadlock. */
+  #retry(session: Session): void {
+    const rivals = this.#isCorrected ? rivalsOf(session, this.sessions, this.daemon) : [];
+    const [first, ...others] = [session, ...rivals].sort((x, y) => weightOf(y) - weightOf(x));
+    const { work } = first!;
+    // The rivals must stay interrupted, or one of them could insert first.
+    first!.attempt({ isAlone: rivals.length > 0 });
+    const hasInserted = first!.work !== work && work!.result?.error === null && work!.result.affected > 0;
+    for (const each of others) {
+      if (!each.isParked) continue;
+      if (hasInserted) each.fail("deadlock");
+      else each.attempt({ isAlone: true });
+    }
+    for (const each of rivals) each.advance();
+  }
+
+  /**
+   * Runs `act`, a statement of `session` that releases no locks. The statements that began to wait before it hold their
+   * locks meanwhile, as in a real server.
+   */
+  amongWaiters(session: Session, act: () => void): void {
+    const all = this.#isCorrected ? [...this.waiters] : [];
+    const earlier = all.slice(0, all.includes(session) ? all.indexOf(session) : undefined);
+    for (const each of whileBlocked(earlier.filter(losesLocks), act)) {
+      each.finish(each.work!);
+      // The timer runs the session's queued commands.
+      this.after(0, each, () => {});
+    }
+  }
+
+  get #isCorrected(): boolean {
+    return this.lockStep.behaviours.correctsStores;
   }
 
   suspectDeadlock(session: Session): void {
@@ -121,6 +159,7 @@ export class Server {
   logWait(session: Session, lock: string, holders: () => readonly number[]): void {
     const endOf = ({ connection: { remote } }: Session): string => `${remote.host}:${remote.port}`;
     this.host.mark(LOCK_WAIT);
+    this.lockStep.leaveOut(UNSEEN_DEADLOCKS);
     this.host.log(LOCK_WAIT, () => {
       const ids = holders();
       const found = [...this.sessions].filter(({ backend }) => ids.includes(backend.id));
@@ -173,17 +212,22 @@ export class Server {
   #breakDeadlocks(): void {
     const suspects = [...this.#suspects].reverse();
     this.#suspects.clear();
-    const parked = [...this.sessions].filter(
+    // A statement that has lost its locks goes first, or another would take them.
+    const losers = this.#isCorrected ? [...this.waiters].filter(losesLocks) : [];
+    const inTransactions = [...this.sessions].filter(
       (each) => each.mayBeInTransaction && each.isParked && each.work!.wait?.hasLocks,
     );
+    const parked = [...new Set([...losers, ...inTransactions])];
     if (parked.length < 2) return;
-    for (const { work } of parked) work!.attempt(true);
-    const holders = this.daemon.holders();
-    // Interrupt the statements in reverse order. None waits for a statement that was attempted after it, so no
-    // interruption wakes another.
-    for (const { work } of parked.toReversed()) if (work!.wait !== null) work!.interrupt();
-    for (const each of parked) if (each.work!.wait === null) each.finish(each.work!);
-    for (const each of [...suspects, ...parked]) {
+    let holders = new Map<number, number[]>();
+    const completed = whileBlocked(parked, () => {
+      holders = this.daemon.holders();
+    });
+    for (const each of completed) each.finish(each.work!);
+    const candidates = [...suspects, ...parked].filter(({ isParked }) => isParked);
+    // InnoDB rolls back the lightest transaction of a cycle. Among equals, it takes the one that closed the cycle.
+    if (this.#isCorrected) candidates.sort((x, y) => weightOf(x) - weightOf(y));
+    for (const each of candidates) {
       if (!each.isParked || !isOnCycle(each.backend.id, holders)) continue;
       holders.delete(each.backend.id);
       each.fail("deadlock");
@@ -266,8 +310,6 @@ export class Server {
   }
 }
 
-function isOnCycle(id: number, holders: ReadonlyMap<number, readonly number[]>): boolean {
-  const reached = new Set(holders.get(id));
-  for (const each of reached) for (const next of holders.get(each) ?? []) reached.add(next);
-  return reached.has(id);
+function weightOf({ work }: Session): number {
+  return work?.wait?.weight ?? 0;
 }

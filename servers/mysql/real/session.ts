@@ -8,6 +8,7 @@ import { COMMAND, command, framed, type Packet, STATUS } from "../wire.ts";
 import { ServerError } from "../../kit/channel.ts";
 import type { Backend } from "./backend.ts";
 import type { Daemon } from "./daemon.ts";
+import { checkOptions } from "./options.ts";
 import { ERRORS } from "./replies.ts";
 import type { Server } from "./server.ts";
 import { IDLE_SECONDS } from "./settings.ts";
@@ -19,6 +20,8 @@ const KNOWN: readonly number[] = Object.values(COMMAND);
 /** Matches the statements that release no locks inside a transaction, unless they fail. */
 const KEEPS_LOCKS =
   /^(?![\s\S]*\brelease_)\s*(?:select|with|insert|replace|update|delete|savepoint)\b[^;]*(?:;[\s;]*)?$/;
+/** Matches a SELECT that takes no row locks, unless the transaction is serializable. */
+const READS_SNAPSHOT = /^(?![\s\S]*\b(?:for\s+(?:update|share)|share\s+mode)\b)\s*select\b/;
 /** Matches the statements that take locks which outlast a transaction. */
 const TAKES_LOCKS = /\bget_lock\b|(?:^|;)\s*(?:lock|flush|handler|backup)\b/;
 const RAND_SEED_MAX = 0x3fff_fffe;
@@ -95,16 +98,23 @@ export class Session {
     }
   }
 
-  /** Runs or retries the current command, and wakes the other sessions if it may have released locks. */
-  attempt(): void {
+  /**
+   * Runs or retries the current command, and wakes the other sessions if it may have released locks. With `isAlone`, no
+   * waiting statement takes its locks again meanwhile.
+   */
+  attempt({ isAlone = false }: { readonly isAlone?: boolean } = {}): void {
     const work = this.work!;
     const mayRelease = this.mayHoldLocks;
     const isRepeated = this.isParked;
     const { code } = work.statement;
     this.#hasTakenLocks ||= TAKES_LOCKS.test(code);
-    work.attempt([...this.#server.sessions].some((each) => each !== this && each.mayHoldLocks));
-    if (work.wait !== null) this.#park(work);
-    else this.finish(work);
+    const run = (): void => {
+      work.attempt([...this.#server.sessions].some((each) => each !== this && each.mayHoldLocks));
+      if (work.wait !== null) this.#park(work);
+    };
+    if (!isAlone && KEEPS_LOCKS.test(code) && !READS_SNAPSHOT.test(code)) this.#server.amongWaiters(this, run);
+    else run();
+    if (work.wait === null) this.finish(work);
     const isOngoing = work.wait !== null || (this.status & STATUS.inTransaction && work.result?.error === null);
     // A statement that now waits may still have released locks, by committing first. Only a retry without progress
     // cannot have.
@@ -155,6 +165,7 @@ export class Session {
     if (this.#isEnded) return;
     this.#timer?.cancel();
     this.connection.end();
+    this.#stopWaiting();
     this.release();
     if (this.mayHoldLocks) this.#server.wakeOthers(this);
   }
@@ -162,6 +173,7 @@ export class Session {
   /** Ends the session and rolls back its transaction without notifying the client, as after a crash of the host. */
   release(): void {
     [this.#isEnded, this.work, this.isParked] = [true, null, false];
+    this.#server.waiters.delete(this);
     // Reset the connection before closing it: unlike a close, a reset has a reply, which confirms that all locks are
     // released.
     if (this.mayHoldLocks) this.backend.ask(command(COMMAND.resetConnection));
@@ -206,6 +218,7 @@ export class Session {
   }
 
   #start(payloads: readonly Buffer[], statement: Statement): void {
+    checkOptions(statement, this.#server.lockStep);
     const { clock, random } = this.#server.host;
     const wallUs = fineWallUs(clock);
     const seeds = [1, 2].map((n) => `rand_seed${n} = ${random.between(1, RAND_SEED_MAX)}`);
@@ -228,15 +241,23 @@ export class Session {
     if (isNew) this.#server.logWait(this, `a ${on} lock`, holders);
     work.interrupt();
     [this.isParked, this.#place] = [true, place];
+    this.#server.waiters.add(this);
     if (!isNew) return;
     const seconds = this.backend.query(`SELECT @@${on === "row" ? "innodb_" : ""}lock_wait_timeout`)[0]![0];
     this.#after(Number(seconds), () => this.fail("timeout"));
     if (work.wait!.hasLocks) this.#server.suspectDeadlock(this);
   }
 
+  /** Ends the wait of the current command, and wakes the statements that may have waited for its locks. */
+  #stopWaiting(): void {
+    const server = this.#server;
+    if (server.waiters.delete(this) && server.lockStep.behaviours.correctsStores) server.wakeOthers(this);
+  }
+
   #reply(payloads: readonly Buffer[]): void {
     const { text } = this.work!.statement;
     this.#timer?.cancel();
+    this.#stopWaiting();
     [this.work, this.isParked, this.#place] = [null, false, null];
     this.send(payloads, this.#sequence, text);
   }

@@ -2,6 +2,7 @@
 import { Duplex } from "node:stream";
 import { type Connection, type ConnectionOptions, createConnection } from "mysql2/promise";
 import { expect } from "vitest";
+import { behavioursOn, carrying } from "../../../sim/behaviours.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { withNodeEngine } from "../../../runtime/engine/engine.ts";
@@ -20,16 +21,21 @@ export type Stage = {
   readonly inject: (fault: (control: Control) => void) => Promise<void>;
 };
 
-export type Played<T> = { readonly result: T; readonly digest: string; readonly refusal: string | null };
-export type PlayOptions = { readonly seed?: string; readonly argv?: readonly string[] };
+export type Played<T> = {
+  readonly result: T;
+  readonly digest: string;
+  readonly refusal: string | null;
+  readonly leftOut: string[];
+};
+export type PlayOptions = { readonly seed?: string; readonly argv?: readonly string[]; readonly behaviours?: object };
 
 export function play<T>(
   script: (stage: Stage) => Promise<T>,
-  { seed = "play", argv = [] }: PlayOptions = {},
+  { seed = "play", argv = [], behaviours }: PlayOptions = {},
 ): Promise<Played<T>> {
   const server = mysqlServer.program(argv);
   return withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed, engine });
+    const control = new Control({ seed, engine, behaviours: carrying({ ...behavioursOn({}), ...behaviours }) });
     let outcome: PromiseSettledResult<T> | undefined;
     let refusal: string | null = null;
     control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
@@ -52,7 +58,12 @@ export function play<T>(
     expect(control.world.properties.uncaught).toEqual([]);
     if (outcome?.status === "rejected" && refusal === null) throw outcome.reason;
     if (outcome === undefined && refusal === null) throw new Error("The script has not ended.");
-    return { result: (outcome as PromiseFulfilledResult<T>)?.value, digest: control.world.digest.hex(), refusal };
+    return {
+      result: (outcome as PromiseFulfilledResult<T>)?.value,
+      digest: control.world.digest.hex(),
+      refusal,
+      leftOut: [...control.world.properties.leftOut],
+    };
   });
 }
 

@@ -9,6 +9,8 @@ import { makeService } from "./connections.ts";
 import { openDatabase } from "./database.ts";
 import { unpackImage, writeImage } from "./image.ts";
 
+export { untested as seedbedUntested } from "./settings.ts";
+
 const { values } = parseArgs({
   options: {
     port: { type: "string", default: "5432" },

@@ -15,7 +15,7 @@ import { Cluster, imageName } from "./cluster.ts";
 import { rewrite } from "./rewrite.ts";
 import { Roles } from "./roles.ts";
 import { Server } from "./server.ts";
-import { FIXED, TIMEOUTS, timeoutUs } from "./settings.ts";
+import { FIXED, TIMEOUTS, timeoutUs, untestedIn } from "./settings.ts";
 
 type Flags = {
   readonly port: number;
@@ -64,6 +64,7 @@ export function installedEngine({ argv = [], ...others }: GuestOptions, image?: 
   const { port, role, sql, settings } = flagsOf(argv, installed);
   return (host) => {
     const lockStep = new LockStep(host, "Postgres", installed);
+    for (const what of settings.flatMap((setting) => untestedIn(setting.join("=")))) lockStep.leaveOut(what);
     lockStep.act(() => {
       const server = clusters.boot(lockStep, {
         create: () => new Cluster(installed),

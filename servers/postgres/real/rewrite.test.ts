@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { loadModule, scanSync } from "libpg-query";
 import { expect, test } from "vitest";
 import { rewrite, tokensOf } from "./rewrite.ts";
+import { untestedIn } from "./settings.ts";
 import { Framer, message } from "../wire.ts";
 
 test.each([
@@ -87,4 +88,10 @@ test("messages come out whole, however their bytes are cut", () => {
     expect(received).toEqual(sent);
   };
   fc.assert(fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 30 }), check), { seed: 1 });
+});
+
+test("options whose effect is not simulated are listed as untested", () => {
+  const texts = ["SET LOCAL synchronous_commit TO 'off'", "CREATE UNLOGGED TABLE t ()", "deadlock_timeout=5s"];
+  expect(texts.map((text) => untestedIn(text).length)).toEqual([1, 1, 1]);
+  expect(["SET synchronous_commit = on", "SHOW deadlock_timeout"].flatMap(untestedIn)).toEqual([]);
 });

@@ -55,7 +55,7 @@ export class Session {
     this.backend = backend;
     this.pid = pid;
     this.secret = server.host.random.uint32() | 0;
-    this.#statements = new Statements(server.cluster.installed.major);
+    this.#statements = new Statements(server.cluster.installed.major, server.lockStep.leaveOut);
   }
 
   get waitsForLock(): boolean {

@@ -78,6 +78,18 @@ export const DEFAULTS: { readonly [name: string]: string } = {
 
 const UNITS_US: { readonly [unit: string]: number } = { us: 1, ms: 1e3, s: 1e6, min: 6e7, h: 3.6e9, d: 8.64e10 };
 
+/** The options whose effect the simulation lacks, each with the text that lists it as untested. */
+const UNTESTED: readonly (readonly [RegExp, string])[] = [
+  [/\bsynchronous_commit\W+(?:to\W+)?(?:off|false|no|0)\b/i, "commits that Postgres loses without synchronous_commit"],
+  [/\b(?:create|set)\s+unlogged\b/i, "unlogged tables, which Postgres empties after a crash"],
+  [/\bdeadlock_timeout\s*(?:=|to\b)/i, "deadlock_timeout, because deadlocks are detected at once"],
+];
+
+/** Returns what a statement, or a setting in the form `name=value`, leaves untested. */
+export function untestedIn(text: string): string[] {
+  return UNTESTED.flatMap(([pattern, what]) => (pattern.test(text) ? what : []));
+}
+
 export function timeoutsOf(major: number): readonly (keyof Timeouts)[] {
   return TIMEOUTS.filter((name) => name !== "transaction_timeout" || major >= 17);
 }

@@ -2,7 +2,7 @@
 import { ServerError } from "../../kit/channel.ts";
 import type { Backend } from "./backend.ts";
 import { rewrite, type Statement } from "./rewrite.ts";
-import { INERT, type Timeouts, timeoutsOf, timeoutUs } from "./settings.ts";
+import { INERT, untestedIn, type Timeouts, timeoutsOf, timeoutUs } from "./settings.ts";
 import { decoded, firstValue, message, SYNC, textsOf, typeOf } from "../wire.ts";
 
 const TEXT_MAX = 200;
@@ -29,10 +29,12 @@ export class Statements {
   /** Whether the latest batch may have called pg_cancel_backend or pg_terminate_backend. */
   signals = false;
   readonly #major: number;
+  readonly #leaveOut: (what: string) => void;
   readonly #prepared: Map<string, Statement> = new Map();
   #mayHaveChanged = true;
 
-  constructor(major: number) {
+  constructor(major: number, leaveOut: (what: string) => void) {
+    this.#leaveOut = leaveOut;
     this.#major = major;
   }
 
@@ -84,6 +86,7 @@ export class Statements {
     const { text, refused, timeouts, listens = false, signals = false } = statement;
     this.current = text;
     this.batch.push(text);
+    for (const what of untestedIn(text)) this.#leaveOut(what);
     if (refused !== undefined)
       throw new ServerError(
         `Seedbed refuses ${refused}, which would reach outside of the simulation (in: ${brief(text)})`,

@@ -1,0 +1,14 @@
+import { redisServer } from "seedbed/guests";
+import { set } from "seedbed/workloads";
+
+const test = (name, env) =>
+  set({
+    name,
+    edition: "0.11",
+    servers: { redis: redisServer },
+    participant: { file: "./replicated.cjs", env },
+    faults: { servers: ["redis-failover"], participants: [] },
+  });
+
+export const bug = test("bug", { BUG: "wait" });
+export const twin = test("twin", {});
