@@ -48,6 +48,11 @@ const LONG_BLOCK_SHARE = 0.5;
 const CLAIM_SHARE = 0.5;
 /** Number of heartbeat intervals for which a member repeats the announcement of its pause before it blocks. */
 const ANNOUNCEMENTS = 2;
+/**
+ * A peer that overruns its announced pause keeps its turn for this many more pauses. It may only be slow, and a second
+ * turn could then leave no quorum, whereas waiting only lets the log grow.
+ */
+const OVERRUN_FACTOR = 2;
 
 export class SnapshotTurns {
   /** The total time for which encoding large snapshots has blocked the thread. */
@@ -171,7 +176,9 @@ export class SnapshotTurns {
   }
 
   #isPeerBusy(): boolean {
-    return [...this.#peers.values()].some(({ note, untilUs }) => note.kind === "busy" && this.#nowUs < untilUs);
+    return [...this.#peers.values()].some(
+      ({ note, untilUs }) => note.kind === "busy" && this.#nowUs < untilUs + OVERRUN_FACTOR * note.pauseUs,
+    );
   }
 
   /** Among equally old snapshots the leader's is last, so that its successor already has a new one. */

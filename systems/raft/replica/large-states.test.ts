@@ -108,6 +108,18 @@ test("a member's own snapshot does not use up the timeout of its calls", () =>
     expect(errors.flat()).toEqual([]);
   }));
 
+test("a member that stays silent after its announced pause of 9 s keeps its turn, but not forever", () =>
+  withHosts({}, async (hosts) => {
+    const { pauses } = await found(hosts, THREE, { raft: OFTEN });
+    write(hosts, hosts.leader(), 10);
+    while (pauses.length < 1) await hosts.wait(0.5);
+    hosts.control.kill(pauses[0].name);
+    await hosts.wait(20);
+    expect(pauses.length).toBe(1);
+    await hosts.wait(12);
+    expect(pauses.length).toBeGreaterThan(1);
+  }));
+
 test("a first snapshot whose size cannot be foreseen causes no election", () =>
   withHosts({}, async (hosts) => {
     const { pauses } = await found(hosts, THREE, { raft: OFTEN, isHidden: true });
