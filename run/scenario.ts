@@ -413,7 +413,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /**
    * Makes hosts the processes of shared machines: `{ m1: ["n1", "n2"] }`. Each other host is a machine of its own, so
-   * `{}` only allows child processes, `fs.watch`, hard links and Unix sockets. See docs/services/processes.md.
+   * `{}` only allows child processes, `fs.watch`, hard links and Unix sockets. See docs/services/machines.md.
    */
   readonly machines?: MachineLayout | ((context: ScenarioContext<S>) => MachineLayout | null);
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */

@@ -123,8 +123,9 @@ export class SimulatedHost {
         if (this.#enter()) exit(reason);
       },
       log: (message, details) => {
-        if (this.#enter() && world.isTracing)
-          world.trace("host.log", name, { message, ...asRecord(logDetails(details)) });
+        if (!this.#enter() || !world.isTracing) return;
+        const data = { message, ...asRecord(logDetails(details)) };
+        this.#inTime(() => world.trace("host.log", name, data));
       },
       observe: (kind, data) => {
         if (this.#enter()) world.observe(this.incarnation, kind, data);
@@ -213,11 +214,18 @@ export class SimulatedHost {
 
   #violate(property: string, details?: () => PlainData): void {
     const { world, name } = this.#parts;
-    const event = { host: name, timeUs: world.nowUs, eventIndex: world.eventCount };
     // A JavaScript caller may pass the details themselves instead of a function.
     const shown = (typeof details === "function" ? details() : details) ?? null;
-    world.trace("property.violated", name, { property, details: shown });
-    world.properties.violate({ property, ...event, details: shown });
+    this.#inTime(() => {
+      const event = { host: name, timeUs: world.nowUs, eventIndex: world.eventCount };
+      world.trace("property.violated", name, { property, details: shown });
+      world.properties.violate({ property, ...event, details: shown });
+    });
+  }
+
+  /** Calls `report` now or, on a shared machine, once the world has reached the time of the program's thread. */
+  #inTime(report: () => void): void {
+    if (!this.incarnation.holds?.(report)) report();
   }
 
   #gatedRandom(): HostRandom {
@@ -269,8 +277,7 @@ export class SimulatedHost {
       after: (delayUs, callback) => this.#after(delayUs, callback),
       print: (stream, text) => {
         this.#output.add(this.#world.nowUs, text);
-        const print = (): void => this.#world.print(this.#parts.name, stream, text);
-        if (!this.incarnation.holds?.(print)) print();
+        this.#inTime(() => this.#world.print(this.#parts.name, stream, text));
       },
       startGuest: (kind) => this.#startGuest(kind),
       ...carrying(behavioursOn(this.#world)),

@@ -53,6 +53,8 @@ export type SharingHooks = {
   isSystemUp(): boolean;
   /** Returns true if the program's exit must wait. The hook then calls `exit` later. */
   delaysExit(exit: () => void): boolean;
+  /** Blocks the program in the middle of a callback. Returns false if the machine does not hold its later output. */
+  suspends(forUs: number): boolean;
   /** Called before the process is killed or loses power, even if it is down. */
   beforeEnd(how: "kill" | "power-loss"): void;
 };
@@ -293,6 +295,7 @@ export class Machine {
     if (point === null || incarnation === null) return false;
     point.pauseUs = Math.max(point.pauseUs, forUs);
     if (point.name !== CLOCK_POINT) return true;
+    if (this.sharing?.suspends(forUs) === true) return false;
     const release = network.addRule({ pairs: peers.map((to) => [this.name, to]), props: { hold: true }, fault: null });
     world.block(incarnation, forUs);
     this.#suspendedUntilUs = world.nowUs + forUs;

@@ -129,7 +129,7 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   readonly expectedErrors?: readonly (string | RegExp)[];
   /**
    * If true, the participants are processes of one machine, "m1". They share files, ports and clocks, and their file
-   * calls interleave. See docs/services/processes.md.
+   * calls interleave. See docs/services/machines.md.
    */
   readonly oneMachine?: boolean;
   /** The names of the functions that may wait forever, such as one that takes from an empty queue. */

@@ -5,16 +5,16 @@ import type { Control } from "../../sim/control.ts";
 import { type Change, ChangeRecorder, type Read } from "../../sim/disk/changes.ts";
 
 /** The code that made a file operation. `source` is the "file:line" in the user's code. */
-type Caller = { readonly source?: string | undefined; readonly stack?: readonly LibraryCall[] };
+type Caller = { readonly host?: string; readonly source?: string | undefined; readonly stack?: readonly LibraryCall[] };
 
 /** When and where a file operation happened. It precedes the trace record at index `at`. */
 type Step = Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
 
 /**
  * A read or change of a file. `isKept` is true for one of the last writes before a crash if its bytes are present at
- * the next boot.
+ * the next boot. `disk` is the same for all processes of a machine.
  */
-export type FileChange = (Change | Read) & Step & { readonly boot: number; isKept?: boolean };
+export type FileChange = (Change | Read) & Step & { readonly boot: number; readonly disk: string; isKept?: boolean };
 
 /**
  * The start of an asynchronous file call. `doneAt` is the length of the trace when the call ended, or infinity if it
@@ -35,32 +35,40 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
   const fileCalls: FileCall[] = [];
   const changes: FileChange[] = [];
   const callers = new Map<string | undefined, Caller>();
-  const locate = (): string => {
+  // On a shared machine, an operation takes effect outside the events of its process, so its site names the host.
+  const locate = (isShared: boolean): string => {
+    const host = isShared ? world.runningHost : null;
     const code = world.callSite();
     const stack = libraryCalls(true);
-    const site = `${code} ${stack.map(({ key }) => key)}`;
+    const site = `${host} ${code} ${stack.map(({ key }) => key)}`;
     const source = code?.split(" < ").find((place) => !place.includes("node_modules/"));
-    if (!callers.has(site)) callers.set(site, { source: source?.replace(/^\/app\//, ""), stack });
+    if (!callers.has(site))
+      callers.set(site, { source: source?.replace(/^\/app\//, ""), stack, ...(host && { host }) });
     return site;
   };
   const sizeOf = (change: Change | Read): number => ("bytes" in change ? (change.bytes?.length ?? 0) : 0);
   let bytes = 0;
-  for (const machine of hosts.filter(({ name }) => names.has(name))) {
+  // A child process is added during the run, and shares the disk of the host whose name its own begins with.
+  const isNamed = (host: string): boolean => [...names].some((name) => name === host || name?.startsWith(`${host}.`));
+  for (const machine of hosts.filter(({ name }) => isNamed(name))) {
+    const siteNow = (): string => locate(machine.sharing !== null);
     const stepAt = (site: string | undefined): Step => {
       const { traceRecords, eventCount: event, nowUs: timeUs } = world;
       return { at: traceRecords.length, event, timeUs, host: machine.name, ...callers.get(site) };
     };
     const onCall = (name: string, path: string): (() => void) => {
-      const call = { ...stepAt(locate()), name, path, doneAt: Infinity };
+      const call = { ...stepAt(siteNow()), name, path, doneAt: Infinity };
       fileCalls.push(call);
       return () => void (call.doneAt = world.traceRecords.length);
     };
     const add = (change: Change | Read): void => {
       if (change.verb === "touch" || change.verb === "install") return;
-      changes.push({ ...change, ...stepAt(change.site), boot: machine.incarnationNumber });
+      const step = stepAt(change.site);
+      const boot = hosts.find(({ name }) => name === step.host)!.incarnationNumber; // Only a host makes file calls.
+      changes.push({ ...change, ...step, boot, disk: machine.name });
       for (bytes += sizeOf(change); bytes > BYTES_MAX; ) bytes -= sizeOf(changes.shift()!);
     };
-    machine.disk.recordChanges(Object.assign(new ChangeRecorder([], add, locate), { onRead: add, onCall }));
+    machine.disk.recordChanges(Object.assign(new ChangeRecorder([], add, siteNow), { onRead: add, onCall }));
   }
   const trace = world.trace.bind(world);
   world.trace = (action, host, data) => {

@@ -239,7 +239,11 @@ export class CallLog {
 
   end(call: LoggedCall, how: Ending): void {
     const { f, boot, startUs } = call;
-    call.end = { how, timeUs: this.run.control.nowUs, number: this.endedCount++ };
+    const { control } = this.run;
+    // On a shared machine, a call ends at the time of its thread, which may be ahead of the world.
+    const { incarnation } = control.host(boot.host);
+    const timeUs = Math.max(control.nowUs, incarnation?.holds ? (incarnation.busyUntilUs ?? 0) : 0);
+    call.end = { how, timeUs, number: this.endedCount++ };
     boot.open.delete(call);
     this.activity.ended(call);
     if (how === "timed-out" || (how === "threw" && boot.rules.errorIsNoResponse)) boot.failedUs = call.end.timeUs;
@@ -315,5 +319,5 @@ export function endUsOf({ end }: LoggedCall): number {
 
 /** Whether `call` began before `other` had ended. */
 export function beganBeforeEndOf(call: LoggedCall, other: LoggedCall): boolean {
-  return call.endedBefore <= (other.end?.number ?? Infinity);
+  return call.endedBefore <= (other.end?.number ?? Infinity) || call.startUs < endUsOf(other);
 }

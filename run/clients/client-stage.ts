@@ -92,8 +92,8 @@ export function simulatedClients(control: Control, order: CallOrder | null = nul
     defers: (host, again) => {
       const owner = control.host(host).incarnation;
       if (owner === null) return false;
-      const isAhead = owner.holds !== undefined && (owner.busyUntilUs ?? 0) > world.nowUs;
-      if (!isAhead && !(world.config.hasCodePoints && owner.deferred)) return false;
+      if (owner.holds?.(() => world.at(world.nowUs, { owner, kind: INVOKE, a: again }))) return true;
+      if (!world.config.hasCodePoints || owner.deferred === undefined) return false;
       world.at(world.nowUs, { owner, kind: INVOKE, a: again });
       return true;
     },

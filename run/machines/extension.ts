@@ -33,6 +33,8 @@ export function machines(scenario: Scenario): Extension | null {
     sharesWith: (host) => all?.sharesWith(host),
     findings: () => ({ undecided: wait === null ? undefined : undecidedBy(wait) }),
     outcome(_run, take) {
+      // Check the last calls against the disk too.
+      for (const { timeline } of all?.all ?? []) timeline?.flush();
       const outcome = take();
       // A wait with a deadline gives up, and the program then fails for a reason that Linux would not have given it.
       const expired = all?.all.find(({ waits }) => waits.first !== null)?.waits.first;

@@ -141,7 +141,15 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     // A process whose parent has ended belongs to init.
     const ppid = (): number => (self.main.parent?.main.hasEnded === false ? self.main.parent.pid : INIT_PID);
     Object.defineProperty(guest, "ppid", { get: ppid, enumerable: true, configurable: true });
-    self.onSignal = (name) => events.emit(name, name, signalOf(boot, name).number);
+    self.onSignal = (name) => {
+      if (!events.emit(name, name, signalOf(boot, name).number)) return false;
+      // A service that is asked to stop ends once it has nothing left to do. A script always does.
+      if (/^SIG(?:TERM|INT)$/.test(name) && options.isScript !== true && !boot.isStopping) {
+        boot.isStopping = true;
+        endWhenIdle(boot, guest);
+      }
+      return true;
+    };
   }
   host.onStop(() => {
     if (!events.emit("SIGTERM", "SIGTERM", osConstants.signals.SIGTERM)) return false;

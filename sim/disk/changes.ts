@@ -18,8 +18,13 @@ export type Change<Ref = number> = { readonly path: string; readonly site?: stri
   | { readonly verb: "touch"; readonly node: Ref; readonly times: FileTimes }
 );
 
-/** A recorded read of a file. `bytes` is null if the file does not exist. */
-export type Read = Pick<Change, "path" | "site"> & { readonly verb: "read"; readonly bytes: Uint8Array | null };
+/** A recorded read of a file. `bytes` is null if the file does not exist, or if the call has a `finding`. */
+export type Read = Pick<Change, "path" | "site"> & {
+  readonly verb: "read";
+  readonly bytes: Uint8Array | null;
+  /** On a shared machine, what a call has found out without reading or changing a file, such as "finds /tmp/lock". */
+  readonly finding?: string;
+};
 
 /**
  * Reports each change to a file system to a listener. It identifies files and directories by numbers, assigned in order
@@ -53,6 +58,10 @@ export class ChangeRecorder {
 
   read(path: string, bytes: Uint8Array | null): void {
     this.onRead?.({ verb: "read", path, bytes: bytes && new Uint8Array(bytes), site: this.#site });
+  }
+
+  found(path: string, finding: string): void {
+    this.onRead?.({ verb: "read", path, bytes: null, finding, site: this.#site });
   }
 
   /** Records the current call site as the source location of the changes that follow. */

@@ -61,6 +61,8 @@ type Device = {
   scheduler: CallScheduler | null;
   operationCount: number;
   powerLosses: number;
+  /** The report of the last power loss, until a host boots. Each host that the loss ends repeats it. */
+  loss: PowerLossReport | null;
 };
 
 export class HostDisk {
@@ -96,7 +98,7 @@ export class HostDisk {
     this.#guestCapacityBytes = options.capacityBytes ?? GUEST_CAPACITY_BYTES;
     this.#device = shared
       ? shared.#device
-      : { users: [], queues: [], scheduler: null, operationCount: 0, powerLosses: 0 };
+      : { users: [], queues: [], scheduler: null, operationCount: 0, powerLosses: 0, loss: null };
     this.#device.users.push(this);
     this.#device.queues.push(this.#queue, this.#syncs);
     if (shared !== undefined) {
@@ -186,6 +188,7 @@ export class HostDisk {
 
   /** Returns the `Disk` for a new boot. Operations that an earlier boot left in the queue are dropped. */
   attach(incarnation: Incarnation): Disk {
+    this.#device.loss = null;
     this.#queue.drop();
     this.#syncs.drop();
     this.#closeFiles();
@@ -316,6 +319,13 @@ export class HostDisk {
 
   /** Simulates a power loss: unsynced data is kept, lost or torn. */
   powerLoss(): PowerLossReport {
+    const report = this.#device.loss ?? this.#losePower();
+    if (this.#device.users.length > 1) this.#device.loss = report;
+    if (this.#kernel.isTracing) this.#kernel.trace("disk.power-loss", this.hostName, { ...report });
+    return report;
+  }
+
+  #losePower(): PowerLossReport {
     for (const user of this.#device.users) user.#endService(true);
     this.#device.powerLosses += 1;
     this.#effects.durableVersion += 1;
@@ -332,7 +342,6 @@ export class HostDisk {
     const { root } = this.#files.names;
     eachFile(root, "entries", (path, file) => applyPowerLoss(context, path, file.data));
     this.#files.recount(root);
-    if (this.#kernel.isTracing) this.#kernel.trace("disk.power-loss", this.hostName, { ...report });
     return report;
   }
 

@@ -5,6 +5,7 @@
 import type { ActiveFault, Kernel } from "../kernel.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { Flow } from "./link.ts";
+import { isSameMachine } from "./net-host.ts";
 import type { Segment } from "./segment.ts";
 
 export type BreakOptions = {
@@ -86,7 +87,7 @@ export class Breaks {
   }
 
   opened(connecting: Endpoint, accepting: Endpoint): void {
-    if (connecting.start.host.machine === accepting.start.host.machine) return;
+    if (isSameMachine(connecting.start.host, accepting.start.host)) return;
     const ends = [connecting, accepting] as const;
     const connection: Established = { number: ++this.openedCount, ends, isBroken: false, blackhole: null };
     for (const end of ends) this.#byFlow.set(end.start.flow, connection);

@@ -15,10 +15,10 @@ export type NetHost = {
   readonly index: number;
   readonly name: string;
   /**
-   * The hosts of this host's physical machine, including itself. They share one array, their port numbers and the rules
-   * on their links.
+   * The hosts of this host's physical machine, including itself, or undefined if it is alone. They share one array,
+   * their port numbers and the rules on their links.
    */
-  readonly machine: NetHost[];
+  machine?: NetHost[] | undefined;
   /** The boot that is running on the host, or null if no process is running. */
   incarnation: Incarnation | null;
   /**
@@ -65,12 +65,11 @@ export type DatagramPort = {
 export const PORT_DYNAMIC_MIN = 49_152;
 export const PORT_MAX = 65_535;
 
-/** Creates the state of a host, and adds it to `machine`. */
-export function makeNetHost(index: number, name: string, machine: NetHost[] = []): NetHost {
-  const host: NetHost = {
+export function makeNetHost(index: number, name: string): NetHost {
+  return {
     index,
     name,
-    machine,
+    machine: undefined,
     incarnation: null,
     isSystemUp: false,
     datagramPorts: new Map(),
@@ -87,21 +86,35 @@ export function makeNetHost(index: number, name: string, machine: NetHost[] = []
     linksIn: [],
     contacts: new Map(),
   };
-  machine.push(host);
-  return host;
 }
 
 /** The two port tables of a host. */
 export type PortTable = "listeners" | "datagramPorts";
 
-/** Returns the host of the same machine that has this port open, or undefined if the port is free. */
-export function holderOf({ machine }: NetHost, table: PortTable, port: number): NetHost | undefined {
-  return machine.find((each) => each[table].has(port));
+/** Makes a new host part of the machine of an existing one. */
+export function joinMachine(host: NetHost, other: NetHost): void {
+  other.machine ??= [other];
+  other.machine.push(host);
+  host.machine = other.machine;
 }
 
-/** Returns the index by which rules refer to the host: that of the first host of its machine. */
-export function ruleIndexOf({ machine }: NetHost): number {
-  return machine[0]!.index; // A machine contains at least the given host.
+/** Returns the hosts of the host's machine, including itself. */
+export function machineOf(host: NetHost): readonly NetHost[] {
+  return host.machine ?? [host];
+}
+
+/** Returns the host of the same machine that has this port open, or undefined if the port is free. */
+export function holderOf(host: NetHost, table: PortTable, port: number): NetHost | undefined {
+  return machineOf(host).find((each) => each[table].has(port));
+}
+
+/** Returns the index that stands for the host's machine, also in rules: that of its first host. */
+export function machineIndexOf({ machine, index }: NetHost): number {
+  return machine?.[0]?.index ?? index;
+}
+
+export function isSameMachine(host: NetHost, other: NetHost): boolean {
+  return machineIndexOf(host) === machineIndexOf(other);
 }
 
 /**

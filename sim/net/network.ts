@@ -15,7 +15,7 @@ import { type CheckCodec, describedName, Datagrams, type OnDelivery, type Oversi
 import type { Endpoint } from "./endpoint.ts";
 import { withIsolation } from "./isolation.ts";
 import type { Meter } from "./meter.ts";
-import { makeNetHost, type NetHost } from "./net-host.ts";
+import { joinMachine, machineOf, makeNetHost, type NetHost } from "./net-host.ts";
 import { LINK_DEFAULT, type LinkProperties } from "./properties.ts";
 import { PORT_DYNAMIC_MIN } from "./net-host.ts";
 import type { RuleOptions } from "./rule.ts";
@@ -65,8 +65,9 @@ export class Network {
    * another host of the same machine.
    */
   addHost(index: number, name: string, sharesWith?: number): void {
-    const machine = sharesWith === undefined ? [] : this.#topology.hostAt(sharesWith).machine;
-    this.#topology.addHost(makeNetHost(index, name, machine));
+    const host = makeNetHost(index, name);
+    if (sharesWith !== undefined) joinMachine(host, this.#topology.hostAt(sharesWith));
+    this.#topology.addHost(host);
   }
 
   /** Connects a new boot of a host to the network, and returns the `Net` for its program. */
@@ -74,7 +75,7 @@ export class Network {
     const host = this.#topology.hostAt(incarnation.hostIndex);
     const kernel = this.#kernel;
     host.incarnation = incarnation;
-    for (const each of host.machine) each.isSystemUp = true;
+    for (const each of machineOf(host)) each.isSystemUp = true;
     const net: Net = {
       open: (options) => {
         if (kernel.enter(incarnation)) {

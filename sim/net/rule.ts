@@ -11,7 +11,7 @@
 import type { ActiveFault } from "../kernel.ts";
 import { type CompiledLatency, compileLatency, threshold } from "./latency.ts";
 import type { Link } from "./link.ts";
-import { ruleIndexOf } from "./net-host.ts";
+import { isSameMachine, machineIndexOf } from "./net-host.ts";
 import type { LinkProperties, Odds, Overflow, RuleProperties } from "./properties.ts";
 
 /**
@@ -157,7 +157,7 @@ export function hits(odds: CompiledOdds, outcome: number, flowNumber: number): b
 }
 
 export function ruleIsOn(rule: Rule, link: Link): boolean {
-  return link.from.machine !== link.to.machine && rule.matches(ruleIndexOf(link.from), ruleIndexOf(link.to));
+  return !isSameMachine(link.from, link.to) && rule.matches(machineIndexOf(link.from), machineIndexOf(link.to));
 }
 
 function smallest(

@@ -24,7 +24,16 @@ import { noteContact } from "./contacts.ts";
 import { Endpoint, type EndpointContext, type EndpointStart } from "./endpoint.ts";
 import { type Flow, type Link, makeFlow, makePacket, type Packet, type Protocol } from "./link.ts";
 import type { Meter } from "./meter.ts";
-import { freePort, holderOf, type NetHost, PORT_DYNAMIC_MIN, PORT_MAX, variesPorts } from "./net-host.ts";
+import {
+  freePort,
+  holderOf,
+  isSameMachine,
+  machineOf,
+  type NetHost,
+  PORT_DYNAMIC_MIN,
+  PORT_MAX,
+  variesPorts,
+} from "./net-host.ts";
 import { makeProcessSide, nextConnectionEvent, takeConnectionEvent, traceConnectionEvent } from "./process-side.ts";
 import {
   HEADER_BYTES,
@@ -411,7 +420,7 @@ export class Streams implements Protocol, EndpointContext {
     }
     if (segment.kind === "rst") return;
     if (isFirstSyn && !host.listeners.has(segment.toPort)) noteContact({ from, to: host }, segment.toPort, "refused");
-    const isAllowed = isFirstSyn && (host.machine === from.machine || !this.breaks.refuses(from.name, host.name));
+    const isAllowed = isFirstSyn && (isSameMachine(host, from) || !this.breaks.refuses(from.name, host.name));
     if (isAllowed && this.#handleSyn(host, from, segment)) return;
     this.#refuse(host, from, segment);
   }
@@ -481,7 +490,7 @@ export class Streams implements Protocol, EndpointContext {
     const isTaken = (port: number): boolean =>
       port === ownPort || host.listeners.has(port) || host.endpoints.has(endpointKey(port, link.to.index, remotePort));
     const port = freePort(host.nextStreamPort, isTaken);
-    if (port !== null) for (const each of host.machine) each.nextStreamPort = port + 1;
+    if (port !== null) for (const each of machineOf(host)) each.nextStreamPort = port + 1;
     return port;
   }
 }

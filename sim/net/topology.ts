@@ -7,7 +7,7 @@
 import { hashText } from "../hash.ts";
 import type { Address } from "../host.ts";
 import { assertFlight, type FlowStart, type Link, makeLink } from "./link.ts";
-import { holderOf, type NetHost, type PortTable, ruleIndexOf } from "./net-host.ts";
+import { holderOf, isSameMachine, type NetHost, type PortTable, machineIndexOf } from "./net-host.ts";
 import { checkLinkProperties, checkRuleProperties, LOOPBACK, type LinkProperties } from "./properties.ts";
 import { compileEffective, compileRule, type Effective, type Rule, type RuleOptions, ruleIsOn } from "./rule.ts";
 
@@ -64,7 +64,7 @@ export class Topology {
   /** Returns the link to a port. On a shared machine, it leads to the host that has the port open. */
   linkToPort(from: NetHost, to: Address, table: PortTable): Link | undefined {
     const link = this.linkTo(from, to.host);
-    if (link === undefined || link.to.machine.length === 1) return link;
+    if (link === undefined || link.to.machine === undefined) return link;
     return this.linkTo(from, holderOf(link.to, table, to.port)?.name ?? to.host);
   }
 
@@ -106,7 +106,7 @@ export class Topology {
    */
   addRule(options: RuleOptions): () => void {
     checkRuleProperties(options.props, `rule of ${options.fault?.kind ?? "the scenario"}`);
-    const rule = compileRule(options, (name) => ruleIndexOf(this.#known(name)));
+    const rule = compileRule(options, (name) => machineIndexOf(this.#known(name)));
     this.#rules.push(rule);
     this.#refreshLinksOf(rule);
     return () => {
@@ -121,10 +121,10 @@ export class Topology {
    * open.
    */
   rulesThatIsolate(host: NetHost): readonly Rule[] {
-    const index = ruleIndexOf(host);
+    const index = machineIndexOf(host);
     const blocking = (from: number, to: number): Rule | undefined =>
       this.#rules.find((rule) => rule.props.block === true && rule.matches(from, to));
-    const others = this.#hosts.map(ruleIndexOf).filter((other) => other !== index);
+    const others = this.#hosts.map(machineIndexOf).filter((other) => other !== index);
     const rules = others.flatMap((other) => [blocking(index, other), blocking(other, index)]);
     return rules.every((rule) => rule !== undefined) ? rules : [];
   }
@@ -139,7 +139,7 @@ export class Topology {
   #makeLink(from: NetHost, name: string): Link | undefined {
     const to = this.#hostsByName.get(name);
     if (to === undefined) return undefined;
-    const isLoopback = from.machine === to.machine;
+    const isLoopback = isSameMachine(from, to);
     const own = isLoopback ? LOOPBACK : (this.#overrides.get(`${from.name}>${to.name}`) ?? this.#own);
     const link = makeLink(
       from,

@@ -78,6 +78,7 @@ main();
 `;
 
 export type FeatureName =
+  | "machines"
   | "campaign"
   | "start"
   | "raftGroup"
@@ -154,6 +155,20 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
         console.log(history.undo(), JSON.stringify(cards.read()), Buffer.from(document.save()).includes("confidential"));`,
     });
     expect(await project.expect("node erasing.mjs")).toContain('true [{"text":""}] false');
+  },
+  machines: async (project) => {
+    await project.expect("cp -rL node_modules/seedbed/examples/settings settings");
+    const campaign =
+      "seedbed campaign settings/settings.scenario.js --seeds 10 --base demo --bail --no-shrink --workers 1";
+    expect(await project.expect(campaign, 1)).toMatch(/ENOENT|Unexpected end of JSON|linearizable/);
+    const story = await project.expect("seedbed explain 1", 1);
+    expect(new Set(story.match(/n\d(?= (?:creates|opens|renames|fails to rename) \S+\.draft)/g)).size).toBeGreaterThan(
+      1,
+    );
+    project.write({
+      "settings/settings.js": readPage("examples/settings/settings.js").replace(".draft`", `.\${process.pid}.draft\``),
+    });
+    expect(await project.expect(campaign)).toContain("held:");
   },
   busiest: async (project) => {
     const faults = [{ kind: "kill", hosts: ["busiest"], atUs: 1_000_000, forUs: 300_000 }];

@@ -196,6 +196,8 @@ test("serve gateway names the packages that it lacks", async () => {
 
 test("a document erases an item, and undoes a register's first write", () => FEATURES.erasing(project));
 
+test("examples/settings fails with a race between processes, and its fix holds", () => FEATURES.machines(project));
+
 test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));
 
 test("the example of transactions.md runs, and finds its data again", () => FEATURES.transactions(project));

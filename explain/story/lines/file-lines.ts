@@ -56,7 +56,8 @@ function fileLine(step: FileChange | FileCall, text: string, data = text): Line 
 function changeLine(change: FileChange & { readonly opened?: string }, values: readonly string[]): Line {
   if (!("bytes" in change)) return fileLine(change, textOf(change), change.path);
   const { host, verb, path, bytes, opened = path } = change;
-  if (bytes === null) return { ...fileLine(change, `finds no file ${path}`), sort: "stored" };
+  const finding = change.verb === "read" ? change.finding : undefined;
+  if (bytes === null) return { ...fileLine(change, cut(finding ?? `finds no file ${path}`, TEXT_MAX)), sort: "stored" };
   const where = `${verb === "write" ? "to" : "from"} ${path}`;
   const text = plainText(bytes.subarray(0, BYTES_MAX))?.replace(/\s+/g, " ").trim();
   if (text !== undefined) {
@@ -90,6 +91,7 @@ function hasValue(raw: string, value: string): boolean {
 function textOf(change: FileChange): string {
   const { verb, path } = change;
   if (verb === "rename") return `renames ${path} to ${change.to}`;
+  if (verb === "link") return `links ${path} to ${change.to}`;
   if (verb === "truncate") return `truncates ${path} to ${counted(change.length, "byte")}`;
   const rest = "flush" in change || "later" in change ? ", but not what has changed since that sync began" : "";
   const action = verb.startsWith("sync") ? "syncs" : verb === "create" || verb === "mkdir" ? "creates" : "removes";
@@ -124,9 +126,9 @@ function withPresentNames(changes: readonly FileChange[]): FileChange[] {
   return changes.map((change) => {
     if (change.verb === "rename")
       for (const [file, name] of names)
-        if (name === change.path && file.startsWith(`${change.host} `)) names.set(file, change.to);
+        if (name === change.path && file.startsWith(`${change.disk} `)) names.set(file, change.to);
     if (!("node" in change)) return change;
-    const file = `${change.host} ${change.boot} ${change.node} ${change.path}`;
+    const file = `${change.disk} ${change.host} ${change.boot} ${change.node} ${change.path}`;
     if (!names.has(file)) names.set(file, change.path);
     return { ...change, path: names.get(file)!, opened: change.path };
   });

@@ -21,6 +21,22 @@ const CRASHES_MAX = 2;
 const FILE_CHANGES_MAX = 9;
 const FILE_CHANGE = /^disk\.(open|write|append|sync|syncDir|truncate|rename|unlink)$/;
 
+/** Number of last steps shown on files that several processes use: enough for two of them to take over a lock. */
+const CONTENDED_MAX = { changes: 6, reads: 4 } as const;
+
+/** Returns the last changes and reads of the paths that several processes of one machine have used. */
+export function contendedLines(lines: readonly Line[]): Line[] {
+  const files = lines.filter((line): line is FileLine => line.file !== undefined);
+  const keyOf = ({ file }: FileLine): string => `${file.disk} ${"to" in file ? file.to : file.path}`;
+  const users = new Map<string, Set<string>>();
+  for (const line of files) users.set(keyOf(line), (users.get(keyOf(line)) ?? new Set<string>()).add(line.host));
+  const contended = files.filter((line) => users.get(keyOf(line))!.size > 1);
+  return [
+    ...contended.filter(({ file }) => file.verb !== "read").slice(-CONTENDED_MAX.changes),
+    ...contended.filter(({ file }) => file.verb === "read").slice(-CONTENDED_MAX.reads),
+  ];
+}
+
 function changesAt(host: string | null, lines: readonly Line[]): FileLine[] {
   return lines.filter((line): line is FileLine => line.host === host && (line.file?.verb ?? "read") !== "read");
 }

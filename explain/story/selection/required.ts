@@ -25,7 +25,7 @@ import {
 } from "./deciding.ts";
 import type { FaultLine } from "../lines/fault-lines.ts";
 import { fileLines } from "../lines/file-lines.ts";
-import { crashLines, folderLines } from "./file-steps.ts";
+import { contendedLines, crashLines, folderLines } from "./file-steps.ts";
 import type { Focus } from "../focus/focus.ts";
 import { hasName, type Line, lineAt } from "../lines/line.ts";
 import { agreedLines } from "../lines/lines.ts";
@@ -112,6 +112,7 @@ export function requiredIn(
   const followed = flaws.length > 0 || findings !== undefined ? [] : before;
   const trails = trailsOf(followed, focus, causal);
   add([...disputedLines(failure, traffic, causal), ...trails.flatMap(({ steps }) => steps)]);
+  add(contendedLines(followed));
   const numerous = new Set([
     ...focus.wrong.flatMap((call) => firstRequestOf(call, before) ?? []),
     ...(end === null ? [] : chainTo(end, followed, causal)),

@@ -2,6 +2,7 @@
 import type { Host } from "../../../sim/host.ts";
 import { current } from "../../guards/kit.ts";
 import { hostHas } from "../host-behaviour.ts";
+import { currentProcess, type MachineProcess } from "../machines/process.ts";
 
 const FIRST = 33_000;
 const COUNT = 7000;
@@ -19,10 +20,16 @@ export class AnyPort {
   readonly #host: Host;
   /** True if allocation starts at a random port. False in repros of 0.4.0 and after a request for sequential ports. */
   readonly #isRandom: boolean = hostHas("followsLinux") && !sequentialBoots.has(current()!);
+  readonly #process: MachineProcess | undefined = currentProcess();
   #count = 0;
 
   constructor(host: Host) {
     this.#host = host;
+  }
+
+  #isOfOther(port: number): boolean {
+    const owner = this.#process?.machine.assignedPorts.get(port);
+    return owner !== undefined && owner !== this.#process && !owner.hasEnded;
   }
 
   /** Returns the next free port. If every port in the range is taken, returns a taken port. */
@@ -33,7 +40,9 @@ export class AnyPort {
     for (let tried = 1; ; tried++) {
       const port = FIRST + (this.#count % COUNT);
       this.#count += this.#isRandom ? STEP : 1;
-      if (tried === COUNT || !isTaken(port)) return port;
+      if (tried < COUNT && (isTaken(port) || this.#isOfOther(port))) continue;
+      this.#process?.machine.assignedPorts.set(port, this.#process);
+      return port;
     }
   }
 }

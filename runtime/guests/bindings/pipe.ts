@@ -96,7 +96,10 @@ export class PipeHandle extends StreamHandle {
       this.onconnection?.(0, client);
     };
     this.#listener = { owner: this.#self, accept };
-    this.#self.machine.sockets.set(this.#bound.key, this.#listener);
+    const { sockets } = this.#self.machine;
+    const { key } = this.#bound;
+    sockets.set(key, this.#listener);
+    this.#self.onEnd(() => sockets.get(key) === this.#listener && sockets.delete(key));
     return 0;
   }
 
@@ -143,8 +146,7 @@ export class PipeHandle extends StreamHandle {
   }
 
   #listenerAt(key: number | string | undefined): UnixListener | undefined {
-    const listener = key === undefined ? undefined : this.#self.machine.sockets.get(key);
-    return listener?.owner.hasEnded === false ? listener : undefined;
+    return key === undefined ? undefined : this.#self.machine.sockets.get(key);
   }
 
   /** Makes a blocking file call, and returns its error code or null. */

@@ -46,6 +46,11 @@ const BYTES: Codec<Uint8Array> = withImmutableMessages({
   decode: (bytes) => bytes,
 });
 
+type LocalAddresses = WeakMap<Uint8Array, { readonly source: string; readonly destination: string }>;
+
+/** The addresses of the datagrams that processes send within their machine. Each key is the bytes of one datagram. */
+const BETWEEN_PROCESSES: LocalAddresses = new WeakMap();
+
 export class UdpPorts {
   readonly #host: Boot["host"];
   readonly #followsLinux: boolean;
@@ -55,9 +60,12 @@ export class UdpPorts {
    * The IP addresses of each datagram sent within the host. They are kept here because the network carries only host
    * names.
    */
-  readonly #local: WeakMap<Uint8Array, { readonly source: string; readonly destination: string }> = new WeakMap();
+  readonly #local: LocalAddresses;
+  readonly #process: Boot["process"];
 
-  constructor({ host, followsLinux }: Pick<Boot, "host" | "followsLinux">) {
+  constructor({ host, followsLinux, process }: Pick<Boot, "host" | "followsLinux"> & Partial<Pick<Boot, "process">>) {
+    this.#local = process === undefined ? new WeakMap() : BETWEEN_PROCESSES;
+    this.#process = process;
     this.#host = host;
     this.#followsLinux = followsLinux;
     this.#any = new AnyPort(host);
@@ -103,7 +111,9 @@ export class UdpPorts {
       port: number,
       codec: BYTES,
       hears: (from) => this.#receiversOf(receivers, from).length > 0,
-      onMessage: (bytes, from) => {
+      onMessage: (bytes, sender) => {
+        // A datagram from another process of the machine looks like one from this host.
+        const from = this.#process?.machine.has(sender.host) ? { ...sender, host: this.#host.name } : sender;
         const { source, destination } = this.#local.get(bytes) ?? {};
         for (const receiver of this.#receiversOf(receivers, from, destination)) receiver.receive(bytes, from, source);
       },

@@ -35,6 +35,9 @@ type Call = (...args: unknown[]) => unknown;
 /** An object that Node's library passes to some blocking calls, to receive the error instead of having it thrown. */
 type ErrorContext = { errno?: number; code?: string; syscall?: string; path?: string };
 
+/** The room beyond a file's size with which `readFileSync` begins: the size of Node's own buffer for text. */
+const GROWTH_BYTES = 8192;
+
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 /** Returns the bindings `fs`, `fs_dir` and `fs_event_wrap` for one boot, keyed by those names. */
@@ -67,7 +70,7 @@ export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]
     binding[name] = callable(boot, files, { name, operation, kUsePromises, pool });
   Object.assign(
     binding,
-    wholeFiles(binding),
+    wholeFiles(binding, boot),
     treeCalls(binding),
     fileJobs(binding, kUsePromises, boot),
     handles(binding, kUsePromises),
@@ -201,7 +204,7 @@ function failed(name: string, error: Error & ErrorContext, context: unknown): un
 }
 
 /** Returns the binding functions that test, read or write a whole file in one call, built from the basic calls. */
-function wholeFiles(binding: Internal): Internal {
+function wholeFiles(binding: Internal, boot: Boot): Internal {
   const { open, close, fstat, read, writeBuffer, writeString, access } = binding;
   const using = <T>(file: string | number, flags: number, use: (fd: number) => T): T => {
     if (typeof file === "number") return use(file);
@@ -221,12 +224,15 @@ function wholeFiles(binding: Internal): Internal {
     },
     readFileUtf8: (file: string | number, flags: number) =>
       using(file, flags, (fd) => {
-        const bytes = Buffer.alloc(Number(fstat(fd, false)[8]));
+        // Node reads to the end of the file. That differs from its size only if another process changes the file.
+        const mayGrow = Boolean(boot.process?.machine.timeline);
+        let bytes = Buffer.alloc(Number(fstat(fd, false)[8]) + (mayGrow ? GROWTH_BYTES : 0));
         let filled = 0;
         while (filled < bytes.length) {
           const count: number = read(fd, bytes, filled, bytes.length - filled, -1);
           if (count === 0) break;
           filled += count;
+          if (mayGrow && filled === bytes.length) bytes = Buffer.concat([bytes], 2 * filled);
         }
         return bytes.toString("utf8", 0, filled);
       }),

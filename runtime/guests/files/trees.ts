@@ -17,10 +17,15 @@ export function treeCalls(binding: Internal): Internal {
 
   const remove = (path: string): void => {
     if (modeOf(path) === null) return;
-    if (isFolder(path)) {
-      for (const name of namesIn(path)) remove(`${path}/${name}`);
-      binding["rmdir"](path);
-    } else binding["unlink"](path);
+    try {
+      if (isFolder(path)) {
+        for (const name of namesIn(path)) remove(`${path}/${name}`);
+        binding["rmdir"](path);
+      } else binding["unlink"](path);
+    } catch (error) {
+      // As in Node, it is no error if another process has removed the path first.
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    }
   };
   const copyFile = (from: string, to: string): void => {
     if (modeOf(to) !== null) binding["unlink"](to);

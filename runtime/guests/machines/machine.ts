@@ -40,6 +40,8 @@ export class SharedMachine {
   readonly sockets: Map<number | string, UnixListener> = new Map();
   /** The process that has last opened each SQLite database. */
   readonly databases: Map<string, MachineProcess> = new Map();
+  /** The process to which each port was last given when it asked for any. */
+  readonly assignedPorts: Map<number, MachineProcess> = new Map();
   /** The latest time of a thread at which a port was opened or closed. */
   portsChangedUs = 0;
   /** How the host that is about to boot was started, if it is a child or a thread. */
@@ -168,6 +170,10 @@ export class SharedMachine {
     host.sharing = {
       isSystemUp: () => this.#hosts.length > 1 && this.#cut === null,
       delaysExit: (exit) => this.processOn(host)?.delaysExit(exit) === true,
+      suspends: (forUs) => {
+        if (this.timeline !== null) this.processOn(host)?.waitUntil(this.control.nowUs + forUs);
+        return this.timeline !== null;
+      },
       beforeEnd: (how) => {
         if (how === "power-loss") this.#losePower(host);
         else if (this.processOn(host)?.isNeededLater) this.settle();

@@ -32,6 +32,9 @@ export class Machines {
     control.onLifecycle((host, change) => {
       if (change === "up") this.#machineOf(host).booted(control.host(host));
       else if (change === "down") this.processOf(host)?.ended();
+      else if (change === "paused") for (const thread of this.processOf(host)?.otherThreads ?? []) thread.host.pause();
+      else if (change === "resumed")
+        for (const thread of this.processOf(host)?.otherThreads ?? []) thread.host.resume();
     });
   }
 

@@ -75,6 +75,11 @@ export class MachineProcess {
     return Math.max(this.machine.control.nowUs, this.incarnation.busyUntilUs ?? 0);
   }
 
+  /** The living worker threads of this process, which are paused with it. Empty for a worker thread. */
+  get otherThreads(): MachineProcess[] {
+    return [...this.machine.processes].filter((each) => each.main === this && each !== this);
+  }
+
   /** True if this process has acted, or has been seen alive, at a time that the machine has not reached yet. */
   get isNeededLater(): boolean {
     return this.machine.isPending(this.aheadUs) || this.#seenUs > this.machine.control.nowUs;
@@ -196,10 +201,10 @@ export class MachineProcess {
   }
 
   #deliver(signal: string): void {
-    const threads = [...this.machine.processes].filter(({ main }) => main === this);
-    if (signal === "SIGCONT") for (const { host } of threads) host.resume();
+    if (this.hasEnded) return;
+    if (signal === "SIGCONT") this.host.resume();
     if (signal === "SIGKILL") this.#endBy(signal);
-    else if (signal === "SIGSTOP") for (const { host } of threads) host.pause();
+    else if (signal === "SIGSTOP") this.host.pause();
     else
       this.receive(() => {
         if (this.onSignal?.(signal) !== true && !isIgnoredByDefault(signal)) this.#endBy(signal);

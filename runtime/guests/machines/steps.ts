@@ -107,6 +107,27 @@ export function firstDifference(steps: readonly Step[], target: Target): Step | 
   });
 }
 
+/**
+ * Describes what a call on `path` has found out, if the disk records neither a read nor a change for it. Races between
+ * processes are decided by such calls.
+ */
+export function findingOf(path: string, steps: readonly Step[]): string | null {
+  const last = steps.at(-1);
+  if (last === undefined) return null;
+  const { verb, args, code, seen } = last;
+  if (verb === "status" && typeof args[0] === "string" && steps.length === 1)
+    return code === null ? `finds that ${path} exists` : `finds no file ${path}`;
+  if (verb === "open" && code === "ENOENT") return null;
+  const action =
+    verb === "open" || verb === "mkdir" ? "create" : verb === "unlink" || verb === "rmdir" ? "remove" : verb;
+  if (code !== null)
+    return `fails to ${action} ${path}${typeof args[1] === "string" ? ` to ${args[1]}` : ""} (${code})`;
+  if (verb === "list") return `lists ${path}: ${(seen.get("") as string[]).join(", ") || "nothing"}`;
+  const isReplacing =
+    steps[0]!.code === null && steps.some((each) => each.verb === "truncate") && steps[0]!.verb === "status";
+  return isReplacing ? `opens ${path}, which exists, to overwrite it` : null;
+}
+
 function isSame(x: unknown, y: unknown): boolean {
   if (x instanceof Uint8Array) return Buffer.compare(x, y as Uint8Array) === 0;
   return x === y || JSON.stringify(x) === JSON.stringify(y);

@@ -16,6 +16,7 @@ import { SimulationError, type World } from "../../../sim/world.ts";
 import {
   diskTarget,
   filesOver,
+  findingOf,
   firstDifference,
   NEEDS_DISK,
   record,
@@ -164,7 +165,11 @@ export class Timeline implements CallScheduler {
       this.#last = view;
       this.#lastCalls++;
       onPlaced(operation, steps, index === waiting.length);
-      const perform: Entry["perform"] = (all) => firstDifference(all, target);
+      const perform: Entry["perform"] = (all) => {
+        const finding = files.recorder && findingOf(operation.path, all);
+        if (finding) files.recorder?.found(operation.path, finding);
+        return firstDifference(all, target);
+      };
       waiting.splice(index, 0, { atUs, owner, steps, pages, perform: files.recorder?.continued(perform) ?? perform });
       this.commit(world.nowUs);
       return finish();

@@ -11,8 +11,19 @@ import type { Step } from "./steps.ts";
 /** A callback is taken to wait once it has looked at the same thing this often and for this long, without a change. */
 const POLLS_MIN = 5;
 const POLL_US_MIN = 50_000;
+/** A callback that has used up its steps is taken to wait if it has looked at the same thing this often in all. */
+const ENDLESS_POLLS_MIN = 100;
 
-type Poll = { count: number; readonly sinceUs: number; readonly description: string; readonly isClaim: boolean };
+/** The looks of one callback at one path or process. */
+type Poll = {
+  readonly description: string;
+  /** A "claim" fails to create a file. "own" is a look at a file that no other living process has changed last. */
+  readonly kind: "look" | "claim" | "own";
+  count: number;
+  /** The number of looks since the callback last changed a file. The first of them was at `sinceUs`. */
+  streak: number;
+  sinceUs: number;
+};
 
 export class Waits {
   /** Describes the first wait that has been recognized, whether or not its callback has ended. */
@@ -35,7 +46,7 @@ export class Waits {
   }
 
   /** Notes a file call. `isLast` is true if no waiting call of another process can still change its result. */
-  noteCall({ incarnation, path }: Operation, steps: readonly Step[], isLast: boolean): void {
+  noteCall({ incarnation, kind, path }: Operation, steps: readonly Step[], isLast: boolean): void {
     const changes = steps.filter(isChange);
     for (const { verb, args } of changes) {
       const [of, to] = args as [string | { readonly path: string }, string];
@@ -45,38 +56,43 @@ export class Waits {
         this.#changers.set(typeof of === "string" ? of : of.path, incarnation);
     }
     // A callback that changes files is at work, unless it keeps failing to create one, as a lock with `link` does.
-    if (changes.length > 0) for (const [key, poll] of this.#polls) if (!poll.isClaim) this.#polls.delete(key);
-    if (changes.length > 0 || !isLast || this.#machine.processes.size < 2) return;
+    if (changes.length > 0) for (const poll of this.#polls.values()) if (poll.kind !== "claim") poll.streak = 0;
+    const isLook = steps.some(({ code, seen }) => code !== null || seen.size > 0) || kind.name === "size";
+    if (changes.length > 0 || !isLook || !isLast || this.#machine.processes.size < 2) return;
     const failed = steps.findLast(({ code }) => code === "EEXIST");
     const subject = failed?.verb === "link" ? (failed.args[1] as string) : path;
     const changer = this.#changers.get(subject);
-    // Only another living process can end a wait, and a path of this process or of a dead one is not held by any.
-    if (changer !== undefined && (changer === incarnation || !changer.isAlive)) return;
+    // A lock that a dead process has left behind is never released, on Linux as here.
+    if (failed !== undefined && changer?.isAlive === false) return;
+    const isOthers = changer === undefined || (changer.isAlive && changer !== incarnation) || kind.name === "list";
+    const isClaim = failed !== undefined && failed.verb !== "mkdir";
     const holder = changer === undefined ? "" : `, which ${changer.hostName} has last changed`;
-    this.#count(incarnation, subject, `${subject}${holder}`, failed !== undefined && failed.verb !== "mkdir");
+    this.#count(incarnation, subject, `${subject}${holder}`, !isOthers ? "own" : isClaim ? "claim" : "look");
   }
 
   /** Notes a `process.kill(pid, 0)` that has found its target alive. */
   noteProbe({ incarnation }: MachineProcess, target: MachineProcess): void {
-    this.#count(incarnation, target.pid, `the process ${target.pid} (${target.host.name})`, false);
+    this.#count(incarnation, target.pid, `the process ${target.pid} (${target.host.name})`, "look");
   }
 
   /** Called when the running callback has used up its steps. Returns true if it is a wait, and reports it. */
   explainsLoop(): boolean {
     this.#forgetEarlierEvents();
     const [most] = [...this.#polls.values()].sort((x, y) => y.count - x.count);
-    if (most === undefined || most.count < POLLS_MIN) return false;
+    if (most === undefined || most.count < ENDLESS_POLLS_MIN) return false;
     this.onEndless?.(most.description);
     return true;
   }
 
-  #count(owner: Incarnation, key: string | number, subject: string, isClaim: boolean): void {
+  #count(owner: Incarnation, key: string | number, subject: string, kind: Poll["kind"]): void {
     this.#forgetEarlierEvents();
     const nowUs = Math.max(this.#machine.control.nowUs, owner.busyUntilUs ?? 0);
     const description = `${owner.hostName} waits in a synchronous loop for ${subject}`;
-    const poll = this.#polls.get(key) ?? { count: 0, sinceUs: nowUs, description, isClaim };
+    const poll = this.#polls.get(key) ?? { description, kind, count: 0, streak: 0, sinceUs: nowUs };
     this.#polls.set(key, poll);
-    if (++poll.count >= POLLS_MIN && nowUs - poll.sinceUs >= POLL_US_MIN) this.first ??= description;
+    poll.count++;
+    if (poll.streak++ === 0) poll.sinceUs = nowUs;
+    if (kind !== "own" && poll.streak >= POLLS_MIN && nowUs - poll.sinceUs >= POLL_US_MIN) this.first ??= description;
   }
 
   #forgetEarlierEvents(): void {

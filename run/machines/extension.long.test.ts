@@ -1,0 +1,99 @@
+/** Whole runs of workloads whose participants share one machine. */
+import { expect, test } from "vitest";
+import { SILENT_WATCH } from "../../runtime/guest-bridge/file-order.ts";
+import { keyValue, workload } from "../../workloads/index.ts";
+import { execute, run } from "../execute.ts";
+import { scenario } from "../scenario.ts";
+
+const fixture = (name, env = {}) => ({ file: new URL(`fixtures/${name}.cjs`, import.meta.url), env });
+const COMMON = { edition: "0.11", oneMachine: true, calls: 12, faults: { participants: [] } };
+const LIMITS = { loopStepsMax: 200_000 };
+
+const counter = (LOCK, more) =>
+  workload({
+    ...COMMON,
+    participant: fixture("counter", { LOCK }),
+    writes: { next: () => [] },
+    model: { initial: () => ({ count: 0 }), next: (state) => ++state.count },
+    ...more,
+  });
+const probe = (name, more) =>
+  workload({ ...COMMON, participant: fixture("probe"), writes: { [name]: () => [] }, ...more });
+
+async function runsOf(tested, count = 8) {
+  const results = [];
+  for (let seed = 1; seed <= count; seed++) results.push(await run(tested, { seed: `${seed}` }));
+  return results;
+}
+const verdictsOf = async (...args) => new Set((await runsOf(...args)).map(({ verdict }) => verdict));
+const problemsOf = ({ properties }) =>
+  properties.flatMap(({ name, verdict, reason }) => (verdict === "valid" ? [] : `${name}: ${reason}`)).join("\n");
+
+test("a lock that tests for its file and then creates it fails, and an exclusive create holds", async () => {
+  const faults = { participants: ["pause"] };
+  expect((await runsOf(counter("racy", { faults }))).map(problemsOf).join()).toContain("linearizable: next() returned");
+  expect(await verdictsOf(counter("exclusive", { faults }))).toEqual(new Set(["held"]));
+});
+
+test("a power loss loses what any process has not synced", async () => {
+  const faults = { participants: ["kill", "pause", "power-loss"] };
+  const store = (SYNCS) => keyValue({ ...COMMON, participant: fixture("store", { SYNCS }), faults, calls: 30 });
+  expect((await runsOf(store(""))).map(problemsOf).join()).toMatch(/linearizable: (value never written|stale read)/);
+  expect(await verdictsOf(store("1"))).toEqual(new Set(["held"]));
+});
+
+test("the trace has the file calls of all processes in the order of their times, and does not change the run", async () => {
+  const tested = counter("exclusive", { faults: { participants: ["pause"] } });
+  const { result, trace } = await execute(tested, { seed: "1" }, { isTracing: true });
+  expect((await run(tested, { seed: "1" })).digest).toBe(result.digest);
+  let holder = null;
+  const holders = new Set();
+  for (const { action, host, data } of trace.filter(({ data }) => data?.path === "/tmp/lock")) {
+    if (action === "disk.open") expect(data.result).toBe(holder === null ? "ok" : "EEXIST");
+    if (action === "disk.open" && data.result === "ok") holders.add((holder = host));
+    if (action !== "disk.unlink") continue;
+    expect(host).toBe(holder);
+    holder = null;
+  }
+  expect(holders.size).toBe(3);
+});
+
+test.each(["spin", "spin-until"])("a correct program that waits with %s is unknown, and never fails", async (lock) => {
+  const results = await runsOf(counter(lock, { limits: LIMITS }), 5);
+  expect(results.map(({ verdict }) => verdict)).not.toContain("failed");
+  expect(results.map(problemsOf).join()).toMatch(
+    /blocking-wait: n\d waits in a synchronous loop for \/tmp\/lock, which n\d/,
+  );
+});
+
+test("a loop that waits for no other process still fails", async () => {
+  expect(problemsOf(await run(probe("loop", { limits: LIMITS }), { seed: "1" }))).toMatch(/^endless-loop/);
+});
+
+test("as the manual says, two single callbacks never each see the other's flag", async () => {
+  expect(await verdictsOf(probe("flags", { participants: 2 }), 4)).toEqual(new Set(["held"]));
+});
+
+test("a database that two processes open is refused by name", async () => {
+  expect(problemsOf(await run(probe("sharedDatabase"), { seed: "1" }))).toMatch(
+    /^sqlite: SQLite from several processes \(n\d and n\d open \/tmp\/all.db\) cannot run/,
+  );
+  expect(await verdictsOf(probe("ownDatabase"), 1)).toEqual(new Set(["held"]));
+});
+
+test("a run of an older edition says that its watch never fires", async () => {
+  const notesWith = async (edition) =>
+    JSON.stringify(await run(probe("watch", { edition, oneMachine: false }), { seed: "1" }));
+  const note = SILENT_WATCH.split(" (")[0];
+  expect(await notesWith("0.10")).toContain(note);
+  expect(await notesWith("0.11")).not.toContain(note);
+});
+
+test.each([
+  [{ m1: ["n1", "db"] }, 'lists "db", which is no host'],
+  [{ m1: ["n1"], m2: ["n1"] }, "the host n1 is listed twice"],
+  [{ n2: ["n1"] }, "has the name of a host elsewhere"],
+  [{ m1: [] }, "machines"],
+])("the machines %j are refused", (machines, message) => {
+  expect(() => scenario({ ...counter("racy"), machines })).toThrow(message);
+});
