@@ -134,6 +134,21 @@ test("large changes arrive whole, and an observer cannot modify a snapshot", () 
   expect(JSON.stringify(snapshot())).toBe(JSON.stringify(document.read()));
 });
 
+test("a snapshot omits the fields of a newer record, and stays the same when only those change", () => {
+  const newerCard = crdtRecord({ ...card.fields, votes: crdt.pnCounter });
+  const newer = new crdt.CrdtDocument(crdtRecord({ tags: fugueText, cards: movableList(newerCard) }), { format: 2 });
+  const old = new crdt.CrdtDocument(crdtRecord(FIELDS), { format: 2 });
+  const { snapshot } = new SnapshotStore(old);
+  const id = newer.fields.cards.push();
+  newer.fields.cards.get(id).text.push("milk");
+  sync(old, newer);
+  const before = snapshot();
+  expect(before).toEqual({ title: "", notes: [], cards: [{ id, value: { text: "milk", parts: [] } }] });
+  newer.update(({ tags, cards }) => [tags.push("a"), cards.get(id).votes.add(1)]);
+  old.receive(newer.save());
+  expect(snapshot()).toBe(before);
+});
+
 test("many moves in one change keep the items", () => {
   const [document] = pair({ items: movableList(fugueText) }, ({ items }) => Array.from({ length: 100 }, items.push));
   const { snapshot } = new SnapshotStore(document);
