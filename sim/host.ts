@@ -6,6 +6,7 @@
  *
  * After an incarnation ends, calls on its Host have no effect, and the promises that they return never settle.
  */
+import { recognizeCopies } from "./copies.ts";
 
 /** JSON-like values and byte arrays, which can be passed between hosts and recorded in traces. */
 export type PlainData =
@@ -271,6 +272,10 @@ export type NetErrorCode =
 
 /** The error of a socket or a connection. */
 export class NetError extends Error {
+  static {
+    recognizeCopies(NetError, "NetError");
+  }
+
   /** The error code, such as "ECONNRESET", with the same meaning as in Node. */
   readonly code: NetErrorCode;
   constructor(code: NetErrorCode, message: string) {
@@ -392,6 +397,10 @@ export type DiskErrorCode =
 
 /** The error of a call on a disk or a file. */
 export class DiskError extends Error {
+  static {
+    recognizeCopies(DiskError, "DiskError");
+  }
+
   /** The error code, such as "ENOENT", with the same meaning as in Node. */
   readonly code: DiskErrorCode;
   constructor(code: DiskErrorCode, message: string) {

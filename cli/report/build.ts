@@ -13,6 +13,7 @@ import { optimizeSpreads, SUPPORTED } from "../../runtime/loader/spreads.mjs";
 import { BUILT_HASHES, hashLayers } from "../../runtime/sources/sources.ts";
 import { toolRoot } from "../../runtime/sources/version.ts";
 import { BUILT_COMMIT, toolCommit } from "../../runtime/sources/commit.ts";
+import { buildCore } from "./build-core.ts";
 import { collectParts } from "./collect-parts.ts";
 import { buildBundle } from "./html/bundle.ts";
 
@@ -33,6 +34,7 @@ write("list-parts.json", collectParts());
 
 const scripts = fs.readdirSync(dist, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".js"));
 await Promise.all(scripts.map((name) => optimizeSpreadsIn(path.join(dist, name))));
+await buildCore(toolRoot(), dist, path.join(dist, "core"));
 await bundleCommand();
 fs.writeFileSync(path.join(dist, BUILT_HASHES), JSON.stringify(hashLayers(dist)));
 const commit = await toolCommit();

@@ -1,9 +1,14 @@
 /** The errors of the production host. */
+import { recognizeCopies } from "../../sim/copies.ts";
 
 export type StartErrorCode = "options" | "port" | "locked" | "damaged" | "newer" | "foreign" | "empty" | "disk";
 
 /** Thrown when the host cannot start. The message is written for the operator, and needs no stack trace. */
 export class StartError extends Error {
+  static {
+    recognizeCopies(StartError, "StartError");
+  }
+
   readonly code: StartErrorCode;
   constructor(code: StartErrorCode, message: string) {
     super(message);

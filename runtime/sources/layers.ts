@@ -79,7 +79,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "systems",
     path: "systems",
-    imports: ["sim/host.ts", "sim/library-behaviours.ts", "checkers/*/record.ts"],
+    imports: ["sim/host.ts", "sim/copies.ts", "sim/library-behaviours.ts", "checkers/*/record.ts"],
     ...CONTENT,
   },
   { name: "nemesis", path: "nemesis", imports: ["sim"], ...SIMULATOR },
@@ -88,7 +88,12 @@ export const LAYERS: readonly Layer[] = [
   // The layers "emulators" (Redis), "pglite" and "fauxqs" are guest programs that emulate a server.
   { name: "emulators", path: "servers/redis/emulator", imports: [], ...SHIPPED },
   // The production host. It is also run as a guest, to test it in simulation.
-  { name: "real", path: "runtime/real", imports: ["sim/host.ts", "sim/arguments.ts", "systems/kit/*.ts"], ...SHIPPED },
+  {
+    name: "real",
+    path: "runtime/real",
+    imports: ["sim/host.ts", "sim/arguments.ts", "sim/copies.ts", "systems/kit/*.ts"],
+    ...SHIPPED,
+  },
   ...NODE_LAYERS,
   {
     name: "level",

@@ -88,7 +88,7 @@ export function isServiceName(text: string): boolean {
  * @throws {RangeError} If an option is invalid, or the node already has a directory.
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { startDirectory, startProxy } from "seedbed/balancer";
  * import { productionOptions, startMembership } from "seedbed/membership";
  *

@@ -41,7 +41,7 @@ export type TcpProxy = {
  * @throws {RangeError} If an option is invalid.
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { startProxy } from "seedbed/balancer";
  *
  * export const front: Program = (host) => {

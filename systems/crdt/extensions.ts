@@ -6,10 +6,15 @@
  * a marker can precede either. Data that uses no extension has no marker, and thus the same bytes in both formats. Only
  * an `ExtendedReader` accepts markers, so standalone types and documents in format 1 refuse them.
  */
+import { recognizeCopies } from "../../sim/copies.ts";
 import { ByteReader, type ByteWriter } from "../kit/bytes.ts";
 
 /** A reader that accepts the markers of format 2. */
 export class ExtendedReader extends ByteReader {
+  static {
+    recognizeCopies(ExtendedReader, "ExtendedReader");
+  }
+
   readonly #bytes: Uint8Array;
 
   constructor(bytes: Uint8Array, offset?: number, end?: number) {

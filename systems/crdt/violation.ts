@@ -4,6 +4,7 @@
  * Validation is separate from `apply` and `merge`. A replica that trusts its peers may skip it. Other replicas use it
  * to distinguish a harmless duplicate, a gap (wait for the missing operations) and invalid input (reject the peer).
  */
+import { recognizeCopies } from "../../sim/copies.ts";
 
 export type ViolationCode =
   /** The operation depends on operations that have not arrived. Retry it later. */
@@ -33,6 +34,10 @@ export function violation(code: ViolationCode, message: string): Violation {
 
 /** Thrown when an operation cannot be prepared, and by `applyValidated` and `mergeValidated`. */
 export class CrdtError extends Error {
+  static {
+    recognizeCopies(CrdtError, "CrdtError");
+  }
+
   /** The kind of violation. */
   readonly code: ViolationCode;
   /** The violation that this error reports, with its code and message. */

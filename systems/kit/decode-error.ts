@@ -1,5 +1,11 @@
+import { recognizeCopies } from "../../sim/copies.ts";
+
 /** Thrown for bytes that are not a valid encoding. The message gives the offset and the cause. */
 export class DecodeError extends Error {
+  static {
+    recognizeCopies(DecodeError, "DecodeError");
+  }
+
   /** The position in the bytes at which decoding failed. */
   readonly offset: number;
   /**

@@ -6,7 +6,8 @@ import type { Boot } from "../../sim/host.ts";
 
 type FolderHost = { readonly disk: object; readonly boot: Pick<Boot, "incarnation"> };
 
-const CLAIMS = Symbol("claims");
+/** Registered globally, so that a second copy of this module sees the same claims. */
+const CLAIMS = Symbol.for("seedbed.claims");
 
 /** Formats a value of any type for an error message. */
 export function shown(value: unknown): string {

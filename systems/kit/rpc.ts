@@ -8,6 +8,7 @@
  * incarnations from 1 again. Each side only echoes the other's numbers, so the protocol is compatible with release
  * 0.6.0.
  */
+import { recognizeCopies } from "../../sim/copies.ts";
 import { libraryBehavioursOn } from "../../sim/library-behaviours.ts";
 import { type Address, DATAGRAM_BYTES_MAX, type Host, type Timer } from "../../sim/host.ts";
 import { jsonCodec } from "./json-codec.ts";
@@ -49,6 +50,10 @@ export type RpcOptions = {
 
 /** The error of a remote call. */
 export class RpcError extends Error {
+  static {
+    recognizeCopies(RpcError, "RpcError");
+  }
+
   /**
    * What is known about the call:
    * - "unreachable": the handler did not run, and never will.

@@ -67,7 +67,7 @@ const BOOTS_MAX = 0x1_0000;
  * The key under which a closed client stores its next request number on `host.net`. A later client continues from
  * there, because it may get the same port and receive late replies.
  */
-const FIRST_UNUSED = Symbol("first unused request");
+const FIRST_UNUSED = Symbol.for("seedbed.kv.first-unused");
 const firstUnusedOn = ({ net }: Host): number => Reflect.get(net, FIRST_UNUSED) ?? 0;
 
 type Waiting = { readonly request: KvRequest; readonly answer: (reply: KvReply | null) => void; readonly timer: Timer };

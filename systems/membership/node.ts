@@ -22,7 +22,7 @@ import { warnOfUnknown } from "../kit/unknown-options.ts";
  * @throws {RangeError} If an option is invalid, or a folder is already in use on this host.
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { productionOptions, startMembership } from "seedbed/membership";
  *
  * export const node: Program = async (host) => {

@@ -141,7 +141,7 @@ export function startReplica<State, Command, Result>(
  * @throws {RangeError} If an option is invalid, or the folder is already in use on this host.
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { startReplica } from "seedbed/raft";
  *
  * export const member: Program = async (host) => {

@@ -10,12 +10,23 @@ const PATIENCE = { timeout: 120_000, interval: 50 };
 export async function kvExample(project: Project): Promise<void> {
   await project.expect("cp -r node_modules/seedbed/examples/kv kv");
   const folder = project.at("kv");
+  await kvInCampaigns(folder);
+  await kvOnProcesses(folder);
+}
+
+/** The example in `folder` passes its campaign, and fails it with a planted bug. */
+export async function kvInCampaigns(folder: Project): Promise<void> {
   const campaign = "npx --no-install seedbed campaign counter.scenario.js --seeds 10 --base demo --workers 1";
   expect(await folder.expect(campaign)).toContain("held: 10 runs");
   const source = folder.read("store.js");
   folder.write({ "store.js": source.replace("if (swap.result) return", "return") });
   expect(await folder.expect(`${campaign} --bail --no-shrink`, 1)).toContain("linearizable");
+  folder.write({ "store.js": source });
+}
 
+/** The example in `folder` runs as three processes, and survives a kill of each. */
+export async function kvOnProcesses(folder: Project): Promise<void> {
+  const source = folder.read("store.js");
   const port = await stablePort(6);
   folder.write({ "store.js": source.replace(/: 700([01])\b/g, (_, i) => `: ${port + Number(i)}`) });
   const serve = (...words: string[]): ChildProcess => {

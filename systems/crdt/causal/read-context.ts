@@ -10,7 +10,7 @@ import type { Actor, Clock, Dot } from "./clock.ts";
 import { CrdtError, violation } from "../violation.ts";
 
 /** The `subject` of a read context that covers a whole set, map or register, instead of one key or member. */
-export const WHOLE: unique symbol = Symbol("whole");
+export const WHOLE: unique symbol = Symbol.for("seedbed.crdt.whole");
 export type Subject = string | number | typeof WHOLE;
 
 /**

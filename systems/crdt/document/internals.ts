@@ -34,7 +34,8 @@ export type Internals = {
   update<R>(edit: (root: Place) => R, origin: unknown): R;
 };
 
-const INTERNALS = Symbol("internals");
+/** Registered globally, so that the undo history of a second copy of the library works with this copy's documents. */
+const INTERNALS = Symbol.for("seedbed.crdt.internals");
 
 export function attachInternals(document: object, internals: Internals): void {
   Object.defineProperty(document, INTERNALS, { value: internals });

@@ -10,6 +10,7 @@
  * A document erases an item by deleting its slots and its entry. The item's id names its first slot, so the tombstone
  * of that slot is the only record of the erasure.
  */
+import { recognizeCopies } from "../../../sim/copies.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Dot } from "../causal/clock.ts";
 import { effectiveEntries } from "../types/mv-store.ts";
@@ -37,6 +38,10 @@ type Index = {
 };
 
 export class MovableList<S> {
+  static {
+    recognizeCopies(MovableList, "MovableList");
+  }
+
   /** Every slot (position marker) that any item has had, in list order. */
   readonly slots: OriginList<Slot[]>;
   /**

@@ -11,6 +11,7 @@
  * deletes that arrive before their elements wait in `#deleted`. A run of consecutive typing is one object, and all
  * lookups take O(log n).
  */
+import { recognizeCopies } from "../../../sim/copies.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor, Dot } from "../causal/clock.ts";
 import { agrees, type ContentKind } from "./content.ts";
@@ -32,6 +33,10 @@ import { validateCount } from "../arguments.ts";
 
 /** The state of a Fugue or RGA list. */
 export class OriginList<C> {
+  static {
+    recognizeCopies(OriginList, "OriginList");
+  }
+
   readonly rule: OriginRule;
   readonly kind: ContentKind<C>;
   // Invariant: #tree and #index hold the same runs. For each actor a, they hold exactly the elements 1 to #counts[a].

@@ -48,7 +48,7 @@ const STATE_BYTES_MAX = 1 << 30;
  *
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { orSet, Replica, textCodec } from "seedbed/crdt";
  *
  * const tags = orSet(textCodec);

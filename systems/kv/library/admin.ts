@@ -30,7 +30,7 @@ export type KvAdmin = {
  * @throws {RangeError} If an option is invalid.
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { createKvAdmin } from "seedbed/kv";
  *
  * export const operator: Program = async (host) => {

@@ -35,7 +35,7 @@ const OPERATION_BYTES_MAX = 1_048_576;
  * @throws {RangeError} If an option is invalid.
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { createKvClient } from "seedbed/kv";
  *
  * export const claimant: Program = async (host) => {

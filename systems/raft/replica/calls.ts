@@ -5,6 +5,7 @@
  * was sent, so resending within that term is safe. In a later term, the command is sent again only after an entry of a
  * later term has been applied, which proves that the first attempt is lost.
  */
+import { recognizeCopies } from "../../../sim/copies.ts";
 import type { Host, Timer } from "../../../sim/host.ts";
 import { firstIdOfBoot } from "../../kit/boot-ids.ts";
 import { claimOf, discardPromise } from "../../kit/demands.ts";
@@ -41,6 +42,10 @@ export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate" | "
  * ```
  */
 export class ReplicaError extends Error {
+  static {
+    recognizeCopies(ReplicaError, "ReplicaError");
+  }
+
   /** The kind of failure, which also determines whether the call may still take effect. */
   readonly code: ReplicaErrorCode;
   constructor(code: ReplicaErrorCode, message: string, options?: { readonly cause?: unknown }) {
@@ -106,7 +111,7 @@ const CALLS_PER_BOOT = 0x1_0000_0000;
 const NO_LEADER = "No leader has answered in time.";
 const NO_CLIENT_IDS = "Client ids are refused until every member of the group runs a release after 0.10.0.";
 export const ABORTED = "The call was aborted.";
-const USAGES = Symbol("usages");
+const USAGES = Symbol.for("seedbed.raft.usages");
 
 export class Calls {
   readonly usage: Usage;

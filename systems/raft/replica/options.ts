@@ -66,7 +66,7 @@ export type ReplicaOptions<State, Command, Result> = {
  *
  * @example
  * ```ts
- * import type { Program } from "seedbed";
+ * import type { Program } from "seedbed/host";
  * import { startReplica } from "seedbed/raft";
  *
  * // The program of n4. It joins when a member that has `canChange` calls `addMember("n4")`.
