@@ -97,11 +97,13 @@ export function editPermanently(board: Editors, random: HostRandom, format: Form
   }
 }
 
-/** Parks or claims the first pinned card that is present. */
+/** Moves the first pinned card that is present, and then parks or claims it. */
 export function editShared({ cards, facts }: Editors, random: HostRandom, format: Format): void {
   const id = facts.read().find(({ kind, of }) => kind === "pin" && cards.has(of))?.of;
   if (id === undefined) return;
   const { claim } = cards.get(id);
+  // Nodes pick the same card here, so this is also where concurrent moves of one card are likely.
+  cards.move(id, random.below(cards.length));
   const kind = format === 2 && claim.read() === undefined && random.chance(500_000) ? "claim" : "park";
   if (kind === "claim") claim.set(random.below(2));
   else cards.delete(id);
