@@ -104,6 +104,8 @@ export type Happened = {
    * that did not resolve.
    */
   readonly notes?: readonly string[];
+  /** Set if one of Seedbed's servers refused a request, which ended the run. No other field is then set. */
+  readonly wasRefused?: true;
   readonly connectionBroke?: boolean;
   readonly clientWasHit?: boolean;
   /** The entries of the scenario's `leftOut` that this run has not tested. */

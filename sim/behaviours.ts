@@ -166,7 +166,9 @@ const CORRECTIONS = {
     release: "0.11.0",
     isCommon: true,
     behaviours: {
+      // Behaviours of servers.
       correctsStores: "Redis, MySQL, MongoDB and SMTP have the WAIT, time zones, deadlocks and errors of real servers.",
+      correctsBrokers: "RabbitMQ, S3 and SQS reject the calls that the real ones reject, and obey more options.",
       // Behaviours of workloads.
       crashesJointly: "Some runs of a durable `replicas` crash the servers and all participants together.",
       hasEdition011: 'The edition "0.11" has its own checks and draws. Otherwise it runs as "0.10" does.',

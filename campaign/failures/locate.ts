@@ -87,6 +87,8 @@ export function changedCode(repro: Repro, tool: Sources, located: ScenarioLocati
   const others: string[] = [];
   for (const name of changedSources(repro.sources, { ...tool, ...located.sources })) {
     const isGone = !Object.hasOwn(located.sources, name) && !Object.hasOwn(tool, name);
+    // A layer that Seedbed has gained since is no part of the user's scenario.
+    if (repro.sources[name] === undefined && Object.hasOwn(tool, name)) continue;
     if (repro.sources[name] === undefined)
       others.push(`${name} was not part of the scenario when the failure was recorded`);
     else if (isGone) others.push(`${name} is no longer part of the scenario`);

@@ -1,6 +1,6 @@
 /**
- * Detects a scenario that throws the same error for most seeds, or in which no operation ever succeeds. Further runs of
- * such a scenario would show nothing new.
+ * Detects a scenario that throws the same error for most seeds, in which no operation ever succeeds, or whose first runs
+ * a server all refuses. Further runs of such a scenario would show nothing new.
  */
 import { SETUP_US } from "../../run/timeline.ts";
 import { UNANSWERED } from "../../run/verdict/connections.ts";
@@ -15,6 +15,7 @@ export class RepeatedError {
   readonly #counts: Map<string, number> = new Map();
   #runs = 0;
   #runsWithoutSuccess = 0;
+  #refusedRuns = 0;
   /** A run with the repeated error, or null until the error has occurred often enough. */
   example: RunLine | null = null;
 
@@ -22,6 +23,8 @@ export class RepeatedError {
     if (line.isCorpus || this.example !== null) return;
     this.#runs++;
     if (hasNoSuccess(line) && ++this.#runsWithoutSuccess === this.#runs && this.#runs >= REPEATED_ERRORS_MIN)
+      this.example = line;
+    if (line.happened?.wasRefused && ++this.#refusedRuns === this.#runs && this.#runs >= REPEATED_ERRORS_MIN)
       this.example = line;
     const error = line.properties.find(({ name }) => name === SCENARIO_PROPERTY);
     if (error === undefined) return;

@@ -36,6 +36,7 @@ export const RESULT_FIELDS: z.ZodRawShape = {
       monitors: z.record(z.string(), z.boolean()).optional(),
       channels: z.record(z.string(), z.boolean()).optional(),
       notes: z.array(z.string()).optional(),
+      wasRefused: z.literal(true).optional(),
       connectionBroke: z.boolean().optional(),
       clientWasHit: z.boolean().optional(),
       leftOut: z.array(z.string()).optional(),

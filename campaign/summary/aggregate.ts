@@ -134,10 +134,12 @@ export type ScenarioReport = {
   /** Advisory remarks from the scenario's runs, the most frequent first. Absent if there are none. */
   readonly remarks?: readonly RemarkReport[];
   /**
-   * Set if the scenario's remaining runs were skipped, because most runs had the same `scenario-error` or no operation
-   * ever succeeded.
+   * Set if the scenario's remaining runs were skipped, because most runs had the same `scenario-error`, no operation
+   * ever succeeded, or a server refused its first runs.
    */
   readonly hasRepeatedError?: true;
+  /** Set if a server refused each of the scenario's first runs. */
+  readonly wasRefused?: true;
   /**
    * Warnings from the runs, such as a fraction passed to a random stream, or a message that its codec cannot encode.
    */
@@ -354,6 +356,7 @@ export class Aggregate {
       ...sum.remarks.report(),
       ...(hasFewUnknownRuns(sum) && withUnknownRunsHeld(sum)),
       ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
+      ...(sum.repeatedError.example?.happened?.wasRefused && { wasRefused: true as const }),
       ...(sum.warnings?.length && { warnings: sum.warnings }),
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),
       ...(sum.specification === null ? {} : { specification: specificationOf(sum.specification) }),

@@ -35,7 +35,8 @@ export function notRunLines({ stopped, scenarios, totals, verdict, seeds, setAsi
     ({ hasRepeatedError, operations: { ok }, failures }) =>
       hasRepeatedError && ok === 0 && failures[0]?.property !== SCENARIO_PROPERTY,
   );
-  const repeated = `after ${REPEATED_ERRORS_MIN} ${isFruitless ? "runs without a successful operation" : "identical scenario errors"}`;
+  const failures = isFruitless ? "runs without a successful operation" : "identical scenario errors";
+  const repeated = `after ${REPEATED_ERRORS_MIN} ${cut.some((it) => it.wasRefused) ? "runs that a server refused" : failures}`;
   const why =
     broken === cut.length ? `stopped ${repeated}` : STOPPED_BY[stopped] + (broken > 0 ? `, or ${repeated}` : "");
   return [

@@ -1,8 +1,8 @@
 /**
- * Draws RabbitMQ faults that stay active for much of a run. These faults act only on deliveries and publishes, which
- * can be rare, so a brief fault would often have no effect.
+ * Draws faults of RabbitMQ, S3 and SQS that stay active for much of a run. These faults act only on certain requests,
+ * which can be rare, so a brief fault would often have no effect.
  */
-import { RABBITMQ_KINDS } from "../kinds/servers.ts";
+import { AWS_KINDS, RABBITMQ_KINDS } from "../kinds/servers.ts";
 import type { Fault } from "../plan.ts";
 import { lasting } from "./fitted/conditions.ts";
 import { candidatesOf } from "./fitted/hosts.ts";
@@ -23,4 +23,25 @@ export const BROKER_FAULTS: Pattern = {
         const time = lasting(random, whileBusy(stage));
         return { kind, hosts: [random.pick(hosts)], perMillion: 500_000, ...time } as Fault;
       }),
+};
+
+/** Chance that a plan gets a long fault, drawn separately for each AWS fault kind. Runs on AWS are slow, and so few. */
+const AWS_CHANCE_PER_MILLION = 500_000;
+
+export const AWS_FAULTS: Pattern = {
+  name: "aws-faults",
+  needs: ({ hasStrictServers }: Stage) => hasStrictServers,
+  draw: (random, stage) => {
+    const { startUs, endUs } = whileBusy(stage);
+    // Without a learned profile, nothing tells which host serves AWS. A fault without hosts goes to every server.
+    const candidates = stage.isLearned ? candidatesOf(stage) : stage.kinds.map((kind) => ({ kind, hosts: undefined }));
+    return candidates
+      .filter(({ kind }) => AWS_KINDS.some((each) => each === kind) && random.chance(AWS_CHANCE_PER_MILLION))
+      .map(({ kind, hosts }) => {
+        const atUs = startUs + random.below(Math.ceil((endUs - startUs) / 10));
+        // The SDK tries three times, so a higher rate of SlowDown would fail many calls that other faults need.
+        const perMillion = kind === "s3-slow-down" ? 250_000 : 500_000;
+        return { kind, ...(hosts && { hosts }), perMillion, atUs, forUs: endUs - atUs } as Fault;
+      });
+  },
 };

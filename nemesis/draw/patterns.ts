@@ -6,7 +6,7 @@
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
 import { drawActions } from "./actions.ts";
-import { BROKER_FAULTS } from "./broker-faults.ts";
+import { AWS_FAULTS, BROKER_FAULTS } from "./broker-faults.ts";
 import { callbackPauses } from "./callback-pauses.ts";
 import {
   type Chain,
@@ -159,6 +159,8 @@ export const PATTERNS: readonly Pattern[] = [
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
   STRANDED_BULK,
+  // This row follows the patterns that displace all others, because a campaign on AWS has few runs.
+  AWS_FAULTS,
 
   // `faults.episodes.lastLoss`. This row follows all patterns whose faults must end before the loss.
   { name: "last-loss", draw: drawLastLoss, endsEarlier: true },

@@ -39,7 +39,7 @@ export type GenerateOptions = {
   /** The fault kinds that are drawn for clients. Default: none. */
   readonly clientKinds?: readonly FaultKind[];
   readonly spared?: Spared;
-  /** If true, a failover of Redis may leave the old primary frozen. Default: false. */
+  /** If true, a failover of Redis may leave the old primary frozen, and faults of AWS may last long. Default: false. */
   readonly hasStrictServers?: boolean;
   /** The fault kinds of which most plans get additional faults. Default: none. */
   readonly favouredKinds?: readonly FaultKind[];

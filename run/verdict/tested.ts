@@ -68,8 +68,9 @@ export function testedPartsOf(run: Run, facts: Facts): TestedParts {
   const exits = run.control.exits.filter(({ reason }) => reason !== SETUP_DONE && reason !== EPISODE_KILL);
   const isHeld = facts.verdict === "held" && (run.options.soleProperty ?? null) === null;
   const writes = isHeld ? writesOf(facts.history, floors?.writes) : null;
-  const happened =
+  const searched = (): Happened =>
     script?.search === false ? {} : { ...monitorActivity(run, facts), ...faultReach(run), ...leftOutParts(run, facts) };
+  const happened: Happened = facts.findings.undecided === undefined ? searched() : { wasRefused: true };
   return {
     ...(writes?.hasSucceeded === false && { failedWrites: writes.invoked }),
     ...(exits.length > 0 && { restarts: Object.fromEntries(countsOf(exits.map(({ host }) => host))) }),

@@ -2,22 +2,24 @@
  * Serves S3 requests by forwarding them to the emulator fauxqs. It resolves the bucket, injects faults, corrects known
  * differences from S3, and refuses unsupported operations.
  */
-import { unescape as percentDecoded } from "node:querystring";
+import { hostHas } from "../../runtime/guests/host-behaviour.ts";
 import type { Faults } from "../kit/faults.ts";
+import { inAnyOrder, leaveOut } from "../kit/strictness.ts";
 import type { Fauxqs } from "./fauxqs.ts";
 import { listing } from "./listing.ts";
-import { bucketIn } from "./names.ts";
+import { actionOf, type Call, callOf, plainCall, sourceOf } from "./s3-call.ts";
+import { ACCESS_CONTROL, errorOf, requireKnownOptions, tagsError } from "./s3-checks.ts";
+import { correctedRead, propertiesIn, propertiesOf, shownProperties } from "./s3-reads.ts";
+import { Uploads } from "./uploads.ts";
 import { type Headers, NO_BODY, type Request, type Response, refuse } from "./wire.ts";
 import { elements, errorResponse, textsOf, xmlResponse } from "./xml.ts";
 
 /** The contents of S3: for each bucket and key, the response to a GET of that key. Keys are in order of creation. */
 export type Buckets = Map<string, Map<string, Response>>;
 
-type Call = Request & { readonly bucket: string; readonly key: string; readonly query: URLSearchParams };
-
 /** Matches the query parameters that do not select an S3 operation. */
 const PLAIN =
-  /^(?:x-id|x-amz-.*|response-.*|AWSAccessKeyId|Signature|Expires|partNumber|prefix|delimiter|marker|max-keys|list-type|start-after|continuation-token|encoding-type|fetch-owner)$/i;
+  /^(?:x-id|x-amz-.*|response-.*|AWSAccessKeyId|Signature|Expires|partNumber|prefix|delimiter|(?:key-|upload-id-|part-number-)?marker|max-(?:keys|parts|uploads)|list-type|start-after|continuation-token|encoding-type|fetch-owner)$/i;
 /**
  * The supported operations on an object that a query parameter selects. fauxqs would mistake any other for a plain read
  * or write.
@@ -32,6 +34,7 @@ const STORED_HEADER = /^(?:content-(?:type|language|disposition|encoding)|cache-
 const BODY_BYTES_MAX = 11 << 20;
 /** The duration of a conditional write under the fault `s3-conflict`. */
 const WRITE_US = { min: 20_000, max: 300_000 };
+const NO_KEY = errorResponse(404, "NoSuchKey", "The specified key does not exist.");
 const DONE: Response = { status: 200, headers: {}, body: NO_BODY };
 
 export class S3 {
@@ -39,6 +42,9 @@ export class S3 {
   readonly #fauxqs: Fauxqs;
   /** The buckets that a client has deleted. Any other bucket is created at its first use. */
   readonly #deleted: Set<string> = new Set();
+  readonly #uploads: Uploads = new Uploads();
+  /** False in a repro from before the behaviour `correctsBrokers`. */
+  readonly #isExact: boolean = hostHas("correctsBrokers");
 
   constructor(fauxqs: Fauxqs) {
     this.#fauxqs = fauxqs;
@@ -46,11 +52,14 @@ export class S3 {
 
   async serve(request: Request, faults: Faults): Promise<Response> {
     const { host } = faults;
-    const call = callOf(request);
+    const call = this.#isExact ? plainCall(callOf(request)) : callOf(request);
     const { method, headers, bucket, key, query } = call;
     if (request.body.length > BODY_BYTES_MAX) refuse("a request to S3 of more than 11 MiB");
     if (headers["x-amz-write-offset-bytes"] !== undefined) refuse("an append to an object of S3");
     if (host.clock.wallUs() / 1000 > expiryMs(query)) return errorResponse(403, "AccessDenied", "Request has expired");
+    requireKnownOptions(call);
+    const rejection = this.#isExact ? errorOf(call, this.buckets.get(bucket)?.has(key) === true) : undefined;
+    if (rejection !== undefined) return rejection;
     if (faults.fires("s3-slow-down")) return errorResponse(503, "SlowDown", "Please reduce your request rate.");
     const isConditional = /^P/.test(method) && (headers["if-match"] ?? headers["if-none-match"]) !== undefined;
     if (isConditional) faults.offer("s3-conflict");
@@ -69,7 +78,8 @@ export class S3 {
    * queued task of `Fauxqs`.
    */
   async restore(wanted: Buckets): Promise<void> {
-    const summary = (object?: Response): string => JSON.stringify(object && [object.headers["etag"], storedOf(object)]);
+    const summary = (object?: Response): string =>
+      JSON.stringify(object && [object.headers["etag"], storedOf(object), propertiesIn(object.headers)]);
     for (const bucket of new Set([...wanted.keys(), ...this.buckets.keys()])) {
       this.#deleted.delete(bucket);
       await this.#open(bucket);
@@ -80,7 +90,7 @@ export class S3 {
         if (summary(object) === summary(is.get(key))) continue;
         const content = object && { headers: storedOf(object), body: object.body };
         await this.#fauxqs.ask(object ? "PUT" : "DELETE", pathOf(bucket, key), content);
-        await this.#refresh(bucket, key);
+        await this.#refresh(bucket, key, propertiesIn(object?.headers ?? {}));
       }
     }
   }
@@ -93,24 +103,38 @@ export class S3 {
     const refused = await this.#open(bucket);
     if (refused !== undefined) return refused;
     const objects = this.buckets.get(bucket)!;
-    if (ACCESS_OPERATIONS.test(operation)) return DONE;
-    if (key !== "" && (operation === method || OBJECT_OPERATIONS.includes(operation))) return this.#onObject(call);
+    if (ACCESS_OPERATIONS.test(operation)) {
+      leaveOut(ACCESS_CONTROL);
+      return DONE;
+    }
+    if (key !== "" && (operation === method || OBJECT_OPERATIONS.includes(operation)))
+      return this.#onObject(call, faults.host.clock.wallUs() / 1000);
+    if (key !== "" && /^(?:GET|PUT|DELETE) tagging$/.test(operation)) return onTags(call, objects);
+    if (operation === "GET uploadId") return this.#uploads.listParts(call);
+    if (key === "" && operation === "GET uploads") return this.#uploads.listUploads(call);
     if (key === "" && operation === "GET") return listing(bucket, objects, query);
     if (operation === "GET location") return xmlResponse("LocationConstraint", "");
     if (operation === "POST delete") return this.#deleteObjects(call, faults);
-    if (operation !== method) refuse(`${operation.replace(" ", " ?")} of S3`);
+    if (operation !== method)
+      refuse(
+        `${actionOf(call, query.has("versionId") ? "versionId" : operation.split(" ")[1]!)} of S3 (${operation.replace(" ", " ?")})`,
+      );
+    if (method === "POST") leaveOut("the policy of a form that is posted to S3, and its tags and checksums");
     const response = await this.#fauxqs.ask(method, pathOf(bucket), call);
     if (method === "POST") await this.#refresh(bucket, keyOfForm(call.body.toString()));
     if (method === "DELETE" && response.status < 300 && this.buckets.delete(bucket)) this.#deleted.add(bucket);
     return response;
   }
 
-  async #onObject({ method, bucket, key, query, headers: given, body }: Call): Promise<Response> {
+  async #onObject(call: Call, nowMs: number): Promise<Response> {
+    const { method, bucket, key, query, headers: given } = call;
+    const rejection = this.#isExact && query.has("uploadId") ? this.#uploads.errorOf(call) : undefined;
+    if (rejection !== undefined) return rejection;
     const isWrite = method !== "GET" && method !== "HEAD";
-    const etag = this.buckets.get(bucket)!.get(key)?.headers["etag"];
+    const object = this.buckets.get(bucket)!.get(key);
+    const etag = object?.headers["etag"];
     const wanted = given["if-match"];
-    if (isWrite && wanted !== undefined && etag === undefined)
-      return errorResponse(404, "NoSuchKey", "The specified key does not exist.");
+    if (isWrite && wanted !== undefined && etag === undefined) return NO_KEY;
     if (method === "DELETE" && wanted !== undefined && ![etag, `"*"`].includes(`"${wanted.replaceAll('"', "")}"`))
       return errorResponse(412, "PreconditionFailed", "At least one of the pre-conditions you specified did not hold");
     const source = given["x-amz-copy-source"];
@@ -122,17 +146,35 @@ export class S3 {
     // A presigned URL carries the metadata headers as query parameters.
     const hoisted = Object.fromEntries([...query].filter(([name]) => name.startsWith("x-amz-meta-")));
     const headers = { ...(/^P/.test(method) && { "content-type": "binary/octet-stream" }), ...hoisted, ...given };
+    const isExactRead = this.#isExact && !isWrite && object !== undefined;
+    if (isExactRead && Number(query.get("partNumber")) > 1 && !etag!.includes("-"))
+      return errorResponse(416, "InvalidPartNumber", "The requested partnumber is not satisfiable");
+    // fauxqs does not understand numeric entities in the ETags of CompleteMultipartUpload.
+    const isCompletion = this.#isExact && method === "POST";
+    const body = isCompletion ? Buffer.from(call.body.toString().replaceAll("&#34;", '"')) : call.body;
     // Send HEAD as GET, because fauxqs ignores conditional headers on HEAD.
     const response = await this.#fauxqs.ask(isWrite ? method : "GET", `${pathOf(bucket, key)}?${query}`, {
-      headers,
+      headers: isExactRead ? correctedRead(headers, object.body.length) : headers,
       body,
     });
-    const isOfUpload = query.has("uploads") || (query.has("uploadId") && method !== "POST");
-    if (isWrite && !isOfUpload && response.status < 300) await this.#refresh(bucket, key);
+    if (response.status >= 300) return response;
+    if (isWrite) await this.#onWritten(call, response, nowMs);
     const asked = [...query].flatMap(([name, value]) => (name.startsWith("response-") ? [[name.slice(9), value]] : []));
-    return response.status < 300
-      ? { ...response, headers: { ...response.headers, ...Object.fromEntries(asked) } }
-      : response;
+    const encryption = Object.entries(given).filter(([name]) => name.startsWith("x-amz-server-side-encryption"));
+    const added = isExactRead ? shownProperties(object) : this.#isExact && Object.fromEntries(encryption);
+    return { ...response, headers: { ...response.headers, ...added, ...Object.fromEntries(asked) } };
+  }
+
+  /** Records the object, the part or the upload that a successful write has changed. */
+  async #onWritten(call: Call, response: Response, nowMs: number): Promise<void> {
+    const { method, bucket, key, query, headers } = call;
+    const place = sourceOf(call);
+    const source = place && this.buckets.get(place.bucket)?.get(place.key);
+    const [first = 0, last = Infinity] = headers["x-amz-copy-source-range"]?.match(/\d+/g)?.map(Number) ?? [];
+    const size = (source?.body.subarray(first, last + 1) ?? call.body).length;
+    const ofUpload = this.#uploads.record(call, response, size, nowMs);
+    if (query.has("uploads") || (query.has("uploadId") && method !== "POST")) return;
+    await this.#refresh(bucket, key, query.has("uploadId") ? ofUpload : propertiesOf(call, source));
   }
 
   async #deleteObjects({ bucket, body }: Call, faults: Faults): Promise<Response> {
@@ -150,8 +192,8 @@ export class S3 {
       Code: "InternalError",
       Message: "We encountered an internal error. Please try again.",
     };
-    const shown =
-      textsOf(xml, "Quiet")[0] === "true" ? [] : deleted.map((Key) => `<Deleted>${elements({ Key })}</Deleted>`);
+    const listed = textsOf(xml, "Quiet")[0] === "true" ? [] : inAnyOrder(faults.host.random, deleted);
+    const shown = listed.map((Key) => `<Deleted>${elements({ Key })}</Deleted>`);
     return xmlResponse(
       "DeleteResult",
       shown.join("") + (failing === undefined ? "" : `<Error>${elements(error)}</Error>`),
@@ -168,24 +210,34 @@ export class S3 {
     return undefined;
   }
 
-  async #refresh(bucket: string, key: string): Promise<void> {
+  async #refresh(bucket: string, key: string, properties: Headers = {}): Promise<void> {
     if (key === "") return;
     const object = await this.#fauxqs.ask("GET", pathOf(bucket, key));
-    if (object.status === 200) this.buckets.get(bucket)!.set(key, object);
+    const headers = { ...object.headers, ...(this.#isExact && properties) };
+    if (object.status === 200) this.buckets.get(bucket)!.set(key, { ...object, headers });
     else this.buckets.get(bucket)!.delete(key);
   }
+}
+
+/** Serves GetObjectTagging, PutObjectTagging and DeleteObjectTagging. */
+function onTags({ method, key, body }: Call, objects: Map<string, Response>): Response {
+  const given = body.toString().split("<Tag>").slice(1);
+  const pairs = given.map((xml): [string, string] => [textsOf(xml, "Key")[0] ?? "", textsOf(xml, "Value")[0] ?? ""]);
+  const tags = new URLSearchParams(pairs).toString();
+  const [rejection, object] = [tagsError(tags), objects.get(key)];
+  if (rejection !== undefined || object === undefined) return rejection ?? NO_KEY;
+  if (method === "GET") {
+    const stored = [...new URLSearchParams(object.headers["x-amz-tagging"])];
+    const rows = stored.map(([Key, Value]) => `<Tag>${elements({ Key, Value })}</Tag>`);
+    return xmlResponse("Tagging", `<TagSet>${rows.join("")}</TagSet>`);
+  }
+  objects.set(key, { ...object, headers: { ...object.headers, "x-amz-tagging": tags } });
+  return { ...DONE, status: method === "PUT" ? 200 : 204 };
 }
 
 /** Returns the response headers that S3 stores with an object, such as its content type and user metadata. */
 export function storedOf({ headers }: Response): Headers {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => STORED_HEADER.test(name)));
-}
-
-function callOf(request: Request): Call {
-  const [, path = "", query = ""] = /^\/([^?]*)\??(.*)/.exec(request.target) ?? [];
-  const inHost = bucketIn((request.headers["host"] ?? "").replace(/:\d+$/, "").toLowerCase());
-  const [bucket = "", ...rest] = [...(inHost === undefined ? [] : [inHost]), ...path.split("/")];
-  return { ...request, bucket, key: percentDecoded(rest.join("/")), query: new URLSearchParams(query) };
 }
 
 function pathOf(bucket: string, key?: string): string {

@@ -2,18 +2,26 @@
  * Serves SQS requests by forwarding them to the emulator fauxqs. It creates queues at their first use, implements long
  * polling, and injects faults.
  */
-import { current } from "../../runtime/guards/kit.ts";
+import { hostHas } from "../../runtime/guests/host-behaviour.ts";
 import type { Faults } from "../kit/faults.ts";
+import { inAnyOrder, leaveOut, simulates } from "../kit/strictness.ts";
 import type { Fauxqs } from "./fauxqs.ts";
-import { type Request, type Response, refuse } from "./wire.ts";
+import {
+  attributesRejection,
+  isFifo,
+  type Json,
+  messageRejection,
+  objectIn,
+  type Rejection,
+  requestRejection,
+} from "./sqs-checks.ts";
+import { Translator } from "./sqs-messages.ts";
+import { type Request, type Response, refuse, refuseIfStrict } from "./wire.ts";
 
 /** For each queue name, the attributes to pass to CreateQueue, such as `{ jobs: { VisibilityTimeout: 5 } }`. */
 export type QueueAttributes = {
   readonly [queue: string]: { readonly [attribute: string]: string | number | boolean | object };
 };
-
-// biome-ignore lint/suspicious/noExplicitAny: the JSON of SQS, which fauxqs validates.
-type Json = any;
 
 /** An SQS message, as the inspection endpoint of fauxqs returns it. */
 export type Stored = {
@@ -41,6 +49,10 @@ type Queue = { -readonly [field in Exclude<keyof QueueState, "messages">]: Queue
   copies: { readonly atMs: number; readonly message: Json }[];
   /** Callbacks that wake the long polls waiting on this queue. */
   readonly waiting: Set<() => void>;
+  /** The receipt handles that the queue has issued. */
+  readonly handles: Set<string>;
+  /** The results of the receives that may be retried, by their ReceiveRequestAttemptId. */
+  readonly attempts: Map<string, { readonly atMs: number; readonly messages: Json[] }>;
 };
 
 const ACCOUNT = "000000000000";
@@ -48,6 +60,12 @@ const ACCOUNT = "000000000000";
 const COPY = "Copy";
 const COPY_DELAY_MS_MAX = 3_000;
 const WAIT_SECONDS_MAX = 20;
+/** How long a queue cannot be purged again after a purge, or created after its deletion. */
+const BARRED_MS = 60_000;
+const ATTEMPT_MS = 300_000;
+/** The attributes that fauxqs cannot change. They take effect in this file, or concern only quotas. */
+const OWN_ATTRIBUTES = ["DeduplicationScope", "FifoThroughputLimit"];
+const NO_GROUP_ORDER = "other orders among the groups of a FIFO queue (fauxqs serves the oldest group first)";
 const NO_GROUP_BATCHES = "several messages of one FIFO group in a batch (fauxqs returns only the first)";
 const CONTENT_TYPE = { "content-type": "application/x-amz-json-1.0" };
 
@@ -56,6 +74,11 @@ export class Sqs {
   readonly #declared: QueueAttributes;
   readonly #queues: Map<string, Queue> = new Map();
   readonly #deleted: Set<string> = new Set();
+  /** The time of the last PurgeQueue and DeleteQueue of each queue, by action and name. */
+  readonly #lastMs: Map<string, number> = new Map();
+  readonly #translator: Translator = new Translator();
+  /** False in a repro from before the behaviour `correctsBrokers`. */
+  readonly #isExact: boolean = hostHas("correctsBrokers");
   #changes = 0;
 
   constructor(fauxqs: Fauxqs, declared: QueueAttributes) {
@@ -69,14 +92,14 @@ export class Sqs {
    */
   async serve(request: Request, faults: Faults, origin: string, isGone: () => boolean): Promise<Response> {
     const action = request.headers["x-amz-target"]?.replace("AmazonSQS.", "") ?? refuse("the Query protocol of SQS");
-    const input = inputOf(request.body.toString());
+    const input = objectIn(request.body.toString());
     if (input === undefined) return json({ __type: "com.amazon.coral.service#SerializationException" }, 400);
     const name = String(input.QueueName ?? input.QueueUrl ?? "")
       .replace(/\/$/, "")
       .split("/")
       .at(-1)!;
     if (input.QueueUrl !== undefined) input.QueueUrl = urlOf(name);
-    const refused = await this.#fauxqs.enqueue(() => this.#prepare(action, name, input));
+    const refused = await this.#fauxqs.enqueue(() => this.#prepare(action, name, input, nowMsOf(faults)));
     if (refused !== undefined) return refused;
     if (action === "ReceiveMessage" && this.#queues.has(name)) return this.#poll(name, input, faults, isGone);
     const response = await this.#fauxqs.enqueue(() => this.#execute(action, name, input, faults));
@@ -99,6 +122,7 @@ export class Sqs {
    */
   async restore(wanted: ReadonlyMap<string, QueueState>, nowMs: number): Promise<void> {
     this.#deleted.clear();
+    this.#lastMs.clear();
     for (const name of wanted.keys()) await this.#open(name);
     for (const [name, queue] of this.#queues) {
       const { attributes = queue.attributes, version = 0, messages = [] } = wanted.get(name) ?? {};
@@ -117,9 +141,16 @@ export class Sqs {
   }
 
   /** Creates the queues that the request names. Returns an error response if that fails. */
-  async #prepare(action: string, name: string, input: Json): Promise<Response | undefined> {
+  async #prepare(action: string, name: string, input: Json, nowMs: number): Promise<Response | undefined> {
     if (action === "ListQueues") for (const each of Object.keys(this.#declared)) await this.#open(each);
     if (input.Attributes !== undefined) input.Attributes = await this.#attributesOf(input.Attributes);
+    const rejection = this.#isExact && requestRejection(action, name, input, this.#queues.get(name)?.attributes);
+    if (rejection) return errorResponse(rejection);
+    if (action === "CreateQueue" && this.#isBarred("DeleteQueue", name, nowMs))
+      return errorResponse({
+        Code: "QueueDeletedRecently",
+        Message: "You must wait 60 seconds after deleting a queue.",
+      });
     if (action !== "CreateQueue") return name === "" ? undefined : this.#open(name);
     this.#deleted.delete(name);
     if (!this.#queues.has(name)) return this.#create(name, input.Attributes ?? {});
@@ -131,6 +162,10 @@ export class Sqs {
     return undefined;
   }
 
+  #isBarred(action: string, name: string, nowMs: number): boolean {
+    return this.#isExact && nowMs < (this.#lastMs.get(`${action} ${name}`) ?? -Infinity) + BARRED_MS;
+  }
+
   async #open(name: string): Promise<Response | undefined> {
     if (this.#queues.has(name) || this.#deleted.has(name)) return undefined;
     const isDeclared = Object.hasOwn(this.#declared, name);
@@ -140,6 +175,9 @@ export class Sqs {
     this.#deleted.add(name);
     const attributes = await this.#attributesOf(given);
     this.#deleted.delete(name);
+    const rejection = this.#isExact && attributesRejection(name, attributes);
+    // A declared queue with an invalid attribute was accepted in earlier releases, so only a strict server refuses it.
+    if (rejection) refuseIfStrict(`the declared queue ${name}: ${rejection.Message}`);
     const refused = await this.#create(name, attributes);
     if (refused !== undefined && isDeclared) refuse(`the declared queue ${name}: ${refused.body}`);
     if (refused === undefined) this.#queues.get(name)!.isImplied = !isDeclared;
@@ -156,6 +194,8 @@ export class Sqs {
       isImplied: false,
       copies: [],
       waiting: new Set(),
+      handles: new Set(),
+      attempts: new Map(),
     });
     return undefined;
   }
@@ -179,26 +219,67 @@ export class Sqs {
     for (const each of [input, ...entries])
       if (String(each.ReceiptHandle).endsWith(COPY)) each.ReceiptHandle = each.ReceiptHandle.slice(0, -COPY.length);
     const queue = this.#queues.get(name);
-    const failing = queue && entries.length <= 10 ? faults.failingAmong("aws-batch-entry", entries) : undefined;
-    const Entries = entries.filter((each) => each !== failing);
-    const rest = failing === undefined ? input : { ...input, Entries };
-    const response = failing && Entries.length === 0 ? json({ Successful: [] }) : await this.#call(action, rest);
+    const nowMs = nowMsOf(faults);
+    if (action === "PurgeQueue" && this.#isBarred(action, name, nowMs))
+      return errorResponse(
+        { Code: "PurgeQueueInProgress", Message: "Only one purge is allowed every 60 seconds." },
+        403,
+      );
+    const rejection = action.endsWith("Batch") ? undefined : this.#rejectionOf(action, name, input);
+    if (rejection !== undefined) return errorResponse(rejection);
+    const failures = queue && entries.length <= 10 ? this.#failuresAmong(action, name, entries, faults) : new Map();
+    const isSend = this.#isExact && queue !== undefined && action.startsWith("SendMessage");
+    const stored = (each: Json): Json => (isSend ? this.#translator.toStored(each, queue.attributes) : each);
+    const Entries = entries.filter((each) => !failures.has(each)).map(stored);
+    const rest = entries.length === 0 ? stored(input) : { ...input, Entries };
+    const response =
+      failures.size > 0 && Entries.length === 0 ? json({ Successful: [] }) : await this.#call(action, rest);
     if (response.body.includes("#InvalidAction")) refuse(`the action ${action} of SQS`);
     if (response.status !== 200) return response;
     if (!/^(?:Get|List)/.test(action)) for (const each of queue ? [queue] : this.#queues.values()) this.#changed(each);
     if (queue && /^(?:CreateQueue|SetQueueAttributes)$/.test(action))
       Object.assign(queue, { attributes: { ...queue.attributes, ...input.Attributes }, isImplied: false });
     if (queue && action === "PurgeQueue") queue.copies = [];
+    if (/^(?:Purge|Delete)Queue$/.test(action)) this.#lastMs.set(`${action} ${name}`, nowMs);
     if (action === "DeleteQueue" && this.#queues.delete(name)) this.#deleted.add(name);
-    if (failing === undefined) return response;
+    if (!this.#isExact && failures.size === 0) return response;
+
     const output = JSON.parse(response.body.toString());
-    const failure = {
-      Id: failing.Id,
-      SenderFault: false,
-      Code: "InternalError",
-      Message: "An internal error occurred.",
-    };
-    return json({ ...output, Failed: [...(output.Failed ?? []), failure] });
+    for (const result of isSend ? (output.Successful ?? [output]) : [])
+      this.#translator.onSent(entries.find(({ Id }) => Id === result.Id) ?? input, result, nowMs);
+    if (action === "GetQueueAttributes" && !input.AttributeNames?.length) return json({});
+    for (const own of OWN_ATTRIBUTES)
+      if (output.Attributes?.[own]) output.Attributes[own] = queue?.attributes[own] ?? output.Attributes[own];
+    if (output.Successful === undefined) return json(output);
+    // The results of a batch are matched by their ids, and have no defined order.
+    const Failed = inAnyOrder(faults.host.random, [...(output.Failed ?? []), ...failures.values()]);
+    return json({ ...output, Successful: inAnyOrder(faults.host.random, output.Successful), Failed });
+  }
+
+  /** Returns why SQS rejects a message or a receipt handle. `item` is a request's input, or an entry of a batch. */
+  #rejectionOf(action: string, name: string, item: Json): Rejection | undefined {
+    const queue = this.#queues.get(name);
+    if (!this.#isExact || queue === undefined) return undefined;
+    if (action.startsWith("SendMessage")) return messageRejection(name, item);
+    if (!/^(?:DeleteMessage|ChangeMessageVisibility)/.test(action) || queue.handles.has(item.ReceiptHandle))
+      return undefined;
+    const Code = item.ReceiptHandle ? "ReceiptHandleIsInvalid" : "MissingParameter";
+    return { Code, Message: `The input receipt handle "${item.ReceiptHandle ?? ""}" is not a valid receipt handle.` };
+  }
+
+  /** Returns the entries of a batch that are invalid or that a fault hits, each with its element of `Failed`. */
+  #failuresAmong(action: string, name: string, entries: readonly Json[], faults: Faults): Map<Json, Json> {
+    const failures = new Map<Json, Json>();
+    // fauxqs must see all entries of a batch with equal ids, so that it rejects the whole batch.
+    if (this.#isExact && new Set(entries.map(({ Id }) => Id)).size < entries.length) return failures;
+    const failing = faults.failingAmong("aws-batch-entry", entries);
+    for (const entry of entries) {
+      const rejection = this.#rejectionOf(action, name, entry);
+      const reason =
+        rejection ?? (entry === failing && { Code: "InternalError", Message: "An internal error occurred." });
+      if (reason) failures.set(entry, { Id: entry.Id, SenderFault: rejection !== undefined, ...reason });
+    }
+    return failures;
   }
 
   /**
@@ -235,13 +316,26 @@ export class Sqs {
   }
 
   async #receive(name: string, queue: Queue, input: Json, faults: Faults): Promise<Response> {
-    const nowMs = faults.host.clock.wallUs() / 1000;
+    const nowMs = nowMsOf(faults);
+    const attempt = this.#isExact && isFifo(name) ? input.ReceiveRequestAttemptId : undefined;
+    const retried = await this.#retry(queue, input, attempt, nowMs);
+    if (retried.length > 0) return json({ Messages: retried });
     const due = queue.copies.findIndex(({ atMs }) => atMs <= nowMs);
     if (due >= 0) return json({ Messages: [queue.copies.splice(due, 1)[0]!.message] });
     const response = await this.#call("ReceiveMessage", { ...input, WaitTimeSeconds: 0 });
-    const { Messages } = JSON.parse(response.body.toString());
-    if (Messages === undefined) return response;
-    if (isFifo(name) && input.MaxNumberOfMessages > 1) current()?.leaveOut?.(NO_GROUP_BATCHES);
+    const { Messages: stored } = JSON.parse(response.body.toString());
+    if (stored === undefined) return response;
+    if (isFifo(name) && input.MaxNumberOfMessages > 1) leaveOut(NO_GROUP_BATCHES);
+    if (isFifo(name)) leaveOut(NO_GROUP_ORDER);
+    const Messages: Json[] = [];
+    for (const message of stored) {
+      const isOld = nowMs - this.#translator.sentMs(message) > 1000 * queue.attributes.MessageRetentionPeriod;
+      if (isOld && simulates("MessageRetentionPeriod of SQS"))
+        await this.#call("DeleteMessage", { QueueUrl: input.QueueUrl, ReceiptHandle: message.ReceiptHandle });
+      else Messages.push(this.#isExact ? this.#translator.toReceived(message, input) : message);
+      queue.handles.add(message.ReceiptHandle);
+    }
+    if (attempt !== undefined) queue.attempts.set(attempt, { atMs: nowMs, messages: Messages });
     for (const message of Messages) {
       // Remove the message attributes if the client requested none. Unlike SQS, fauxqs returns them anyway.
       if (!input.MessageAttributeNames?.length) message.MessageAttributes = message.MD5OfMessageAttributes = undefined;
@@ -250,7 +344,19 @@ export class Sqs {
       queue.copies.push({ atMs, message: { ...message, ReceiptHandle: message.ReceiptHandle + COPY } });
     }
     this.#changed(queue);
-    return json({ Messages });
+    return Messages.length > 0 ? json({ Messages }) : this.#receive(name, queue, input, faults);
+  }
+
+  /** Returns the messages of an earlier receive with this attempt id that are still in flight, and hides them anew. */
+  async #retry(queue: Queue, input: Json, attempt: string, nowMs: number): Promise<Json[]> {
+    const { atMs = -Infinity, messages = [] } = queue.attempts.get(attempt) ?? {};
+    const VisibilityTimeout = Number(input.VisibilityTimeout ?? queue.attributes.VisibilityTimeout ?? 30);
+    const inFlight: Json[] = [];
+    for (const message of nowMs - atMs < ATTEMPT_MS ? messages : []) {
+      const change = { QueueUrl: input.QueueUrl, ReceiptHandle: message.ReceiptHandle, VisibilityTimeout };
+      if ((await this.#call("ChangeMessageVisibility", change)).status === 200) inFlight.push(message);
+    }
+    return inFlight;
   }
 
   #changed(queue: Queue): void {
@@ -277,19 +383,19 @@ export class Sqs {
 
   #call(action: string, input: Json): Promise<Response> {
     const headers = { ...CONTENT_TYPE, "x-amz-target": `AmazonSQS.${action}` };
-    return this.#fauxqs.ask("POST", "/", { headers, body: Buffer.from(JSON.stringify(input)) });
+    const isChange = this.#isExact && action === "SetQueueAttributes";
+    const text = JSON.stringify(input, (key, value) => (isChange && OWN_ATTRIBUTES.includes(key) ? undefined : value));
+    return this.#fauxqs.ask("POST", "/", { headers, body: Buffer.from(text) });
   }
 }
 
+const nowMsOf = ({ host }: Faults): number => host.clock.wallUs() / 1000;
 const urlOf = (name: string): string => `http://aws/${ACCOUNT}/${name}`;
-const isFifo = (name: string): boolean => name.endsWith(".fifo");
 
-function inputOf(text: string): Json {
-  try {
-    return Object(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+function errorResponse({ Code, Message }: Rejection, status = 400): Response {
+  const response = json({ __type: `com.amazonaws.sqs#${Code}`, message: Message }, status);
+  const code = /^(?:Purge|Queue|InvalidBatch)/.test(Code) ? `AWS.SimpleQueueService.${Code}` : Code;
+  return { ...response, headers: { ...CONTENT_TYPE, "x-amzn-query-error": `${code};Sender` } };
 }
 
 export function json(value: unknown, status = 200): Response {

@@ -1,4 +1,4 @@
-/** Writes the XML of S3's responses, and reads the XML of its DeleteObjects requests. */
+/** Writes the XML of S3's responses, and reads the XML of its requests. */
 import type { Response } from "./wire.ts";
 
 const ENTITIES: { readonly [name: string]: string } = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };

@@ -58,9 +58,9 @@ test.each([
 
 test("the summary names a feature that the broker has refused", { timeout: LIMIT_MS }, async () => {
   const folder = await folderOf("refused");
-  edit(folder, "worker.js", "{ durable: true }", "{ durable: true, maxLength: 5 }");
+  edit(folder, "worker.js", "{ durable: true }", '{ durable: true, arguments: { "x-queue-type": "stream" } }');
   const { code, output } = await folder.run(`${CAMPAIGN} --seeds 2 --no-shrink`);
-  expect([code, output]).toEqual([2, expect.stringContaining("the argument x-max-length")]);
+  expect([code, output]).toEqual([2, expect.stringContaining("the x-queue-type 'stream'")]);
 });
 
 test("try finds the broker by its URL", { timeout: LIMIT_MS }, async () => {

@@ -68,7 +68,7 @@ test("each fault of AWS reaches the SDK, and a kill forgets nothing", async () =
   const command = `run ${FOLDER}/faults.scenario.mjs --seed 1 --plan ${FOLDER}/faults.json`;
   const { code, output } = await outcomeOf(folderWith({}), command);
   const seen = ["SlowDown", "ConditionalRequestConflict", "delivered: once,once", "failed entries: 1", "kept: text"];
-  for (const text of [...seen, "cannot simulate GET ?versioning of S3"]) expect(output).toContain(text);
+  for (const text of [...seen, "cannot simulate GetBucketVersioning of S3"]) expect(output).toContain(text);
   expect(code).toBe(EXIT.unknown);
 });
 

@@ -1,4 +1,4 @@
-/** The S3 of `aws()` against MinIO: the same conditional writes and listings get the same responses. */
+/** The S3 of `aws()` against MinIO: the same writes, listings, options and invalid values get the same responses. */
 import { execFile, spawn } from "node:child_process";
 import * as path from "node:path";
 import { promisify } from "node:util";
@@ -28,7 +28,7 @@ async function startMinio(): Promise<string> {
   return `http://${address}`;
 }
 
-test.runIf(has("minio"))("random conditional writes and listings get the responses of MinIO", async () => {
+test.runIf(has("minio"))("random writes, listings, options and invalid values get the responses of MinIO", async () => {
   install(FOLDER);
   const cwd = path.join(repository, FOLDER);
   const env = { SEEDS, ENDPOINT: await startMinio(), AWS_EC2_METADATA_DISABLED: "true", HOME: temporaryFolder() };
@@ -37,7 +37,7 @@ test.runIf(has("minio"))("random conditional writes and listings get the respons
   const scenario = path.join(cwd, "s3-commands.scenario.mjs");
   const simulated = await seedbed(["run", scenario, "--seed", "1"], { env: { SEEDS } });
   const [expected, found] = [responsesIn(real.stdout), responsesIn(simulated.stdout + simulated.stderr)];
-  for (const status of [200, 304, 404, 412]) expect(real.stdout).toContain(`"status":${status}`);
+  for (const status of [200, 206, 304, 400, 404, 412, 416]) expect(real.stdout).toContain(`"status":${status}`);
   for (const [i, line] of expected.entries()) expect(found[i]).toBe(line);
   expect(found).toHaveLength(expected.length);
 });

@@ -1,6 +1,7 @@
 /** What the comparison with the real broker cannot show: faults, timeouts, refusals and limits. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { UNDECIDED } from "../../runtime/engine/undecided.ts";
 import { matchesTopic } from "../../servers/rabbitmq/emulator/routing.ts";
 import { rabbitmq } from "../../servers/rabbitmq/program.ts";
 import { Nemesis } from "../../nemesis/execute/nemesis.ts";
@@ -71,14 +72,7 @@ test.each([
   ["exchange.bind", { destination: "amq.topic", exchange: "amq.direct" }, "the method exchange.bind"],
   ["basic.qos", { prefetchCount: 1, global: true }, "a global prefetch"],
   ["exchange.declare", { exchange: "e", type: "x-delayed-message" }, "the exchange type 'x-delayed-message'"],
-  [
-    "exchange.declare",
-    { exchange: "e", type: "topic", arguments: { "alternate-exchange": "f" } },
-    "the argument alternate-exchange",
-  ],
-  ["queue.declare", { arguments: { "x-queue-type": "quorum" } }, "the x-queue-type 'quorum'"],
-  ["queue.declare", { arguments: { "x-max-priority": 2 } }, "the argument x-max-priority"],
-  ["basic.consume", { queue: "q", arguments: { "x-priority": 2 } }, "the argument x-priority"],
+  ["queue.declare", { arguments: { "x-queue-type": "stream" } }, "the x-queue-type 'stream'"],
   ["basic.publish", { body: "", properties: { headers: { CC: ["q"] } } }, "the headers CC and BCC"],
 ])("%s %j is refused by name", (method, values, feature) =>
   withQueue(async (s) => {
@@ -122,6 +116,39 @@ test("a power loss keeps the confirmed persistent message, and loses a transient
     await s.wire.sleep(0);
     await restart(s.wire, control, "powerLoss");
     expect(await s.call("c1", "basic.get", { queue: "q" })).toMatchObject([{ body: "confirmed", messageCount: 0 }]);
+  }));
+
+/** Returns how many of ten confirmed messages a strict broker has after a crash. */
+function survivors(type, how, waitMs = 0) {
+  const run = async (wire, control) => {
+    const s = new Session(wire);
+    await s.call("a1", "queue.declare", { queue: "q", durable: true, arguments: { "x-queue-type": type } });
+    await s.call("a1", "confirm.select");
+    for (let i = 0; i < 10; i++)
+      expect(await s.send("a", publishing("m".repeat(999), PERSISTENT), "one")).toMatchObject([{ name: "basic.ack" }]);
+    await wire.sleep(waitMs);
+    await restart(wire, control, how);
+    return (await s.call("b1", "queue.declare", { queue: "q", passive: true }))[0].messageCount;
+  };
+  return simulated(run, { isStrict: true });
+}
+
+test("a strict broker loses confirmed messages only from a classic queue, in a power loss soon after them", async () => {
+  expect(await survivors("classic", "powerLoss")).toBeLessThan(10);
+  expect(await survivors("classic", "powerLoss", 31_000)).toBe(10);
+  expect(await survivors("classic", "kill")).toBe(10);
+  expect(await survivors("quorum", "powerLoss")).toBe(10);
+});
+
+test("a dead letter that must arrive, and has no route, is refused by name", () =>
+  withQueue(async (s, control) => {
+    const strategy = { "x-dead-letter-strategy": "at-least-once", "x-overflow": "reject-publish" };
+    const table = { "x-queue-type": "quorum", "x-dead-letter-exchange": "none", "x-message-ttl": 1, ...strategy };
+    const causes = [];
+    control.world.onObservation(UNDECIDED, (_host, _boot, { cause }) => causes.push(cause));
+    await s.call("a1", "queue.declare", { queue: "r", durable: true, arguments: table });
+    await s.call("a1", "basic.publish", { routingKey: "r", body: "m" });
+    expect(causes).toEqual([expect.stringContaining("an at-least-once dead letter")]);
   }));
 
 test("late confirms overtake each other, and cover each publish", () =>

@@ -26,7 +26,22 @@ test.runIf(has("rabbitmq"))(
     const expected = [];
     for (const script of scripts) expected.push(await emulated(script));
     const seen = expected.flat().flatMap(({ events }) => events.map(({ name, code }) => code ?? name));
-    const wanted = [312, 320, 403, 404, 405, 406, 501, 504, 505, 530, 540, "basic.cancel", "basic.deliver"];
+    const wanted = [
+      312,
+      320,
+      403,
+      404,
+      405,
+      406,
+      501,
+      504,
+      505,
+      530,
+      540,
+      "basic.cancel",
+      "basic.deliver",
+      "basic.nack",
+    ];
     expect(seen).toEqual(expect.arrayContaining(wanted));
 
     expect(await broker.start()).toBe("4.2.5");

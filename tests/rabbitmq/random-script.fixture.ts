@@ -31,6 +31,9 @@ class Commands {
     this.exchanges = [0, 1, 2].map((i) => `${seed}.x${i}`);
     /** By channel, the tags of its open deliveries. */
     this.tags = new Map();
+    this.hasQuorum = this.chance(60);
+    // A real quorum queue also counts a channel that holds a message of `basic.get` or of a cancelled consumer.
+    if (this.hasQuorum) session.ignored.add("consumerCount");
     this.usual = new Map([
       ...this.queues.map((queue) => [queue, this.queueDefinition(queue)]),
       ...this.exchanges.map((exchange) => [exchange, this.exchangeDefinition(exchange)]),
@@ -48,7 +51,15 @@ class Commands {
     const table = {
       ...(queue === this.sources[0] && { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": `${queue}.dead` }),
       ...(isSource && chance(15) && { "x-message-ttl": pick([0, 3_600_000]) }),
+      ...(isSource && chance(40) && pick([{ "x-max-length": pick([0, 2, 5]) }, { "x-max-length-bytes": 8 }])),
+      ...(isSource && chance(50) && { "x-overflow": pick(["drop-head", "reject-publish", "reject-publish-dlx"]) }),
     };
+    // The real broker carries a part of the delivery count over to a quorum queue of dead letters.
+    if (this.hasQuorum && isSource && chance(60)) {
+      const limit = chance(50) && { "x-delivery-limit": pick([0, 1, -1]) };
+      return { queue, durable: chance(95), arguments: { ...table, "x-queue-type": "quorum", ...limit } };
+    }
+    if (chance(25)) table["x-max-priority"] = 2;
     const flags = { durable: chance(70), exclusive: chance(12), autoDelete: chance(15) };
     return { queue, ...flags, arguments: table };
   }
@@ -97,7 +108,7 @@ class Commands {
     const properties = {
       deliveryMode: pick([1, 2, 2]),
       ...(chance(50) && { headers: pick(HEADERS) }),
-      ...(chance(30) && { priority: pick([0, 1, 3]), correlationId: "é", expiration: "3600000" }),
+      ...(chance(30) && { priority: pick([0, 1, 3, 5]), correlationId: "é", expiration: "3600000" }),
     };
     const routingKey = pick(exchange === "" ? this.sources : KEYS);
     await this.call(place, "confirm.select", {});

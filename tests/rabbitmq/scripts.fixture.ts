@@ -13,6 +13,35 @@ const publish = (s, routingKey, body, properties = {}, waitMs = 0) =>
   s.call("a1", "basic.publish", { routingKey, body, properties }, waitMs);
 const deadTo = (queue) => ({ "x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue });
 
+const QUORUM = { "x-queue-type": "quorum" };
+const TYPES = [{}, QUORUM];
+const get = (s, queue, noAck = true) => s.call("a1", "basic.get", { queue, noAck });
+
+/** For each argument of a queue, valid and invalid values. */
+const VALUES = {
+  "x-expires": [3_600_000, 315_360_000_001n],
+  "x-message-ttl": [5, 315_360_000_001n],
+  "x-dead-letter-strategy": ["at-least-once", "twice", 1],
+  "x-max-length": [0, -1, "5"],
+  "x-max-length-bytes": [9, -1],
+  "x-max-in-memory-length": [0, -1],
+  "x-max-in-memory-bytes": [0, true],
+  "x-max-priority": [5, 256],
+  "x-overflow": ["reject-publish", "reject", 1],
+  "x-queue-mode": ["lazy", "eager"],
+  "x-queue-version": [2, 3],
+  "x-single-active-consumer": [true, false, "true"],
+  "x-queue-type": ["classic", "quorum", "other"],
+  "x-quorum-initial-group-size": [3, 0],
+  "x-delivery-limit": [5, -1],
+  "x-queue-leader-locator": ["balanced", "random", "min-masters", "near"],
+  "x-max-age": ["1D"],
+  "x-stream-max-segment-size-bytes": [1],
+  "x-stream-filter-size-bytes": [32],
+  "x-initial-cluster-size": [1],
+  "x-unknown": [1],
+};
+
 const publishing = methodFrame(1, "basic.publish", { routingKey: "none" });
 const header = (size) => encodeFrame(2, 1, `${uint(60, 2)}\0\0${uint(size, 8)}\0\0`);
 
@@ -68,12 +97,103 @@ export const SCRIPTS = {
     yield "stop";
   },
 
+  async *"arguments of queues"(s, q) {
+    const declare = (table, more) =>
+      s.call("a1", "queue.declare", { queue: q, durable: true, arguments: table, ...more });
+    for (const type of TYPES)
+      for (const [name, values] of Object.entries(VALUES))
+        for (const value of values) {
+          const [reply] = await declare({ ...type, [name]: value });
+          if (reply.code !== undefined) continue;
+          for (const other of [type, { ...type, [name]: values[0] }]) await declare(other);
+          await s.call("a1", "queue.delete", { queue: q });
+        }
+    for (const flags of [{ durable: false }, { exclusive: true }, { autoDelete: true }, { queue: "" }])
+      await declare(QUORUM, flags);
+    for (const type of TYPES) {
+      await declare({ ...type, "x-single-active-consumer": true });
+      await get(s, q);
+      for (const table of [{ "x-priority": "1" }, { "x-stream-offset": "first" }])
+        await s.call("a1", "basic.consume", { queue: q, arguments: table });
+      await s.call("a1", "basic.consume", { queue: q, exclusive: true });
+      await s.call("a0", "connection.close");
+      for (const flags of [{ ifUnused: true }, { ifEmpty: true }, {}])
+        await s.call("a1", "queue.delete", { queue: q, ...flags });
+    }
+    yield "stop";
+  },
+
+  async *"delivery limit"(s, q) {
+    await declare(s, `${q}.dead`);
+    await declare(s, q, { ...QUORUM, ...deadTo(`${q}.dead`) });
+    await publish(s, q, "poison");
+    await s.call("b1", "basic.consume", { queue: q, consumerTag: "c" });
+    for (let deliveryTag = 1; deliveryTag <= 21; deliveryTag++)
+      await s.call("b1", "basic.nack", { deliveryTag, requeue: true });
+    await get(s, `${q}.dead`);
+    yield "stop";
+  },
+
+  async *"length limits and priorities"(s, q) {
+    await declare(s, `${q}.dead`);
+    await s.call("a1", "confirm.select");
+    for (const type of [{ "x-max-priority": 5 }, QUORUM])
+      for (const overflow of ["drop-head", "reject-publish", "reject-publish-dlx"]) {
+        await declare(s, q, { ...type, "x-max-length": 5, "x-overflow": overflow, ...deadTo(`${q}.dead`) });
+        for (const [i, priority] of [0, 9, 3, 5, 7, 0, 6, 1].entries()) await publish(s, q, `m${i}`, { priority });
+        for (let i = 0; i < 8; i++) {
+          await get(s, q);
+          if (i < 3) await publish(s, q, `n${i}`);
+          await get(s, `${q}.dead`);
+        }
+        await s.call("a1", "queue.delete", { queue: q });
+      }
+    yield "stop";
+  },
+
+  async *"choice of the consumer"(s, q) {
+    const single = { "x-single-active-consumer": true };
+    for (const table of [...TYPES, single, { ...QUORUM, ...single }]) {
+      // A real quorum queue does not count the consumers that wait.
+      if (Object.keys(table).length > 1) s.ignored.add("consumerCount");
+      await declare(s, q, table);
+      for (const [i, place] of ["b1", "b2", "b3"].entries()) {
+        const priority = "x-single-active-consumer" in table ? {} : { "x-priority": i };
+        await s.call(place, "basic.qos", { prefetchCount: 2 });
+        await s.call(place, "basic.consume", { queue: q, consumerTag: "c", arguments: priority });
+      }
+      for (let i = 0; i < 3; i++) await publish(s, q, `m${i}`);
+      await s.call("b1", "channel.close");
+      await publish(s, q, "last");
+      await s.call("a1", "queue.delete", { queue: q });
+      await s.call("b0", "connection.close");
+    }
+    yield "stop";
+  },
+
+  async *"alternate exchanges"(s, q) {
+    const exchange = (name, other) =>
+      s.call("a1", "exchange.declare", {
+        ...{ exchange: q + name, type: "direct" },
+        arguments: other === undefined ? {} : { "alternate-exchange": other },
+      });
+    for (const other of [1, `${q}b`, `${q}c`, undefined]) await exchange("a", other);
+    await exchange("b", `${q}a`);
+    await declare(s, q);
+    await s.call("a1", "queue.bind", { queue: q, exchange: `${q}b`, routingKey: "k" });
+    for (const routingKey of ["k", "none"])
+      await s.call("a1", "basic.publish", { exchange: `${q}a`, routingKey, mandatory: true, body: "m" });
+    await get(s, q);
+    yield "stop";
+  },
+
   async *"invalid calls"(s, q) {
     await declare(s, q);
     for (const properties of [
       { expiration: "soon" },
       { expiration: "-1" },
       { expiration: "1.5" },
+      { expiration: "315360000001" },
       { userId: "other" },
       { userId: "guest" },
     ])

@@ -1,5 +1,6 @@
 /** A client that sends single frames, to the emulator or to the real broker, and lists what each step causes. */
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
+import { behavioursOn, carrying } from "../../sim/behaviours.ts";
 import { Control } from "../../sim/control.ts";
 import { type Field, integerOf, type Table, uint } from "../../servers/rabbitmq/fields.ts";
 import { contentFrames, FRAME, frameAt, methodFrame, PROTOCOL_HEADER } from "../../servers/rabbitmq/frames.ts";
@@ -19,6 +20,7 @@ const BARRIER = "barrier";
 export function tableOf(values: object = {}): Table {
   const fieldOf = (value): Field => {
     if (typeof value === "number") return { type: "I", value: uint(value >>> 0, 4) };
+    if (typeof value === "bigint") return { type: "l", value: uint(Number(value), 8) };
     if (typeof value === "boolean") return { type: "t", value: value ? "\x01" : "\0" };
     if (typeof value === "string") return { type: "S", value };
     return Array.isArray(value) ? { type: "A", value: value.map(fieldOf) } : { type: "F", value: tableOf(value) };
@@ -152,7 +154,9 @@ export class Session {
     if (!this.clients[client]?.isOpen) await this.open(client);
     if (channel > 0 && !this.clients[client].channels.has(channel))
       await this.send(client, framesOf(channel, "channel.open"), `open ${place}`);
-    const sent = `${place} ${name} ${JSON.stringify(values).slice(0, 300)}`;
+    // A barrier must not follow on this channel, even if the reply is slow.
+    if (name === "channel.close") this.clients[client].channels.delete(channel);
+    const sent = `${place} ${name} ${JSON.stringify(values, (_, it) => (typeof it === "bigint" ? `${it}` : it)).slice(0, 300)}`;
     return this.send(client, framesOf(channel, name, values), sent, waitMs);
   }
 
@@ -212,7 +216,9 @@ export class Session {
         await ask("channel.open");
         const { code, messageCount, consumerCount } = await ask("queue.declare", { queue, passive: true });
         if (code === undefined) await ask("channel.close");
-        counts[queue] = code ?? `${messageCount} messages, ${consumerCount} consumers`;
+        const assumed = this.ignored.has("consumerCount") && this.expected?.[this.steps.length].queues[queue];
+        counts[queue] =
+          code ?? `${messageCount} messages, ${/(\d+) consumers/.exec(assumed)?.[1] ?? consumerCount} consumers`;
         if (code !== 405) break;
       }
     return counts;
@@ -220,9 +226,14 @@ export class Session {
 }
 
 /** Runs a test on a client's host, next to the emulator on the host "rabbit". */
-export function simulated<T>(test: (wire: Wire, control: Control) => Promise<T>, options = {}, seed = "1"): Promise<T> {
+export function simulated<T>(
+  test: (wire: Wire, control: Control) => Promise<T>,
+  { isStrict = false, ...options } = {},
+  seed = "1",
+): Promise<T> {
   return withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed, engine });
+    const behaviours = carrying({ ...behavioursOn({}), ...(isStrict && { hasStrictServers: true }) });
+    const control = new Control({ seed, engine, behaviours });
     let outcome: Promise<T> | undefined;
     const program = (host) => {
       const wire: Wire = {

@@ -4,8 +4,10 @@
  */
 import { messageText } from "../../../runtime/text/message-text.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/engine/undecided.ts";
+import { hostHas } from "../../../runtime/guests/host-behaviour.ts";
 import type { ConnectionHandlers, Host, Connection as Socket, Timer } from "../../../sim/host.ts";
 import { Faults } from "../../kit/faults.ts";
+import { leaveOut, simulates } from "../../kit/strictness.ts";
 import { decoded } from "../fields.ts";
 import { Connection } from "./connection.ts";
 import { AmqpError } from "./errors.ts";
@@ -14,6 +16,7 @@ import type { Queue } from "./queue.ts";
 import { Storage } from "./storage.ts";
 import { type Stored, Vhost } from "./vhost.ts";
 
+const CLASSIC_LOSS = "a power loss that loses confirmed messages of a classic queue";
 const REMEDY = "Test without that feature: docs/servers/rabbitmq.md lists the limits.";
 
 export type Options = { readonly consumerTimeoutMs: number; readonly allowsUnknownTags: boolean };
@@ -50,6 +53,11 @@ export class Broker {
     await this.storage.open((all) => {
       const hasCrashed = !all.includes(STOPPED);
       for (const stored of all) if (stored !== STOPPED) this.vhost(stored.vhost).restore(stored, hasCrashed);
+      const queues = [...this.vhosts.values()].flatMap((vhost) => [...vhost.queues.values()]);
+      const hasClassic = hasCrashed && queues.some(({ isQuorum }) => !isQuorum);
+      // All queues share one journal, so a sync for a quorum queue also saves the messages of classic queues.
+      if (hasClassic && simulates(CLASSIC_LOSS) && queues.some(({ isQuorum }) => isQuorum))
+        leaveOut(`${CLASSIC_LOSS}, while a quorum queue is in use`);
     });
     this.isLoaded = true;
     for (const connection of this.connections) connection.read();
@@ -117,6 +125,9 @@ export class Broker {
   async shutDown(): Promise<void> {
     const error = new AmqpError("CONNECTION_FORCED", "broker forced connection closure with reason 'shutdown'");
     for (const connection of this.connections) connection.fail(error);
+    // Deleting a transient queue can also delete a durable auto-delete exchange.
+    for (const vhost of hostHas("correctsBrokers") ? this.vhosts.values() : [])
+      for (const queue of vhost.queues.values()) if (!queue.definition.durable) vhost.deleteQueue(queue);
     this.settle();
     this.storage.add(this, 0, STOPPED);
     await this.storage.sync();

@@ -1,7 +1,6 @@
 /** One AMQP channel of a connection. It dispatches each method, sends the reply, and closes itself after an error. */
 import { FRAME, type Frame } from "../frames.ts";
 import { type Arguments, type Content, METHODS, type Method, type MethodName } from "../methods.ts";
-import { requireSupported } from "./arguments.ts";
 import type { Connection } from "./connection.ts";
 import { DECLARATIONS } from "./declarations.ts";
 import { Deliveries } from "./deliveries.ts";
@@ -85,7 +84,6 @@ export class Channel {
     const execute = DECLARATIONS[name] ?? OTHER_METHODS[name];
     if (name === "channel.open") throw new AmqpError("CHANNEL_ERROR", "second 'channel.open' seen");
     if (execute === undefined) throw unsupported(`the method ${name}`);
-    if (name !== "queue.bind" && name !== "queue.unbind" && !passive) requireSupported(method.arguments ?? []);
     const fields = execute(this, method) as Arguments | undefined;
     if (name in DECLARATIONS && !passive) this.connection.awaitStorage();
     const reply = `${name}-ok`;

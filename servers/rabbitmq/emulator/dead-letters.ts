@@ -1,4 +1,4 @@
-/** Dead-lettering: reroutes a rejected or expired message, and records its history in the header x-death. */
+/** Dead-lettering: reroutes a message that its queue gives up, and records its history in the header x-death. */
 import {
   type Field,
   fieldIn,
@@ -10,13 +10,13 @@ import {
   uint,
   withFields,
 } from "../fields.ts";
-import { AmqpError } from "./errors.ts";
+import { AmqpError, unsupported } from "./errors.ts";
 import type { Queue } from "./queue.ts";
 import type { Message } from "./routing.ts";
 
-export type Reason = "rejected" | "expired";
+export type Reason = "rejected" | "expired" | "maxlen" | "delivery_limit";
 
-/** Publishes a rejected or expired message to its queue's dead-letter exchange, or drops it if there is none. */
+/** Publishes a message to its queue's dead-letter exchange, or drops it if there is none. */
 export function deadLetterOrDrop(message: Message, from: Queue, reason: Reason): void {
   const { vhost } = from;
   const hasExchange = from.text("x-dead-letter-exchange") !== undefined;
@@ -24,7 +24,11 @@ export function deadLetterOrDrop(message: Message, from: Queue, reason: Reason):
   if (!hasExchange) return;
   const letter = deadLetterOf(message, from, reason);
   try {
-    for (const queue of vhost.queuesFor(letter)) if (!isCycle(letter, queue.name)) queue.publish(letter);
+    const outcomes = vhost.queuesFor(letter).map((queue) => isCycle(letter, queue.name) || queue.publish(letter));
+    const mustArrive = from.text("x-dead-letter-strategy") === "at-least-once" && from.limits.overflow !== "drop-head";
+    // RabbitMQ would keep such a letter, and try again every three minutes.
+    if (mustArrive && (outcomes.length === 0 || outcomes.includes(false)))
+      throw unsupported("an at-least-once dead letter that is unroutable or rejected");
   } catch (error) {
     if (!(error instanceof AmqpError)) throw error;
     vhost.broker.logError("drops a dead letter", error);

@@ -4,7 +4,7 @@
  */
 import { fieldIn, textOf } from "../fields.ts";
 import type { Arguments, Method, MethodName } from "../methods.ts";
-import { requireSame, requireSameArguments, requireValid } from "./arguments.ts";
+import { queueTypeOf, requireName, requireSame, requireSameArguments, requireValid } from "./arguments.ts";
 import type { Channel } from "./channel.ts";
 import { AmqpError, failed, unsupported } from "./errors.ts";
 import type { Queue } from "./queue.ts";
@@ -12,6 +12,7 @@ import { type Binding, MATCHERS } from "./routing.ts";
 
 /** The name of RabbitMQ's pseudo-queue for direct reply-to. The actual reply queues have this name as a prefix. */
 export const REPLY_TO = "amq.rabbitmq.reply-to";
+const ALTERNATE = "alternate-exchange";
 
 export const DECLARATIONS: { readonly [name in MethodName]?: (channel: Channel, method: Method) => Arguments } = {
   "exchange.declare": declareExchange,
@@ -26,7 +27,7 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (channel: Channel, 
   "queue.declare": (channel, method) => {
     if (method.queue === REPLY_TO) return { queue: REPLY_TO, consumerCount: 1 };
     const queue = declareQueue(channel, method);
-    queue.touch();
+    if (!queue.isQuorum) queue.touch();
     channel.lastQueue = queue.name;
     return { queue: queue.name, messageCount: queue.ready.length, consumerCount: queue.consumers.size };
   },
@@ -37,6 +38,13 @@ export const DECLARATIONS: { readonly [name in MethodName]?: (channel: Channel, 
     if (!channel.vhost.queues.has(nameOf(channel, name))) return {};
     const queue = queueOf(channel, name);
     const subject = channel.vhost.subject("queue", queue.name);
+    if (queue.isQuorum && (ifUnused || ifEmpty)) {
+      const operations = `queue.delete operations with ${ifUnused ? "if-unused" : "if-empty"} flag set`;
+      throw new AmqpError(
+        "NOT_IMPLEMENTED",
+        `cannot delete ${subject}. ${operations} are not supported by quorum queues`,
+      );
+    }
     if (ifEmpty && queue.ready.length > 0) throw failed(`${subject} not empty`);
     if (ifUnused && queue.consumers.size > 0) throw failed(`${subject} in use`);
     return { messageCount: channel.vhost.deleteQueue(queue) };
@@ -59,16 +67,19 @@ function declareExchange({ vhost }: Channel, method: Method): Arguments {
   if (type.startsWith("x-")) throw unsupported(`the exchange type '${type}'`);
   if (!Object.hasOwn(MATCHERS, type)) throw failed(`invalid exchange type '${type}'`);
   const known = vhost.exchanges.get(notDefault(exchange));
+  const subject = vhost.subject("exchange", exchange);
+  const alternate = fieldIn(method.arguments, ALTERNATE);
   if (known === undefined) {
     requireNew("exchange", method);
-    vhost.addExchange({ exchange, type, durable, autoDelete, internal });
+    if (alternate) requireName(ALTERNATE, alternate, subject);
+    vhost.addExchange({ exchange, type, durable, autoDelete, internal, ...(alternate && { alternate }) });
     return {};
   }
-  const subject = vhost.subject("exchange", exchange);
   requireSame(subject, "type", type, known.type);
   requireSame(subject, "durable", durable, known.durable);
   requireSame(subject, "auto_delete", autoDelete, known.autoDelete);
   requireSame(subject, "internal", internal, known.internal);
+  requireSameArguments(subject, method.arguments, known.alternate ? [[ALTERNATE, known.alternate]] : [], [ALTERNATE]);
   return {};
 }
 
@@ -77,12 +88,14 @@ function declareQueue({ vhost, connection }: Channel, method: Method): Queue {
   if (method.queue.startsWith(`${REPLY_TO}.`)) return vhost.queue(method.queue, null);
   if (method.passive) return vhost.queue(method.queue, connection);
   const durable = method.durable && !exclusive;
+  if (method.queue === "" && queueTypeOf(received) === "quorum")
+    throw failed("Cannot declare a server-named queue for type rabbit_quorum_queue");
   const name = method.queue || vhost.broker.newName("amq.gen-");
   const subject = vhost.subject("queue", name);
   if (!vhost.queues.has(name)) {
     const definition = { queue: name, durable, exclusive, autoDelete, arguments: received };
     requireNew("queue", method);
-    requireValid(received, subject);
+    requireValid(definition, subject);
     return vhost.addQueue(definition, exclusive ? connection : null);
   }
   const queue = vhost.queue(name, connection);

@@ -1,6 +1,8 @@
 /** The consuming side of a channel: its consumers, their prefetch, and the deliveries that await an acknowledgement. */
 import type { Timer } from "../../../sim/host.ts";
+import { longField, withFields } from "../fields.ts";
 import type { Arguments, Method } from "../methods.ts";
+import { consumerPriorityOf, queueTypeOf } from "./arguments.ts";
 import type { Channel } from "./channel.ts";
 import { queueOf, REPLY_TO } from "./declarations.ts";
 import { AmqpError, failed, unsupported } from "./errors.ts";
@@ -34,18 +36,23 @@ export class Deliveries {
 
   consume(method: Method): Arguments {
     const { vhost, connection } = this.#channel;
-    const { noAck, exclusive } = method;
+    const { noAck } = method;
     const consumerTag = method.consumerTag || vhost.broker.newName("amq.ctag-");
     if (this.consumers.has(consumerTag))
       throw new AmqpError("NOT_ALLOWED", `attempt to reuse consumer tag '${consumerTag}'`);
     const queue = method.queue === REPLY_TO ? this.#addReplyQueue(method) : queueOf(this.#channel, method.queue);
     const subject = vhost.subject("queue", queue.name);
-    if ([...queue.consumers].some((other) => exclusive || other.isExclusive))
+    const priority = consumerPriorityOf(method.arguments, queueTypeOf(queue.definition.arguments), subject);
+    if (priority !== 0 && queue.isQuorum && queue.hasSingleConsumer)
+      throw unsupported("x-priority on a quorum queue with x-single-active-consumer");
+    const exclusive = method.exclusive && !queue.isQuorum; // RabbitMQ ignores the flag on a quorum queue.
+    if ((exclusive && queue.hasSingleConsumer) || [...queue.consumers].some((other) => exclusive || other.isExclusive))
       throw new AmqpError("ACCESS_REFUSED", `${subject} in exclusive use`);
     const credit = { open: 0, limit: this.#prefetch || Infinity };
     const consumer: Consumer = {
       queue,
       isExclusive: exclusive,
+      priority,
       isNotified: connection.acceptsCancel,
       hasRoom: () => !connection.isFull && credit.open < credit.limit,
       deliver: (entry) => this.#deliver("basic.deliver", { consumerTag, noAck }, { queue, entry, credit }),
@@ -74,6 +81,11 @@ export class Deliveries {
 
   get({ queue: name, noAck }: Method): void {
     const queue = queueOf(this.#channel, name);
+    if (queue.isQuorum && queue.hasSingleConsumer) {
+      const subject = queue.vhost.subject("queue", queue.name);
+      const reason = 'basic.get operations are not supported by <<"quorum">> queues with single active consumer';
+      throw new AmqpError("RESOURCE_LOCKED", `cannot obtain access to locked ${subject}. ${reason}`);
+    }
     const entry = queue.take();
     queue.touch();
     if (entry === undefined) this.#channel.send("basic.get-empty");
@@ -89,7 +101,7 @@ export class Deliveries {
     }
     const tags = multiple ? [...this.#open.keys()].filter((tag) => isAll || tag <= deliveryTag) : [deliveryTag];
     for (const { queue, entry } of tags.map((tag) => this.#end(tag)))
-      if (requeue) queue.requeue(entry);
+      if (requeue) queue.requeue(entry, true);
       else queue.settle(entry, name === "basic.ack" ? undefined : "rejected");
     this.wake();
   }
@@ -115,10 +127,12 @@ export class Deliveries {
 
   #deliver(name: "basic.deliver" | "basic.get-ok", values: Arguments, delivery: Omit<Delivery, "timeout">): void {
     const { queue, entry, credit } = delivery;
-    const { message, redelivered } = entry;
+    const { message, redelivered, returns } = entry;
     const { exchange, routingKey } = message;
     const deliveryTag = ++this.#lastTag;
-    this.#channel.send(name, { ...values, deliveryTag, redelivered, exchange, routingKey }, message);
+    const headers = returns && withFields(message.properties.headers, [["x-delivery-count", longField(returns)]]);
+    const content = headers ? { ...message, properties: { ...message.properties, headers } } : message;
+    this.#channel.send(name, { ...values, deliveryTag, redelivered, exchange, routingKey }, content);
     if (values.noAck) {
       queue.settle(entry);
       return;

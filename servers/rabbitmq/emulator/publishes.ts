@@ -1,7 +1,9 @@
 /** The publishing side of a channel: it assembles each message from its frames, routes it, and confirms it. */
+import { hostHas } from "../../../runtime/guests/host-behaviour.ts";
 import { fieldIn } from "../fields.ts";
 import { FRAME, type Frame } from "../frames.ts";
 import { decodeHeader, type Method, type Properties } from "../methods.ts";
+import { EXPIRY_MS_MAX } from "./arguments.ts";
 import type { Channel } from "./channel.ts";
 import { REPLY_TO } from "./declarations.ts";
 import { AmqpError, failed, unsupported } from "./errors.ts";
@@ -106,10 +108,14 @@ export class Publishes {
     const queues = vhost.queuesFor(message);
     if (mandatory && queues.length === 0)
       this.#channel.send("basic.return", { code: 312, text: "NO_ROUTE", exchange, routingKey }, message);
-    for (const queue of queues) queue.publish(message);
+    const isRejected = queues.map((queue) => queue.publish(message, this)).includes(false);
     if (this.#lastTag === null) return;
     const { broker } = vhost;
     const tag = ++this.#lastTag;
+    if (isRejected) {
+      this.#channel.send("basic.nack", { deliveryTag: tag, multiple: this.#unconfirmed.size === 0, requeue: true });
+      return;
+    }
     const due = queues.some((queue) => queue.keeps(message)) ? this.#due.stored : this.#due.others;
     this.#unconfirmed.add(tag);
     if (!broker.faults.fires("rabbitmq-late-confirms")) due.push(tag);
@@ -144,6 +150,8 @@ export class Publishes {
       const reason = rest ? `{leftover_string,"${rest}"}` : `{value_negative,${digits}}`;
       throw failed(`invalid expiration '${expiration}': ${digits === undefined ? "no_integer" : reason}`);
     }
+    if (Number(expiration) > EXPIRY_MS_MAX && hostHas("correctsBrokers"))
+      throw failed(`invalid expiration '${expiration}': {value_too_large,${BigInt(expiration!)}}`);
     if (fieldIn(headers, "CC") || fieldIn(headers, "BCC")) throw unsupported("the headers CC and BCC");
     if (replyTo !== REPLY_TO) return given;
     if (replyQueue === null) throw failed("fast reply consumer does not exist");

@@ -1,8 +1,10 @@
-/** A classic RabbitMQ queue: the order and expiry of its messages, and round-robin delivery to its consumers. */
+/** A classic or quorum queue: the order and expiry of its messages, and their delivery to its consumers. */
 import type { Timer } from "../../../sim/host.ts";
+import { inAnyOrder } from "../../kit/strictness.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
-import type { QueueDefinition } from "./arguments.ts";
+import { type QueueDefinition, queueTypeOf } from "./arguments.ts";
 import { deadLetterOrDrop, type Reason } from "./dead-letters.ts";
+import { Limits } from "./limits.ts";
 import type { Message } from "./routing.ts";
 import type { Vhost } from "./vhost.ts";
 
@@ -17,11 +19,16 @@ export type Entry = {
    */
   readonly expiresMs: number | null;
   readonly redelivered: boolean;
+  /** How often the message has returned to its quorum queue. Absent if it never has. */
+  readonly returns?: number;
+  /** True if the message has returned to the front of its quorum queue. */
+  readonly isAhead?: boolean;
 };
 
 export type Consumer = {
   readonly queue: Queue;
   readonly isExclusive: boolean;
+  readonly priority: number;
   readonly hasRoom: () => boolean;
   readonly deliver: (entry: Entry) => void;
   /** Cancels the consumer on the broker's initiative. */
@@ -29,6 +36,11 @@ export type Consumer = {
   /** True if the consumer's client has announced support for cancellation notifications (`consumer_cancel_notify`). */
   readonly isNotified: boolean;
 };
+
+/** How often a message may return to a quorum queue without `x-delivery-limit`. */
+const DELIVERY_LIMIT = 20;
+/** In a quorum queue, the priorities above this one are high, and all others are normal. */
+const NORMAL_PRIORITY_MAX = 4;
 
 export class Queue {
   readonly vhost: Vhost;
@@ -41,6 +53,13 @@ export class Queue {
   readonly unacknowledged: Set<Entry> = new Set();
   /** The queue's consumers, in round-robin order. */
   readonly consumers: Set<Consumer> = new Set();
+  readonly isQuorum: boolean;
+  readonly hasSingleConsumer: boolean;
+  readonly limits: Limits;
+  /** With `x-single-active-consumer`: the consumer that gets all messages. */
+  #active: Consumer | undefined;
+  /** The number of messages that a quorum queue has handed out for the first time. */
+  #taken = 0;
   #lastId = 0;
   #usedMs = 0;
   #alarm: { readonly atMs: number; readonly timer: Timer } | null = null;
@@ -50,6 +69,9 @@ export class Queue {
     this.name = definition.queue;
     this.definition = definition;
     this.owner = owner;
+    this.isQuorum = queueTypeOf(definition.arguments) === "quorum";
+    this.hasSingleConsumer = (fieldIn(definition.arguments, "x-single-active-consumer")?.value ?? "\0") !== "\0";
+    this.limits = new Limits(this);
     this.touch();
   }
 
@@ -62,9 +84,9 @@ export class Queue {
     return textOf(fieldIn(this.definition.arguments, name));
   }
 
-  /** True if the message would survive a restart in this queue: the queue is durable, and the message persistent. */
+  /** True if the message would survive a restart in this queue. A quorum queue also keeps transient messages. */
   keeps({ properties }: Message): boolean {
-    return this.definition.durable && properties.deliveryMode === 2;
+    return this.isQuorum || (this.definition.durable && properties.deliveryMode === 2);
   }
 
   /** Marks the queue as used, which restarts its `x-expires` period, and schedules it to run. */
@@ -73,7 +95,13 @@ export class Queue {
     this.vhost.broker.wake(this);
   }
 
-  publish(message: Message): void {
+  /** Returns false if the queue is full, and rejects the message. `publisher` is its channel, if it has one. */
+  publish(message: Message, publisher?: object): boolean {
+    if (this.limits.rejects(message, publisher)) {
+      if (this.limits.overflow === "reject-publish-dlx") deadLetterOrDrop(message, this, "maxlen");
+      else this.vhost.broker.log(`rejects a message for ${this.name} (maxlen)`, message.body);
+      return false;
+    }
     const ttlMs = Math.min(
       this.integer("x-message-ttl") ?? Infinity,
       Number(message.properties.expiration ?? Infinity),
@@ -84,13 +112,15 @@ export class Queue {
       expiresMs: ttlMs === Infinity ? null : this.vhost.broker.nowMs() + ttlMs,
       redelivered: false,
     });
+    return true;
   }
 
-  /** Inserts a message in order of id, so that a requeued message regains its original position. */
+  /** Inserts a message by rank and then by id, so a requeued message of a classic queue regains its position. */
   add(entry: Entry): void {
     this.#lastId = Math.max(this.#lastId, entry.id);
-    this.vhost.hold(entry, { in: this.name, entry }, this.keeps(entry.message));
-    this.ready.splice(this.ready.findLastIndex(({ id }) => id < entry.id) + 1, 0, entry);
+    this.vhost.hold(entry, { in: this.name, entry }, this.keeps(entry.message), this.isQuorum);
+    const precedes = (other: Entry): boolean => (this.#rankOf(other) - this.#rankOf(entry) || entry.id - other.id) > 0;
+    this.ready.splice(this.ready.findLastIndex(precedes) + 1, 0, entry);
     this.vhost.broker.wake(this);
   }
 
@@ -100,7 +130,7 @@ export class Queue {
    */
   take(): Entry | undefined {
     this.#expire(this.vhost.broker.nowMs() - 1);
-    const entry = this.ready.shift();
+    const entry = this.#shift();
     this.#expire(this.vhost.broker.nowMs() - 1);
     if (entry !== undefined) this.unacknowledged.add(entry);
     return entry;
@@ -111,25 +141,37 @@ export class Queue {
     if (this.unacknowledged.delete(entry)) this.#discard(entry, reason);
   }
 
-  requeue(entry: Entry): void {
+  /** `isNack` is true if the client has asked for this, and false if its channel has closed. */
+  requeue(entry: Entry, isNack = false): void {
     if (!this.unacknowledged.delete(entry)) return;
-    this.#discard(entry);
-    this.add({ ...entry, redelivered: true });
+    const returns = (entry.returns ?? 0) + 1;
+    const limit = this.integer("x-delivery-limit") ?? DELIVERY_LIMIT;
+    const isSpent = this.isQuorum && limit >= 0 && returns > limit;
+    this.#discard(entry, isSpent ? "delivery_limit" : undefined);
+    // Without a limit, a quorum queue puts a rejected message at its back.
+    const place = this.isQuorum && { id: this.#lastId + 1, returns, isAhead: limit >= 0 || !isNack };
+    if (!isSpent) this.add({ ...entry, redelivered: true, ...place });
+    if (!this.isQuorum) this.#trim();
   }
 
   /** Removes all messages that await delivery, and returns their number. */
   purge(): number {
     for (const entry of this.ready) this.#discard(entry);
+    if (this.isQuorum) this.vhost.broker.wake(this);
     return this.ready.splice(0).length;
   }
 
   addConsumer(consumer: Consumer): void {
     this.consumers.add(consumer);
+    if (this.hasSingleConsumer) this.#active ??= consumer;
     this.touch();
   }
 
   removeConsumer(consumer: Consumer): void {
     if (!this.consumers.delete(consumer)) return;
+    // A quorum queue activates the consumer that has waited longest. A classic queue promises no order.
+    if (consumer === this.#active)
+      [this.#active] = this.isQuorum ? this.consumers : inAnyOrder(this.vhost.broker.host.random, [...this.consumers]);
     this.touch();
     if (this.definition.autoDelete && this.consumers.size === 0) this.vhost.deleteQueue(this);
   }
@@ -149,14 +191,36 @@ export class Queue {
       this.consumers.add(consumer);
       consumer.deliver(entry);
     }
+    this.#trim();
     this.#expire(nowMs);
+    this.limits.update();
     const unusedMs = this.consumers.size > 0 ? Infinity : this.#usedMs + (this.integer("x-expires") ?? Infinity);
     if (unusedMs <= nowMs) this.vhost.deleteQueue(this);
     else this.#setAlarm(Math.min(unusedMs, this.ready[0]?.expiresMs ?? Infinity));
   }
 
   #nextConsumer(): Consumer | undefined {
-    return [...this.consumers].find(({ hasRoom }) => hasRoom());
+    const candidates = this.#active ? [this.#active] : [...this.consumers].sort((x, y) => y.priority - x.priority);
+    return candidates.find(({ hasRoom }) => hasRoom());
+  }
+
+  /** Returns a message's rank. Higher ranks are delivered first. In a quorum queue, returned messages lead. */
+  #rankOf({ message: { properties }, returns, isAhead }: Entry): number {
+    const { priority = 0 } = properties;
+    if (this.isQuorum) return isAhead ? 2 : Number(!returns && priority > NORMAL_PRIORITY_MAX);
+    return priority && Math.min(priority, this.integer("x-max-priority") ?? 0);
+  }
+
+  /** Removes the next ready message. In a quorum queue, every third turn goes to the oldest, whatever its priority. */
+  #shift(): Entry | undefined {
+    const [first] = this.ready;
+    if (!this.isQuorum || first === undefined || first.isAhead || ++this.#taken % 3 > 0) return this.ready.shift();
+    const older = this.ready.findIndex(({ id }) => id < first.id);
+    return this.ready.splice(Math.max(0, older), 1)[0];
+  }
+
+  #trim(): void {
+    while (this.limits.mustDropHead) this.#discard(this.#shift()!, "maxlen");
   }
 
   #setAlarm(atMs: number): void {

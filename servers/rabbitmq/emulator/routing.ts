@@ -14,6 +14,8 @@ export type ExchangeDefinition = {
   readonly durable: boolean;
   readonly autoDelete: boolean;
   readonly internal: boolean;
+  /** The argument `alternate-exchange`, which gets the messages that match no binding. */
+  readonly alternate?: Field;
 };
 
 export type Binding = {

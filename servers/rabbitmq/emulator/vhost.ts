@@ -1,4 +1,6 @@
 /** A virtual host: its exchanges, queues and bindings. */
+import { inAnyOrder } from "../../kit/strictness.ts";
+import { textOf } from "../fields.ts";
 import type { QueueDefinition } from "./arguments.ts";
 import type { Broker } from "./broker.ts";
 import { AmqpError } from "./errors.ts";
@@ -67,10 +69,11 @@ export class Vhost {
 
   /**
    * Registers an object in the broker's storage. If it is durable, `item` is persisted and passed to `restore` after a
-   * restart.
+   * restart. `needsSync` is false if RabbitMQ writes the item without a sync.
    */
-  hold(object: object, item: Item, isDurable: boolean): void {
-    this.broker.storage.add(object, JSON.stringify(item).length, isDurable ? { ...item, vhost: this.name } : null);
+  hold(object: object, item: Item, isDurable: boolean, needsSync = true): void {
+    const value = isDurable ? { ...item, vhost: this.name } : null;
+    this.broker.storage.add(object, JSON.stringify(item).length, value, needsSync);
   }
 
   /**
@@ -143,11 +146,15 @@ export class Vhost {
 
   /** Returns the queues to which a message is routed. Throws AmqpError if its copies would exceed the memory limit. */
   queuesFor(message: Message): Queue[] {
-    const exchange = this.exchanges.get(message.exchange);
-    if (exchange === undefined) return [];
-    const queues = [...route(exchange, message)].flatMap((name) => this.queues.get(name) ?? []);
+    const queues: Queue[] = [];
+    const exchanges = new Set([this.exchanges.get(message.exchange)]);
+    for (const exchange of exchanges) {
+      if (exchange === undefined) break;
+      queues.push(...[...route(exchange, message)].flatMap((name) => this.queues.get(name) ?? []));
+      if (queues.length === 0 && exchange.alternate) exchanges.add(this.exchanges.get(textOf(exchange.alternate)!));
+    }
     this.broker.storage.requireRoom(queues.length * JSON.stringify(message).length, "message");
-    return queues;
+    return inAnyOrder(this.broker.host.random, queues);
   }
 }
 

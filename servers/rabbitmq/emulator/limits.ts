@@ -1,0 +1,54 @@
+/** The length limits of a queue (`x-max-length`, `x-max-length-bytes`), and what `x-overflow` does beyond them. */
+import type { Queue } from "./queue.ts";
+import type { Message } from "./routing.ts";
+
+/** A full quorum queue accepts its publishers again once it has shrunk to this share of its limits. */
+const RESUME_SHARE = 0.8;
+
+export class Limits {
+  readonly overflow: string;
+  readonly #queue: Queue;
+  /** The channels that have published to a quorum queue. */
+  readonly #publishers: Set<object> = new Set();
+  /** The publishers that a quorum queue has told to stop. */
+  readonly #blocked: Set<object> = new Set();
+
+  constructor(queue: Queue) {
+    const overflow = queue.text("x-overflow") ?? "drop-head";
+    this.overflow = queue.isQuorum && overflow === "reject-publish-dlx" ? "drop-head" : overflow;
+    this.#queue = queue;
+  }
+
+  get mustDropHead(): boolean {
+    return this.overflow === "drop-head" && this.#exceeds(1);
+  }
+
+  /**
+   * True if the queue rejects this message. `publisher` is its channel, or undefined for a dead letter. A quorum queue
+   * tells its publishers to stop only once it is over a limit, so it accepts one message too many.
+   */
+  rejects(message: Message, publisher?: object): boolean {
+    if (this.overflow === "drop-head") return false;
+    if (!this.#queue.isQuorum) return this.#exceeds(1, message);
+    if (publisher === undefined) return false;
+    this.#publishers.add(publisher);
+    this.update();
+    return this.#blocked.has(publisher);
+  }
+
+  /** Call this after the queue's length has changed. */
+  update(): void {
+    if (this.#exceeds(1)) for (const publisher of this.#publishers) this.#blocked.add(publisher);
+    else if (!this.#exceeds(RESUME_SHARE)) this.#blocked.clear();
+  }
+
+  /** True if the ready messages, with `added`, exceed this share of a limit. Unacknowledged ones do not count. */
+  #exceeds(share: number, added?: Message): boolean {
+    const { ready } = this.#queue;
+    const limit = (name: string): number => share * (this.#queue.integer(name) ?? Infinity);
+    if (ready.length + (added ? 1 : 0) > limit("x-max-length")) return true;
+    const bytesMax = limit("x-max-length-bytes");
+    if (bytesMax === Infinity) return false;
+    return ready.reduce((sum, { message }) => sum + message.body.length, added?.body.length ?? 0) > bytesMax;
+  }
+}
