@@ -66,5 +66,6 @@ test("some code asks for each behaviour, and the manual lists each setting", () 
 
 test("only the record of editions reads a definition's edition", () => {
   const reading = OTHERS.filter(([, text]) => /\.edition\b|[{,] edition(,| }| =)/.test(text));
-  expect(reading.map(([file]) => file)).toEqual(["workloads/editions.ts"]);
+  // An application is no workload. It takes one edition, which sets only `hasStrictServers`.
+  expect(reading.map(([file]) => file)).toEqual(["services/application.ts", "workloads/editions.ts"]);
 });
