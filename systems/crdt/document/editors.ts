@@ -70,16 +70,20 @@ export type CounterEditor = { add(amount: number): void; read(): number };
 export type ValueEditor<T, Unset = undefined> = { set(value: T): void; read(): T | Unset };
 /** Edits a set. */
 export type SetEditor<T> = { add(value: T): void; delete(value: T): void; has(value: T): boolean; read(): T[] };
-/** Edits a map. `at` returns the editor of a key's value, whose first write creates the key. */
+/** Edits a map, whose values have the editor `E`. */
 export type MapEditor<K, E> = {
+  /** Returns the editor of a key's value, whose first write creates the key. */
   at(key: K): E;
+  /** Deletes the key with the writes that this document has seen. Concurrent writes keep the key. */
   delete(key: K): void;
   /**
    * Like `delete`, but no user can undo it, and the value also leaves the log of recent updates. It accepts a deleted
    * key. Throws TypeError unless the document has format 2.
    */
   erase(key: K): void;
+  /** Whether the key is present. */
   has(key: K): boolean;
+  /** Returns the value of each key. */
   read(): Entries<E>;
 };
 /** Edits a table, whose values have the editor `E`. The editor of a deleted value refuses edits. */

@@ -16,8 +16,11 @@ import { assertWhole, CrdtError, type Violation, violation } from "../violation.
 import { codecName, demandActor, validateCount } from "../arguments.ts";
 
 export type LwwOp<T> = {
+  /** The time of the write in microseconds. */
   readonly timeUs: number;
+  /** The writer, whose name breaks ties between equal times. */
   readonly actor: Actor;
+  /** The written value. */
   readonly value: T;
   /** True if a document's undo has taken back the register's first write. `value` is then undefined. */
   readonly isUnset?: true;

@@ -34,8 +34,11 @@ export type MvEntry<T> = {
  */
 export type MvStore<T> = { readonly entries: MvEntry<T>[]; readonly deferred: Clock };
 export type MvOp<T> = {
+  /** The id of the write. */
   readonly dot: Dot;
+  /** The earlier writes that this one replaces. */
   readonly supersedes: Clock;
+  /** The written value, or the amount that is added to a counter. */
   readonly value: T;
   /** Present only if a document's undo made the write. Such a write loses to concurrent ordinary writes. */
   readonly fallback?: string;
