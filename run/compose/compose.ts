@@ -245,10 +245,7 @@ function composeMachines(parts: readonly Part[], refuse: Refuse): Scenario["mach
   return (context) => {
     const layouts = parts.map((part) => layoutOf(part.scenario, part.context(context))).filter((it) => it !== null);
     const listed = layouts.filter((layout) => Object.keys(layout).length > 0);
-    if (
-      listed.length > 1 ||
-      Object.values(listed[0] ?? {}).some((hosts) => hosts.some((it) => !context.nodes.includes(it)))
-    )
+    if (listed.length > 1 || Object.values(listed[0] ?? {}).some((hosts) => hosts.some((it) => /^c\d+$/.test(it))))
       refuse("the parts list their clients in machines, or several list machines. Define machines in the composition.");
     return listed[0] ?? layouts[0] ?? null;
   };

@@ -1,7 +1,9 @@
 /** Whole runs of workloads whose participants share one machine. */
 import { expect, test } from "vitest";
 import { SILENT_WATCH } from "../../runtime/guest-bridge/file-order.ts";
+import { guest } from "../../runtime/guests/guest.ts";
 import { keyValue, workload } from "../../workloads/index.ts";
+import { compose } from "../compose/compose.ts";
 import { execute, run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 
@@ -64,6 +66,34 @@ test.each(["spin", "spin-until"])("a correct program that waits with %s is unkno
   expect(results.map(problemsOf).join()).toMatch(
     /blocking-wait: n\d waits in a synchronous loop for \/tmp\/lock, which n\d/,
   );
+});
+
+test("a loop that waits for the exit of another process is unknown", async () => {
+  expect(problemsOf(await run(probe("awaitExit", { limits: LIMITS }), { seed: "1" }))).toMatch(
+    /^blocking-wait: n1 waits in a synchronous loop for the process 1002 \(n2\)/,
+  );
+});
+
+test("a scenario lists its machines, and so does a part of a composition", async () => {
+  const node = () => guest(new URL("fixtures/neighbours.cjs", import.meta.url));
+  const part = scenario({
+    name: "neighbours",
+    title: "processes list their neighbours",
+    settings: { nodes: { kind: "choice", of: [3], about: "three nodes" } },
+    machines: { m1: ["n1", "n3", "n4"] },
+    node,
+    client: () => ({ invoke: async () => ({ type: "ok" }) }),
+    operations: () => [{ process: 0, afterUs: 1_000_000, f: "wait", value: null }],
+    faults: { kinds: [] },
+    checks: [],
+    watch: () => ({}),
+  });
+  const idle = { ...part, name: "idle", machines: undefined, node: () => () => {} };
+  for (const tested of [part, compose({ name: "both", title: "two parts", parts: { part, idle } })]) {
+    const { prints, result } = await execute(tested, { seed: "1" }, {});
+    expect(problemsOf(result)).toMatch(/^something-judged/);
+    expect(prints.map(({ text }) => text).sort()).toEqual(["m1: n1,n3", "m1: n1,n3", "n2: n2"]);
+  }
 });
 
 test("a loop that waits for no other process still fails", async () => {

@@ -97,6 +97,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     kill: (pid: number, signal: NodeJS.Signals | number = "SIGTERM") => {
       const isOwn = Number(pid) === guest.pid || Number(pid) === 0;
       if (self !== undefined && (!isOwn || self.threadId > 0 || signal === "SIGSTOP")) {
+        countStep(STEPS.call);
         const name = signal === 0 ? 0 : signalOf(boot, signal).name;
         if (!self.kill(isOwn ? self.pid : Number(pid), name)) throw boot.systemError("ESRCH", "kill");
       } else if (!isOwn) throw boot.systemError("ESRCH", "kill");
