@@ -202,3 +202,30 @@ test("standalone types refuse the operations of format 2", () => {
   const bytes = crdt.encodeOp(table, { kind: "presence", key: "k", generation: 1, op: null as never });
   expect(() => crdt.decodeOp(table, bytes)).toThrow(crdt.DecodeError);
 });
+
+test.each(["a movable list", "a table"])("the keys and members inside what %s has erased leave too", (name) => {
+  const inner = crdtRecord({
+    table: crdtTable(textCodec, fugueText),
+    map: crdtMap(textCodec, register.store),
+    set: crdt.orSet(textCodec),
+  });
+  const { create, at } = CONTAINERS.find((each) => each.name === name)!;
+  const box = name === "a table" ? crdtTable(textCodec, inner) : movableList(inner);
+  for (const logBytesMax of [0, 65_536]) {
+    let key = "";
+    const write = (editor, word: string) => {
+      const { table, map, set } = at(editor, key);
+      return [table.add(word).push("x"), map.at(word).set("x"), set.add(word)];
+    };
+    const fill = (all) => [(key = create(all.box)), write(all.box, "first secret")];
+    const [a, b] = pair({ box }, fill, { format: 2, logBytesMax });
+    const early = new CrdtDocument(crdtRecord({ box }), { format: 2 }).version();
+    write(b.fields.box, "late secret");
+    a.fields.box.erase(key);
+    const [erasure, late] = [a.changesSince(b.version()), b.changesSince(a.version())];
+    a.receive(late);
+    b.receive(erasure);
+    const sent = [a, b].flatMap((document) => [document.save(), document.changesSince(early)]);
+    expect(sent.map((bytes) => holds(bytes, "secret"))).toEqual([false, false, false, false]);
+  }
+});
