@@ -35,3 +35,18 @@ test("the encodings of tables and movable lists are the released ones", () => {
   expect(CrdtDocument.load(type, document.save()).read()).toEqual({ columns: { todo: [2] } });
   expect(Buffer.from(document.save()).toString("hex")).toMatchSnapshot();
 });
+
+test("the encodings of a CRDT document in format 2 are the released ones", () => {
+  const type = crdtRecord({ columns: crdtTable(textCodec, movableList(pnCounter)), list: fugueList(jsonValueCodec) });
+  const [a, b] = [1, 2].map((n) => new CrdtDocument(type, { format: 2, logBytesMax: 0, random: { uint32: () => n } }));
+  const encoded = [];
+  b.subscribe(({ changes, isLocal }) => isLocal && encoded.push(changes));
+  a.fields.list.push([1, 2]);
+  b.receive(a.save());
+  b.update(({ columns }) => [columns.add("todo").push(), columns.get("todo").push()]);
+  b.update(({ list }) => [list.delete(0), list.push([3])]);
+  encoded.push(b.changesSince(a.version()), b.save());
+  for (const bytes of encoded) a.receive(bytes);
+  expect(a.read()).toEqual({ columns: { todo: [0, 0] }, list: [2, 3] });
+  expect([b.version(), ...encoded].map((bytes) => Buffer.from(bytes).toString("hex")).join("\n")).toMatchSnapshot();
+});

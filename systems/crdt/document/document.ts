@@ -38,8 +38,9 @@ import { States, type Watcher } from "./states.ts";
 
 export type DocumentOptions = {
   /**
-   * The format of the bytes that the document writes. Releases up to 0.10.0 read only format 1. A document that has
-   * received format 2 writes it from then on, whatever this option says. Default: 1.
+   * The format of the bytes that the document writes. In format 2, different versions of a record work together,
+   * and a peer receives only what it lacks. Releases up to 0.10.0 read only format 1. A document that has received
+   * format 2 writes it from then on, whatever this option says. Default: 1.
    */
   readonly format?: 1 | 2;
   /**
@@ -110,7 +111,7 @@ const ASYNC_UPDATE = "An update cannot be an async function or return a promise.
  * import { CrdtDocument, crdtRecord, fugueText } from "seedbed/crdt";
  *
  * const note = crdtRecord({ title: fugueText });
- * const laptop = new CrdtDocument(note);
+ * const laptop = new CrdtDocument(note, { format: 2 });
  * laptop.fields.title.push("Shopping");
  * const phone = CrdtDocument.load(note, laptop.save());
  *
@@ -140,7 +141,7 @@ export class CrdtDocument<F extends RecordFields> {
   /**
    * Creates an empty document.
    *
-   * @throws {TypeError} If `type` is not a `crdtRecord`, a field's type has no editor, or an option is unknown.
+   * @throws {TypeError} If `type` is not a `crdtRecord`, a field's type has no editor, or an option is invalid.
    * @throws {CrdtError} With the code "out-of-range" if `logBytesMax` is not an integer from 0.
    */
   constructor(type: RecordType<F>, options: DocumentOptions = {}) {

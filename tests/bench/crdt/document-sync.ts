@@ -12,8 +12,6 @@ import { documentCases, seedbedCaseDocument, wordOf, yjsCaseDocument } from "./d
 
 const LIBRARIES = [seedbedCaseDocument, yjsCaseDocument];
 const ROUNDS = 3;
-/** A load takes a few milliseconds, so one garbage collection can double it. */
-const LOADS = 5;
 const ITEMS = 5_000;
 
 /** Prints the figures. */
@@ -94,12 +92,10 @@ async function measure(create: CreateCaseDocument, writers: Writers) {
   const saved = reader.save();
   let length = 0;
   const load = await secondsOf(() => {
-    for (let i = 0; i < LOADS; i++) {
-      const loaded = create();
-      loaded.receive([saved]);
-      const { text, list } = loaded.read();
-      length = text.length + list.length;
-    }
+    const loaded = create();
+    loaded.receive([saved]);
+    const { text, list } = loaded.read();
+    length = text.length + list.length;
   });
   return { edit, load, saved: saved.length, length };
 }
