@@ -33,6 +33,8 @@ export const jsonValueCodec: JsonValueCodec = {
   write: (writer: ByteWriter, value: JsonValue) => writer.text(canonical(value, [])),
   read: (reader: ByteReader) => {
     const text = reader.text("a JSON value");
+    const number = text.charCodeAt(0) <= 57 ? Number(text) : NaN; // A number begins with a digit or a minus sign.
+    if (Number.isFinite(number) && String(number) === text) return number;
     try {
       const value: JsonValue = JSON.parse(text);
       // Check that the text is canonical. `JSON.stringify` is much faster than `canonical`, but is usable only if the

@@ -36,6 +36,8 @@ export class Clock {
   // Invariant: strictly ascending by actor, and no counter is zero. Dot objects are immutable, so clocks and stores can
   // share them.
   #dots: Dot[] = NO_DOTS;
+  /** The index of the last lookup. Actors are often looked up or added in ascending order, which then needs no search. */
+  #cursor = 0;
 
   /** Returns the smallest clock that contains these dots. */
   static of(dots: Iterable<Dot>): Clock {
@@ -244,11 +246,17 @@ export class Clock {
     const dots = this.#dots;
     let low = 0;
     let high = dots.length;
+    if (high > SCANNED_MAX) {
+      if (dots[this.#cursor]?.actor === actor) return this.#cursor;
+      if (dots[this.#cursor + 1]?.actor === actor) return ++this.#cursor;
+      if (compareText(dots[high - 1]!.actor, actor) < 0) return high;
+    }
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (compareText(dots[middle]!.actor, actor) < 0) low = middle + 1;
       else high = middle;
     }
+    this.#cursor = low;
     return low;
   }
 }

@@ -12,13 +12,13 @@ import type { OriginList } from "../lists/origin-list.ts";
 import type { OriginOp } from "../lists/origin-run.ts";
 import { gCounterIncrement, gCounterValue, type PnCounter, pnCounterAdd, pnCounterValue } from "../types/counters.ts";
 import type { LwwRegister, LwwRegisterType } from "../types/lww-register.ts";
-import type { MvStore } from "../types/mv-store.ts";
+import { effectiveEntries, type MvStore } from "../types/mv-store.ts";
 import { crdtMap, type MapStore, type MapType } from "../types/or-map.ts";
 import { type OrSetStore, type OrSetType, orSet } from "../types/or-set.ts";
 import { isRecord, type RecordState } from "../types/record.ts";
 import { counter, disableWinsFlag, enableWinsFlag, mvRegister, putOver } from "../types/registers.ts";
 import type { TableType } from "../types/table.ts";
-import type { ValueCodec } from "../value-codec.ts";
+import { compareKeys, copyOut, type ValueCodec, type ValueKey } from "../value-codec.ts";
 import { isContainer } from "./container.ts";
 
 export type Content = string | readonly unknown[];
@@ -196,9 +196,20 @@ function storeShape({ name, signature: [tag], codec, nested }: DotStore<unknown,
   return {
     kind: "register",
     name,
-    read: (store: MvStore<boolean>) => flag?.isEnabled(store) ?? valuesOf(store).at(-1),
+    read: (store: MvStore<boolean>) => flag?.isEnabled(store) ?? greatestOf(codec, store),
     readAll: valuesOf,
     write: (writer, value) => putOver(writer.get<MvStore<unknown>>(), writer.seen(), writer.actor, value),
     isEqual: (a, b) => a === b || (a !== undefined && b !== undefined && codec.keyOf(a) === codec.keyOf(b)),
   };
+}
+
+/** Returns the last of a register's concurrent values in the order of their keys, without sorting them. */
+function greatestOf(codec: ValueCodec<unknown>, store: MvStore<unknown>): unknown {
+  const entries = effectiveEntries(store);
+  let [greatest, greatestKey]: [unknown, ValueKey | null] = [entries[0]?.value, null];
+  for (const { value } of entries.length > 1 ? entries : []) {
+    const key = codec.keyOf(value);
+    if (greatestKey === null || compareKeys(key, greatestKey) >= 0) [greatest, greatestKey] = [value, key];
+  }
+  return copyOut(codec, greatest);
 }

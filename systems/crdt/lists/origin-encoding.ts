@@ -14,6 +14,9 @@
  *     bit 6     stamp minus counter is the same as in the previous run
  *
  * A counter is written as its distance from the end of the actor's previous run in the document.
+ *
+ * A page decodes few lists, so the time that V8 takes to compile these functions matters. Each loop over the runs is
+ * therefore in a small function of its own.
  */
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
@@ -35,6 +38,7 @@ const RIGHT_OWN = 2;
 const SAME_ACTOR = 16;
 const LENGTH_ONE = 32;
 const SAME_SHIFT = 64;
+const NONE: readonly number[] = [];
 
 /** A run as it is encoded, without its content. Actors are indexes into the encoding's sorted table of actors. */
 type FlatRun = {
@@ -50,31 +54,41 @@ type FlatRun = {
 
 export function writeOriginList<C>(writer: ByteWriter, list: OriginList<C>): void {
   const names = list.actors();
-  const runs = joined(list.runs(), list.rule);
+  const runs = joined([...list.runs()], list.rule);
   const waiting = joined(
     list.pending().toSorted((a, b) => compareText(names[a.actor]!, names[b.actor]!) || a.counter - b.counter),
     list.rule,
   );
-  const used = new Set<number>();
-  for (const run of [...runs, ...waiting])
-    for (const actor of [run.actor, run.leftActor, run.rightActor]) used.add(actor);
-  const order = [...used].filter((actor) => actor >= 0).sort((a, b) => compareText(names[a]!, names[b]!));
-  const numbers = new Map(order.map((actor, i) => [actor, i]));
+  const all = runs.concat(waiting);
+  const order = [...actorsOf(all)].sort((a, b) => compareText(names[a]!, names[b]!));
   if (list.copies !== null) writeCopies(writer, list.copies.toArray());
   writer.uint(order.length);
   for (const actor of order) writer.name(names[actor]!);
   // Renumber the actors in place, which is safe because `joined` returns copies.
-  for (const run of [...runs, ...waiting]) {
-    run.actor = numbers.get(run.actor)!;
-    run.leftActor = numbers.get(run.leftActor) ?? -1;
-    run.rightActor = numbers.get(run.rightActor) ?? -1;
-  }
+  if (order.some((actor, i) => actor !== i)) renumber(all, new Map(order.map((actor, i) => [actor, i])));
   writeRuns(writer, runs, list.rule);
   list.deleted.write(writer);
   list.kind.write(writer, list.read());
   writer.uint(waiting.length);
   for (const run of waiting) writeWaiting(writer, run, list.rule);
   list.kind.write(writer, list.kind.join(liveContents(list, list.pending(), names)));
+}
+
+/** Returns the actors that the runs or their origins name. */
+function actorsOf(runs: readonly FlatRun[]): Set<number> {
+  const used = new Set<number>();
+  for (let i = 0; i < runs.length; i++) used.add(runs[i]!.actor).add(runs[i]!.leftActor).add(runs[i]!.rightActor);
+  used.delete(-1);
+  return used;
+}
+
+function renumber(runs: readonly FlatRun[], numbers: ReadonlyMap<number, number>): void {
+  for (let i = 0; i < runs.length; i++) {
+    const run = runs[i]!;
+    run.actor = numbers.get(run.actor)!;
+    run.leftActor = numbers.get(run.leftActor) ?? -1;
+    run.rightActor = numbers.get(run.rightActor) ?? -1;
+  }
 }
 
 /**
@@ -108,9 +122,10 @@ function liveParts(deleted: DotContext, actor: Actor, counter: number, length: n
 }
 
 /** Returns copies of the runs, in which adjacent runs that continue each other are merged into one. */
-function joined<C>(runs: Iterable<OriginRun<C>>, rule: OriginRule): FlatRun[] {
+function joined<C>(runs: readonly OriginRun<C>[], rule: OriginRule): FlatRun[] {
   const result: FlatRun[] = [];
-  for (const run of runs) {
+  for (let i = 0; i < runs.length; i++) {
+    const run = runs[i]!;
     const { actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp } = run;
     const last = result[result.length - 1];
     if (last !== undefined && continues(last, run, rule)) last.length += run.length;
@@ -121,11 +136,11 @@ function joined<C>(runs: Iterable<OriginRun<C>>, rule: OriginRule): FlatRun[] {
 
 function writeRuns(writer: ByteWriter, runs: readonly FlatRun[], rule: OriginRule): void {
   const ends: number[] = [];
-  const flags = flagsOf(runs, rule, runsByEnd(runs));
+  const previousOf = previousRuns(runs);
   writer.uint(runs.length);
   for (let i = 0; i < runs.length; i++) {
     const run = runs[i]!;
-    const flag = flags[i]!;
+    const flag = flagsOf(runs, i, rule, previousOf);
     writer.byte(flag);
     if ((flag & SAME_ACTOR) === 0) writer.uint(run.actor);
     writer.int(run.counter - (ends[run.actor] ?? 0) - 1);
@@ -137,30 +152,31 @@ function writeRuns(writer: ByteWriter, runs: readonly FlatRun[], rule: OriginRul
   }
 }
 
-/** Returns the canonical flag byte of each run. The encoder writes these flags, and the decoder rejects any others. */
-function flagsOf(runs: readonly FlatRun[], rule: OriginRule, byEnd: RunsByEnd): number[] {
-  let shift = 0;
-  return runs.map((run, i) => {
-    const before = runs[i - 1] ?? null;
-    const isShiftSame = rule === "fugue" || run.stamp - run.counter === shift;
-    shift = run.stamp - run.counter;
-    const origins = leftCode(run, before) | (rightCode(run, runs[i + 1] ?? null, byEnd) << 2);
-    const isActorSame = before?.actor === run.actor;
-    return (
-      origins | (isActorSame ? SAME_ACTOR : 0) | (run.length === 1 ? LENGTH_ONE : 0) | (isShiftSame ? SAME_SHIFT : 0)
-    );
-  });
+/** Returns the canonical flag byte of run `i`. The encoder writes these flags, and the decoder rejects any others. */
+function flagsOf(runs: readonly FlatRun[], i: number, rule: OriginRule, previousOf: PreviousRuns): number {
+  const run = runs[i]!;
+  const before = i > 0 ? runs[i - 1]! : null;
+  const isShiftSame = rule === "fugue" || run.stamp - run.counter === (before ? before.stamp - before.counter : 0);
+  const origins = leftCode(run, before) | (rightCode(run, i + 1 < runs.length ? runs[i + 1]! : null, previousOf) << 2);
+  const isActorSame = before !== null && before.actor === run.actor;
+  return origins | (isActorSame ? SAME_ACTOR : 0) | (run.length === 1 ? LENGTH_ONE : 0) | (isShiftSame ? SAME_SHIFT : 0);
 }
 
-type RunsByEnd = readonly (Map<number, FlatRun> | undefined)[];
+type PreviousRuns = (run: FlatRun) => FlatRun | undefined;
 
 /**
- * Indexes the runs by actor and last counter, so that the run that ends with an actor's previous element can be found,
- * and its right origin reused.
+ * Returns a function that finds the run that ends with the actor's element before a given run, so that its right origin
+ * can be reused. The function builds its index at the first call, because many lists need none.
  */
-function runsByEnd(runs: readonly FlatRun[]): RunsByEnd {
+function previousRuns(runs: readonly FlatRun[]): PreviousRuns {
+  let byEnd: ReturnType<typeof runsByEnd> | undefined;
+  return ({ actor, counter }) => (byEnd ??= runsByEnd(runs))[actor]?.get(counter - 1);
+}
+
+function runsByEnd(runs: readonly FlatRun[]): (Map<number, FlatRun> | undefined)[] {
   const byActor: (Map<number, FlatRun> | undefined)[] = [];
-  for (const run of runs) {
+  for (let i = 0; i < runs.length; i++) {
+    const run = runs[i]!;
     let ends = byActor[run.actor];
     if (ends === undefined) byActor[run.actor] = ends = new Map();
     ends.set(run.counter + run.length - 1, run);
@@ -175,10 +191,10 @@ function leftCode(run: FlatRun, before: FlatRun | null): number {
   return run.leftActor === run.actor && run.leftCounter === run.counter - 1 ? LEFT_OWN : EXPLICIT;
 }
 
-function rightCode(run: FlatRun, next: FlatRun | null, byEnd: RunsByEnd): number {
+function rightCode(run: FlatRun, next: FlatRun | null, previousOf: PreviousRuns): number {
   if (run.rightActor < 0) return RIGHT_END;
   if (next !== null && run.rightActor === next.actor && run.rightCounter === next.counter) return RIGHT_NEXT;
-  const own = byEnd[run.actor]?.get(run.counter - 1);
+  const own = previousOf(run);
   return own !== undefined && own.rightActor === run.rightActor && own.rightCounter === run.rightCounter
     ? RIGHT_OWN
     : EXPLICIT;
@@ -224,26 +240,38 @@ export function readOriginList<C>(reader: ByteReader, rule: OriginRule, kind: Co
  * to avoid allocating an array per part.
  */
 function loadRuns<C>(reader: ByteReader, list: OriginList<C>, runs: readonly FlatRun[], names: readonly Actor[]): void {
+  const deleted = list.deleted.isEmpty ? null : runs.map((run) => deletedIn(list, names[run.actor]!, run));
+  const content = list.kind.read(reader, countLive(runs, deleted));
+  for (let i = 0, at = 0; i < runs.length; i++) at = loadRun(list, runs[i]!, deleted?.[i] ?? NONE, content, at);
+}
+
+function deletedIn<C>(list: OriginList<C>, actor: Actor, { counter, length }: FlatRun): number[] {
+  return list.deleted.within(actor, counter, counter + length - 1);
+}
+
+function countLive(runs: readonly FlatRun[], deleted: readonly number[][] | null): number {
   let length = 0;
-  const deleted = runs.map((run) => {
-    const gone = list.deleted.within(names[run.actor]!, run.counter, run.counter + run.length - 1);
-    length += run.length;
-    for (let i = 0; i < gone.length; i += 2) length -= gone[i + 1]! - gone[i]! + 1;
-    return gone;
-  });
-  const content = list.kind.read(reader, length);
-  let at = 0;
   for (let i = 0; i < runs.length; i++) {
-    const run = runs[i]!;
-    const gone = deleted[i]!;
-    for (let j = 0, from = 0; from < run.length; j += 2) {
-      const low = j < gone.length ? gone[j]! - run.counter : run.length;
-      if (low > from) list.load(cut(run, from, low, list.kind.slice(content, at, at + low - from)));
-      at += low - from;
-      from = j < gone.length ? gone[j + 1]! - run.counter + 1 : low;
-      if (from > low) list.load(cut<C>(run, low, from, null));
-    }
+    const gone = deleted?.[i] ?? NONE;
+    length += runs[i]!.length;
+    for (let j = 0; j < gone.length; j += 2) length -= gone[j + 1]! - gone[j]! + 1;
   }
+  return length;
+}
+
+/** Loads a run whose content begins at `start`, and returns the offset at which that content ends. */
+function loadRun<C>(list: OriginList<C>, run: FlatRun, gone: readonly number[], content: C, start: number): number {
+  let at = start;
+  for (let j = 0, from = 0; from < run.length; j++) {
+    // The bounds in `gone` are inclusive, and alternately begin and end a deleted part.
+    const isLive = j % 2 === 0;
+    const to = j < gone.length ? gone[j]! - run.counter + (j % 2) : run.length;
+    const end = isLive ? at + to - from : at;
+    if (to > from) list.load(cut(run, from, to, isLive ? list.kind.slice(content, at, end) : null));
+    from = to;
+    at = end;
+  }
+  return at;
 }
 
 function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: number, runs: readonly FlatRun[]): void {
@@ -289,10 +317,8 @@ function readWaiting<C>(reader: ByteReader, list: OriginList<C>, actorCount: num
  * encodings.
  */
 function demandUse(reader: ByteReader, actorCount: number, runs: readonly FlatRun[]): void {
-  const used = new Set<number>().add(-1);
-  for (let i = 0; i < runs.length && used.size <= actorCount; i++)
-    used.add(runs[i]!.actor).add(runs[i]!.leftActor).add(runs[i]!.rightActor);
-  if (used.size <= actorCount) reader.fail(`the table has ${actorCount} actors, the runs use ${used.size - 1}.`);
+  const { size } = actorsOf(runs);
+  if (size < actorCount) reader.fail(`the table has ${actorCount} actors, the runs use ${size}.`);
 }
 
 function liveLength(parts: readonly (readonly [number, number, boolean][])[]): number {
@@ -320,54 +346,62 @@ function cut<C>(run: FlatRun, from: number, to: number, content: C | null): Orig
 function readRuns(reader: ByteReader, actorCount: number, rule: OriginRule): FlatRun[] {
   const count = reader.count("the number of runs", 2);
   const runs: FlatRun[] = [];
-  const found: number[] = [];
-  const ends: number[] = [];
-  let shift = 0;
+  const flags = new Uint8Array(count);
+  const ends = new Array<number>(actorCount).fill(0);
   for (let i = 0; i < count; i++) {
-    const before = runs[i - 1];
-    const flags = reader.byte("the flags of a run");
-    found.push(flags);
-    if (flags > 127) reader.fail("the flags of a run have an unknown bit.");
-    const actor = (flags & SAME_ACTOR) !== 0 && before !== undefined ? before.actor : readActor(reader, actorCount);
-    const counter = (ends[actor] ?? 0) + 1 + reader.int("the counter of a run");
-    const length = (flags & LENGTH_ONE) !== 0 ? 1 : readPositive(reader, "the length of a run");
-    if (counter < 1 || !Number.isSafeInteger(counter + length)) reader.fail(`a run has the counter ${counter}.`);
-    const left = flags & 3;
-    const right = (flags >> 2) & 3;
-    let leftActor = left === EXPLICIT ? readOriginActor(reader, actorCount) : -1;
-    let leftCounter = readOriginCounter(reader, leftActor);
-    if (left === LEFT_BEFORE) {
-      if (before === undefined) reader.fail("the first run refers to a preceding run.");
-      leftActor = before.actor;
-      leftCounter = before.counter + before.length - 1;
-    } else if (left === LEFT_OWN) {
-      leftActor = actor;
-      leftCounter = counter - 1;
-    }
-    const rightActor = right === EXPLICIT ? readOriginActor(reader, actorCount) : -1;
-    const rightCounter = readOriginCounter(reader, rightActor);
-    if (rule === "rga" && (flags & SAME_SHIFT) === 0) shift = reader.int("the stamp of a run");
-    const stamp = rule === "rga" ? counter + shift : 0;
-    if (rule === "rga" && stamp < 1) reader.fail(`a run has the stamp ${stamp}.`);
-    runs.push({ actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp });
-    ends[actor] = counter + length - 1;
+    flags[i] = reader.byte("the flags of a run");
+    runs.push(readRun(reader, flags[i]!, i > 0 ? runs[i - 1] : undefined, ends, rule));
   }
-  const byEnd = count > 1 ? runsByEnd(runs) : [];
-  resolveRights(reader, runs, found, byEnd);
-  const expected = flagsOf(runs, rule, byEnd);
-  for (let i = 0; i < count; i++) {
+  const previousOf = previousRuns(runs);
+  resolveRights(reader, runs, flags, previousOf);
+  demandCanonical(reader, runs, flags, rule, previousOf);
+  return runs;
+}
+
+/** Reads a run after its flags. `ends` has the last counter of each actor's previous run, and is updated. */
+function readRun(reader: ByteReader, flags: number, before: FlatRun | undefined, ends: number[], rule: OriginRule): FlatRun {
+  const actorCount = ends.length;
+  if (flags > 127) reader.fail("the flags of a run have an unknown bit.");
+  const actor = (flags & SAME_ACTOR) !== 0 && before !== undefined ? before.actor : readActor(reader, actorCount);
+  const counter = ends[actor]! + 1 + reader.int("the counter of a run");
+  const length = (flags & LENGTH_ONE) !== 0 ? 1 : readPositive(reader, "the length of a run");
+  if (counter < 1 || !Number.isSafeInteger(counter + length)) reader.fail(`a run has the counter ${counter}.`);
+  const left = flags & 3;
+  let leftActor = left === EXPLICIT ? readOriginActor(reader, actorCount) : -1;
+  let leftCounter = readOriginCounter(reader, leftActor);
+  if (left === LEFT_BEFORE) {
+    if (before === undefined) reader.fail("the first run refers to a preceding run.");
+    leftActor = before.actor;
+    leftCounter = before.counter + before.length - 1;
+  } else if (left === LEFT_OWN) {
+    leftActor = actor;
+    leftCounter = counter - 1;
+  }
+  const rightActor = ((flags >> 2) & 3) === EXPLICIT ? readOriginActor(reader, actorCount) : -1;
+  const rightCounter = readOriginCounter(reader, rightActor);
+  let stamp = 0;
+  if (rule === "rga") {
+    const shift = before === undefined ? 0 : before.stamp - before.counter;
+    stamp = counter + ((flags & SAME_SHIFT) === 0 ? reader.int("the stamp of a run") : shift);
+    if (stamp < 1) reader.fail(`a run has the stamp ${stamp}.`);
+  }
+  ends[actor] = counter + length - 1;
+  return { actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp };
+}
+
+function demandCanonical(reader: ByteReader, runs: readonly FlatRun[], flags: Uint8Array, rule: OriginRule, previousOf: PreviousRuns): void {
+  for (let i = 0; i < runs.length; i++) {
     const isOne = i > 0 && continues(runs[i - 1]!, runs[i]!, rule);
-    if (isOne || found[i] !== expected[i]) reader.fail(`run ${i} of a list is not in its canonical form.`);
+    if (isOne || flags[i] !== flagsOf(runs, i, rule, previousOf)) reader.fail(`run ${i} of a list is not in its canonical form.`);
     if (rule === "rga" && runs[i]!.rightActor >= 0) reader.fail("a run of an RGA list has a right neighbour.");
   }
-  return runs;
 }
 
 /**
  * Fills in the right origins that the flags encode by reference to another run. Runs that copy from the actor's
  * previous run are resolved in counter order, because that run may itself be such a copy.
  */
-function resolveRights(reader: ByteReader, runs: readonly FlatRun[], flags: readonly number[], byEnd: RunsByEnd): void {
+function resolveRights(reader: ByteReader, runs: readonly FlatRun[], flags: Uint8Array, previousOf: PreviousRuns): void {
   const own: FlatRun[] = [];
   for (let i = 0; i < runs.length; i++) {
     const code = (flags[i]! >> 2) & 3;
@@ -380,7 +414,7 @@ function resolveRights(reader: ByteReader, runs: readonly FlatRun[], flags: read
   }
   own.sort((a, b) => a.counter - b.counter);
   for (const run of own) {
-    const previous = byEnd[run.actor]?.get(run.counter - 1);
+    const previous = previousOf(run);
     if (previous === undefined) reader.fail("a run shares the right neighbour of a missing run.");
     run.rightActor = previous.rightActor;
     run.rightCounter = previous.rightCounter;

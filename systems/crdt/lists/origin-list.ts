@@ -314,7 +314,7 @@ export class OriginList<C> {
 
   /** The runs in document order, split where elements were deleted. */
   runs(): Iterable<OriginRun<C>> {
-    return this.#tree;
+    return this.#tree.toArray();
   }
 
   actors(): readonly Actor[] {
