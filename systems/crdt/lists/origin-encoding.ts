@@ -23,6 +23,7 @@ import { compareText } from "../../kit/text.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import type { ContentKind } from "./content.ts";
 import { readCopies, writeCopies } from "./copies.ts";
+import { checkRuns } from "./origin-check.ts";
 import { OriginList } from "./origin-list.ts";
 import { continues, type OriginRule, type OriginRun } from "./origin-run.ts";
 import { readPositive } from "./list-op-encoding.ts";
@@ -159,7 +160,9 @@ function flagsOf(runs: readonly FlatRun[], i: number, rule: OriginRule, previous
   const isShiftSame = rule === "fugue" || run.stamp - run.counter === (before ? before.stamp - before.counter : 0);
   const origins = leftCode(run, before) | (rightCode(run, i + 1 < runs.length ? runs[i + 1]! : null, previousOf) << 2);
   const isActorSame = before !== null && before.actor === run.actor;
-  return origins | (isActorSame ? SAME_ACTOR : 0) | (run.length === 1 ? LENGTH_ONE : 0) | (isShiftSame ? SAME_SHIFT : 0);
+  return (
+    origins | (isActorSame ? SAME_ACTOR : 0) | (run.length === 1 ? LENGTH_ONE : 0) | (isShiftSame ? SAME_SHIFT : 0)
+  );
 }
 
 type PreviousRuns = (run: FlatRun) => FlatRun | undefined;
@@ -229,20 +232,23 @@ export function readOriginList<C>(reader: ByteReader, rule: OriginRule, kind: Co
   const runs = readRuns(reader, actorCount, rule);
   list.deleted.merge(DotContext.read(reader));
   loadRuns(reader, list, runs, names);
-  const wrong = list.checkLoaded();
+  const wrong = checkRuns(runs, actorCount);
   if (wrong !== null) reader.fail(`${wrong}.`);
   readWaiting(reader, list, actorCount, runs);
   return list;
 }
 
 /**
- * Reads the list's content, and loads the runs into the list, split at deleted elements. It does not use `liveParts`,
- * to avoid allocating an array per part.
+ * Reads the list's content, and prepares to load the runs into the list, split at deleted elements. It does not use
+ * `liveParts`, to avoid allocating an array per part.
  */
 function loadRuns<C>(reader: ByteReader, list: OriginList<C>, runs: readonly FlatRun[], names: readonly Actor[]): void {
   const deleted = list.deleted.isEmpty ? null : runs.map((run) => deletedIn(list, names[run.actor]!, run));
   const content = list.kind.read(reader, countLive(runs, deleted));
-  for (let i = 0, at = 0; i < runs.length; i++) at = loadRun(list, runs[i]!, deleted?.[i] ?? NONE, content, at);
+  if (runs.length === 0) return;
+  list.loadLater(content, () => {
+    for (let i = 0, at = 0; i < runs.length; i++) at = loadRun(list, runs[i]!, deleted?.[i] ?? NONE, content, at);
+  });
 }
 
 function deletedIn<C>(list: OriginList<C>, actor: Actor, { counter, length }: FlatRun): number[] {
@@ -359,7 +365,13 @@ function readRuns(reader: ByteReader, actorCount: number, rule: OriginRule): Fla
 }
 
 /** Reads a run after its flags. `ends` has the last counter of each actor's previous run, and is updated. */
-function readRun(reader: ByteReader, flags: number, before: FlatRun | undefined, ends: number[], rule: OriginRule): FlatRun {
+function readRun(
+  reader: ByteReader,
+  flags: number,
+  before: FlatRun | undefined,
+  ends: number[],
+  rule: OriginRule,
+): FlatRun {
   const actorCount = ends.length;
   if (flags > 127) reader.fail("the flags of a run have an unknown bit.");
   const actor = (flags & SAME_ACTOR) !== 0 && before !== undefined ? before.actor : readActor(reader, actorCount);
@@ -389,10 +401,17 @@ function readRun(reader: ByteReader, flags: number, before: FlatRun | undefined,
   return { actor, counter, length, leftActor, leftCounter, rightActor, rightCounter, stamp };
 }
 
-function demandCanonical(reader: ByteReader, runs: readonly FlatRun[], flags: Uint8Array, rule: OriginRule, previousOf: PreviousRuns): void {
+function demandCanonical(
+  reader: ByteReader,
+  runs: readonly FlatRun[],
+  flags: Uint8Array,
+  rule: OriginRule,
+  previousOf: PreviousRuns,
+): void {
   for (let i = 0; i < runs.length; i++) {
     const isOne = i > 0 && continues(runs[i - 1]!, runs[i]!, rule);
-    if (isOne || flags[i] !== flagsOf(runs, i, rule, previousOf)) reader.fail(`run ${i} of a list is not in its canonical form.`);
+    if (isOne || flags[i] !== flagsOf(runs, i, rule, previousOf))
+      reader.fail(`run ${i} of a list is not in its canonical form.`);
     if (rule === "rga" && runs[i]!.rightActor >= 0) reader.fail("a run of an RGA list has a right neighbour.");
   }
 }
@@ -401,7 +420,12 @@ function demandCanonical(reader: ByteReader, runs: readonly FlatRun[], flags: Ui
  * Fills in the right origins that the flags encode by reference to another run. Runs that copy from the actor's
  * previous run are resolved in counter order, because that run may itself be such a copy.
  */
-function resolveRights(reader: ByteReader, runs: readonly FlatRun[], flags: Uint8Array, previousOf: PreviousRuns): void {
+function resolveRights(
+  reader: ByteReader,
+  runs: readonly FlatRun[],
+  flags: Uint8Array,
+  previousOf: PreviousRuns,
+): void {
   const own: FlatRun[] = [];
   for (let i = 0; i < runs.length; i++) {
     const code = (flags[i]! >> 2) & 3;

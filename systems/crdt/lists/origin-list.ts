@@ -25,6 +25,7 @@ import {
   type OriginRule,
   type OriginRun,
 } from "./origin-run.ts";
+import { checkRuns } from "./origin-check.ts";
 import { RunIndex } from "./run-index.ts";
 import { type RunPosition, RunTree } from "./run-tree.ts";
 import { type Span, spansIn } from "./span.ts";
@@ -40,14 +41,17 @@ export class OriginList<C> {
   readonly rule: OriginRule;
   readonly kind: ContentKind<C>;
   // Invariant: #tree and #index hold the same runs. For each actor a, they hold exactly the elements 1 to #counts[a].
-  readonly #tree: RunTree<OriginRun<C>> = new RunTree();
-  readonly #index: RunIndex<OriginRun<C>> = new RunIndex();
+  // Use them through the getters, which first load the runs of a decoded list.
+  readonly #loadedTree: RunTree<OriginRun<C>> = new RunTree();
+  readonly #loadedIndex: RunIndex<OriginRun<C>> = new RunIndex();
   // The actor table is optimized for memory, because a document may have thousands of short lists with one writer.
   // #numbers omits the first actor, and is created for the second. The first actor replaces the empty arrays, because a
   // push would reserve room for 17 entries.
   #actors: Actor[] = [];
   #numbers: Map<Actor, number> | null = null;
-  #counts: number[] = [];
+  #loadedCounts: number[] = [];
+  /** The visible content of a decoded list whose runs are not loaded yet, and the function that loads them. */
+  #deferred: { readonly content: C; load(): void } | null = null;
   // The dots of all deleted elements. Invariant: a run in #tree is live exactly when its dots are not in this set.
   readonly #deleted: DotContext = new DotContext();
   /**
@@ -64,9 +68,30 @@ export class OriginList<C> {
     this.kind = kind;
   }
 
+  get #tree(): RunTree<OriginRun<C>> {
+    if (this.#deferred !== null) this.#loadDeferred();
+    return this.#loadedTree;
+  }
+
+  get #index(): RunIndex<OriginRun<C>> {
+    if (this.#deferred !== null) this.#loadDeferred();
+    return this.#loadedIndex;
+  }
+
+  get #counts(): number[] {
+    if (this.#deferred !== null) this.#loadDeferred();
+    return this.#loadedCounts;
+  }
+
+  #loadDeferred(): void {
+    const { load } = this.#deferred!;
+    this.#deferred = null;
+    load();
+  }
+
   /** The number of visible elements. */
   get length(): number {
-    return this.#tree.live;
+    return this.#deferred === null ? this.#tree.live : this.kind.lengthOf(this.#deferred.content);
   }
 
   get deleted(): DotContext {
@@ -84,6 +109,7 @@ export class OriginList<C> {
   }
 
   read(): C {
+    if (this.#deferred !== null) return this.kind.slice(this.#deferred.content, 0, this.length);
     const parts: C[] = [];
     for (const run of this.#tree.toArray()) if (run.content !== null) parts.push(run.content);
     return this.kind.join(parts);
@@ -338,6 +364,14 @@ export class OriginList<C> {
     this.#stampMax = Math.max(this.#stampMax, run.stamp + run.length - 1);
   }
 
+  /**
+   * Postpones the decoder's calls of `load`, which the given function makes, until more than the visible `content` is
+   * needed. Many lists are only read.
+   */
+  loadLater(content: C, load: () => void): void {
+    this.#deferred = { content, load };
+  }
+
   /** Adds a pending run while decoding. Returns false if the run need not wait, or its elements are already present. */
   loadPending(run: OriginRun<C>): boolean {
     return run.counter > this.#counts[run.actor]! && !this.#isReady(run) && this.#addPending(run);
@@ -345,29 +379,7 @@ export class OriginList<C> {
 
   /** Validates the decoded runs. Returns null, or a description of the problem. */
   checkLoaded(): string | null {
-    for (let actor = 0; actor < this.#actors.length; actor++) {
-      let next = 1;
-      for (const run of this.#index.overlapping(actor, 0, Number.MAX_SAFE_INTEGER)) {
-        if (run.counter !== next) return `the elements of an actor have a gap or an overlap at ${next}`;
-        next += run.length;
-      }
-    }
-    const runs = this.#tree.toArray();
-    for (let i = 0; i < runs.length; i++) {
-      const run = runs[i]!;
-      // An origin is usually in the adjacent run, so check there first to avoid an index search.
-      const isLeftPlain = run.leftActor < 0 || (i > 0 && holds(runs[i - 1]!, run.leftActor, run.leftCounter));
-      const isRightPlain =
-        run.rightActor < 0 || (i + 1 < runs.length && holds(runs[i + 1]!, run.rightActor, run.rightCounter));
-      const left = isLeftPlain ? null : this.#index.find(run.leftActor, run.leftCounter);
-      const right = isRightPlain ? null : this.#index.find(run.rightActor, run.rightCounter);
-      if (left === undefined || right === undefined) return "a run refers to a missing neighbour";
-      if (left !== null && (left === run || this.#tree.compare(left, run) >= 0))
-        return "a run comes before its left neighbour";
-      if (right !== null && (right === run || this.#tree.compare(run, right) >= 0))
-        return "a run comes after its right neighbour";
-    }
-    return null;
+    return checkRuns(this.#tree.toArray(), this.#actors.length);
   }
 
   #isReady(piece: OriginRun<C>): boolean {
@@ -627,7 +639,7 @@ export class OriginList<C> {
     const number = this.#actors.length;
     if (number === 0) {
       this.#actors = [actor];
-      this.#counts = [0];
+      this.#loadedCounts = [0];
     } else {
       (this.#numbers ??= new Map()).set(actor, number);
       this.#actors.push(actor);
@@ -758,10 +770,6 @@ function firstEndingAfter(runs: readonly OriginRun<unknown>[], counter: number):
     else high = middle;
   }
   return low;
-}
-
-function holds(run: OriginRun<unknown>, actor: number, counter: number): boolean {
-  return run.actor === actor && counter >= run.counter && counter < run.counter + run.length;
 }
 
 function isSameDot(a: Dot | null, b: Dot | null): boolean {
