@@ -60,4 +60,6 @@ export const CASES: { readonly [id: string]: Case } = {
   "DOC-8": { witness: documents.witnessDoc8, breaks: ["undo"] },
   "DOC-9": { witness: documents.witnessDoc9, breaks: ["erased"] },
   "DOC-10": { witness: documents.witnessDoc10, breaks: ["undo"] },
+  "DOC-11": { witness: documents.witnessDoc11, breaks: ["strong-convergence"] },
+  "DOC-12": { witness: documents.witnessDoc12, breaks: ["lost-update"] },
 };

@@ -29,3 +29,6 @@ export const BOARD_CHECKS: Bug["checks"] = [
   "crdt-converged",
   "no-uncaught-error",
 ];
+
+/** The checks that may detect a catalogued bug in the synchronization of format 2, which the board also uses. */
+export const DEPLOY_CHECKS: Bug["checks"] = ["document-deploys", "document-erased", ...BOARD_CHECKS];

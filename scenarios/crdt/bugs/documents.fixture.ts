@@ -24,7 +24,7 @@ function witness(breaks: string, expected: unknown, script: (board) => unknown):
     const sync = () => [a.receive(b.changesSince(a.version())), b.receive(a.changesSince(b.version()))];
     let found: string;
     try {
-      found = JSON.stringify(script({ a, b, sync, history: new crdt.UndoHistory(a), ids: a.fields.cards.ids() }));
+      found = JSON.stringify(script({ crdt, a, b, sync, history: new crdt.UndoHistory(a), ids: a.fields.cards.ids() }));
     } catch (error) {
       found = String(error);
     }
@@ -96,4 +96,17 @@ export const witnessDoc10: Witness = witness("undo", ["y", "z"], ({ a, b, sync, 
   sync();
   history.undo();
   return a.read().cards;
+});
+
+export const witnessDoc11: Witness = witness("strong-convergence", "bcde", ({ crdt, a, b }) => {
+  a.fields.title.delete(0);
+  b.receive(crdt.CrdtDocument.open(a.save()).changesSince(b.version()));
+  return b.read().title;
+});
+
+export const witnessDoc12: Witness = witness("lost-update", ["x", "y", "z"], ({ crdt, a }) => {
+  const { crdtRecord, CrdtDocument, fugueText, movableList } = crdt;
+  const rolledBack = CrdtDocument.load(crdtRecord({ title: fugueText }), a.save());
+  return CrdtDocument.load(crdtRecord({ title: fugueText, cards: movableList(fugueText) }), rolledBack.save()).read()
+    .cards;
 });

@@ -5,7 +5,7 @@
  * documents.
  */
 import type { Bug } from "../../bug.ts";
-import { BOARD_CHECKS, CHECKS } from "./checks.ts";
+import { BOARD_CHECKS, DEPLOY_CHECKS, CHECKS } from "./checks.ts";
 
 export const BUGS: readonly Bug[] = [
   {
@@ -432,5 +432,25 @@ export const BUGS: readonly Bug[] = [
     scenario: "crdt-document",
     checks: BOARD_CHECKS,
     difficulty: "medium",
+  },
+  {
+    id: "DOC-11",
+    title: "A device that was away still shows text that was deleted meanwhile",
+    source: "invented",
+    mechanism: "A partial state has a list's new elements and their deletes, but not the deletes of older elements.",
+    invariant: "a catch-up gives the state that the missing updates give",
+    scenario: "crdt-document",
+    checks: DEPLOY_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-12",
+    title: "A rollback loses the fields that the newer version added",
+    source: "invented",
+    mechanism: "A save has only the fields of the device's own record, although its version covers the edits of all.",
+    invariant: "a device keeps the fields that it does not know",
+    scenario: "crdt-document",
+    checks: DEPLOY_CHECKS,
+    difficulty: "easy",
   },
 ];
