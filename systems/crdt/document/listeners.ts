@@ -9,8 +9,11 @@ import { copyPlain, type Patch } from "./patch-list.ts";
  * send to a peer's `receive`.
  */
 export type DocumentEvent<Field = string> = {
+  /** The changed fields of the document's own record. Empty if only fields that it does not know have changed. */
   fields: readonly Field[];
+  /** The encoded change. In format 2, it has only what was new to the document. */
   changes: Uint8Array;
+  /** True if the change was made locally, and false if it came from `receive`. */
   isLocal: boolean;
   /** The `origin` option of the `update` or `receive` call that made the change. */
   origin?: unknown;
