@@ -277,6 +277,7 @@ export function faultOptions(
     ...(faults.favouredKinds && { favouredKinds: faults.favouredKinds }),
     ...(scenario.hasStrictServers && { hasStrictServers: true }),
     ...(faults.hasActions && { hasActions: true }),
+    ...(faults.childKillsPerMillion !== undefined && { childKillsPerMillion: faults.childKillsPerMillion }),
     killsClients: faults.killsClients ?? false,
   };
 }

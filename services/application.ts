@@ -9,6 +9,7 @@ import { comesToRest } from "../servers/index.ts";
 import { linkOf } from "../run/environment.ts";
 import { SETUP_US } from "../run/timeline.ts";
 import { type Check, type Scenario, type ScenarioContext, scenario, type Watch } from "../run/scenario.ts";
+import { behavioursOf } from "../sim/behaviours.ts";
 import { CLIENT_TIMEOUT_MS, clientOf, type RunState } from "./client.ts";
 import {
   type Application,
@@ -159,6 +160,7 @@ export function application(definition: Application): Scenario {
     },
     aimsFaults: whole.aimsFaults ?? false,
     hasStrictServers: whole.edition !== undefined,
+    ...(whole.edition !== undefined && { machines: ownMachines }),
     routes,
     // A monitor may check nothing without making the campaign unknown. The route report and `mustTest` already report
     // what was not tested.
@@ -201,6 +203,11 @@ export function application(definition: Application): Scenario {
       verdictOf: (evidence) => verdictOf(known, evidence),
     },
   });
+}
+
+/** Gives each host a machine of its own, on which it may start children, unless the run is a repro of an older release. */
+function ownMachines({ settings }: Pick<ScenarioContext, "settings">): Record<string, never> | null {
+  return behavioursOf(settings).hasEdition011 ? {} : null;
 }
 
 /**

@@ -149,7 +149,10 @@ export type Job = {
 export type Application = {
   readonly name: string;
   readonly title?: string;
-  /** Makes the servers as strict as in a workload of this edition (docs/reference/editions.md#edition-010). */
+  /**
+   * Makes the servers as strict as in a workload of this edition (docs/reference/editions.md#edition-010), and lets the
+   * programs start child processes and threads (docs/services/children.md).
+   */
   readonly edition?: "0.11";
   readonly hosts: { readonly [name: string]: ServerHost | ProgramHost };
   /**

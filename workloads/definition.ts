@@ -3,6 +3,7 @@ import { z } from "zod";
 import { describeIssue, formatPath, suggestion, valueAt } from "../nemesis/issue.ts";
 import { type FaultKind, isLasting, KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import type { Spared } from "../nemesis/reach.ts";
+import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { isOnlyForNodes } from "../run/definition/faults-schema.ts";
 import { LATENCIES, type LatencyPreset } from "../run/definition/latencies.ts";
 import type { Scenario } from "../run/scenario.ts";
@@ -129,9 +130,10 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
   readonly expectedErrors?: readonly (string | RegExp)[];
   /**
    * If true, the participants are processes of one machine, "m1". They share files, ports and clocks, and their file
-   * calls interleave. See docs/services/machines.md.
+   * calls interleave. `{ childKillsPerMillion }` also kills their child processes after that share of the messages to
+   * them. See docs/services/machines.md.
    */
-  readonly oneMachine?: boolean;
+  readonly oneMachine?: boolean | Pick<FaultPolicy, "childKillsPerMillion">;
   /** The names of the functions that may wait forever, such as one that takes from an empty queue. */
   readonly mayWait?: readonly string[];
   /** The program of the servers n1, n2, …. Without any server, the participants are the cluster. */
@@ -223,7 +225,7 @@ const COMMON = {
   calls: z.int().min(1).max(CALLS_MAX).optional(),
   expectedErrors: z.array(z.custom(isPattern, "expected a regular expression, or a text that is not empty")).optional(),
   mayWait: z.array(z.string()).optional(),
-  oneMachine: z.union([z.boolean(), z.strictObject({})], "expected true or false").optional(),
+  oneMachine: z.union([z.boolean(), z.strictObject({ childKillsPerMillion: z.int().min(0).max(1_000_000).optional() })], "expected true or false").optional(),
   server: program.optional(),
   servers: z
     .union([count, z.record(z.string(), program)], 'expected a count, or programs by name, as in { db: "./db.js" }')

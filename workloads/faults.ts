@@ -34,7 +34,7 @@ export type Kills = {
 
 type Faulted = Pick<
   Definition<never>,
-  "server" | "servers" | "faults" | "stress" | "hasSilentConnections" | "edition" | "survivesMinorityDown"
+  "server" | "servers" | "faults" | "stress" | "hasSilentConnections" | "edition" | "survivesMinorityDown" | "oneMachine"
 >;
 
 /** Returns the fault kinds that are injected on participants. */
@@ -42,7 +42,12 @@ export function participantKindsOf(definition: Faulted, kills: boolean): FaultKi
   const { faults = {}, hasSilentConnections } = definition;
   const usual = usualOn("participants", definition, kills);
   const silencing: readonly FaultKind[] = hasSilentConnections ? ["blackhole"] : [];
-  return [...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? []), ...silencing])];
+  const ofChildren: readonly FaultKind[] = childKillsOf(definition) ? ["kill-child"] : [];
+  return [...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? []), ...silencing, ...ofChildren])];
+}
+
+function childKillsOf({ oneMachine }: Faulted): number {
+  return typeof oneMachine === "object" ? (oneMachine.childKillsPerMillion ?? 0) : 0;
 }
 
 export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
@@ -53,6 +58,7 @@ export function faultsOf(definition: Faulted, kills: Kills): FaultPolicy {
   const named = [...new Set([...namedKinds(faults, "servers"), ...namedKinds(faults, "participants")])];
   return {
     ...reachOf(definition, kills),
+    ...(childKillsOf(definition) > 0 && { childKillsPerMillion: childKillsOf(definition) }),
     impliedKinds: { nodes: hasServers(definition) ? unnamed("servers") : clients, clients },
     ...(editionOf(definition).favoursNamedKinds && named.length > 0 && { favouredKinds: named }),
     // The user claims that the system survives disk damage, so Seedbed does not quarantine the damaged node.

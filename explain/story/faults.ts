@@ -65,7 +65,8 @@ function effectsOf(fault: number, trace: Trace): TypedRecord[] {
     const isNear = (i: number, actions: RegExp): boolean => trace[i]?.event === event && actions.test(trace[i]!.action);
     // Search backwards through the event, because a crash's record is followed by its effects on the disk and on
     // connections.
-    for (let i = at - 1; trace[i]?.event === event; i--) if (trace[i]!.action === `host.${data.kind}`) return trace[i]!;
+    for (let i = at - 1; trace[i]?.event === event; i--)
+      if (trace[i]!.action === `host.${data.kind.replace(/-child$/, "")}`) return trace[i]!;
     if (isNear(at - 1, /^host\.(kill|power-loss|pause|wipe)$/)) return trace[at - 1]!;
     return trace[isNear(at + 1, /^(net|disk|action)\./) ? at + 1 : at]!;
   });
@@ -183,10 +184,11 @@ function evidenceText(part: { readonly with: Share; readonly without: Share }): 
 /**
  * Returns text such as " on n1, n2": the hosts or links that the fault targeted, or else the hosts that it affected.
  */
-function whereText({ data: { fault, hosts, links } }: Strike, { trace, result }: RunOutcome): string {
+function whereText({ data: { fault, kind, hosts, links } }: Strike, { trace, result }: RunOutcome): string {
   if (isHoldOfScript(result.input.plan?.faults[fault])) return " by the script";
   const affected = effectsOf(fault, typed(trace)).flatMap(({ host }) => host ?? []);
-  const names = [hosts, links, affected].find((each) => each?.length);
+  // A fault of a child names its parent's host, so prefer the child that it has hit.
+  const names = [kind.endsWith("-child") ? affected : [], hosts, links, affected].find((each) => each?.length);
   return names === undefined ? "" : ` on ${listed(names)}`;
 }
 
@@ -231,7 +233,7 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
     on === "code" && delayUs === 0 && (name === "clock" ? "after a reading of the clock" : `at a goroutine in ${name}`),
     on === "command" && delayUs === 0 && `between the commands ${name.replace(" > ", " and ")}`,
   ].filter(Boolean);
-  const lasts = isSilent ? "forever" : isEnding && !isRefusing ? "instant" : "span";
+  const lasts = isSilent ? "forever" : (isEnding && !isRefusing) || fault.kind === "kill-child" ? "instant" : "span";
   return { remarks: remarks.length === 0 ? "" : ` (${remarks.join("; ")})`, lasts };
 }
 

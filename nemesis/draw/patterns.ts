@@ -17,6 +17,7 @@ import {
   drawLearnedFailover,
   ifPicked,
 } from "./chains.ts";
+import { childFaults } from "./child-faults.ts";
 import { onClients } from "./client-faults.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
@@ -131,6 +132,7 @@ export const PATTERNS: readonly Pattern[] = [
     draw: drawLayer("joint-crashes", jointCrashes),
     displaces: ({ kind }) => kind === "kill" || kind === "power-loss",
   },
+  { name: "child-faults", draw: childFaults },
   BROKER_FAULTS,
   { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds !== undefined, draw: drawFavoured },
   // A storm displaces the crashes that expose earlier disk damage, so some plans draw the damage again after the storm.

@@ -36,6 +36,8 @@ export type GenerateOptions = {
   readonly points?: Partial<Points>;
   /** If true, `kill` faults also target client hosts. Default: false. */
   readonly killsClients?: boolean;
+  /** The share of the messages to child processes that a `kill-child` fault follows. Default: drawn for each plan. */
+  readonly childKillsPerMillion?: number;
   /** The fault kinds that are drawn for clients. Default: none. */
   readonly clientKinds?: readonly FaultKind[];
   readonly spared?: Spared;

@@ -2,6 +2,7 @@
 import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { type ActionFaults, actionKind } from "./action.ts";
+import { type ChildFaults, childKinds } from "./children.ts";
 import { type ClockFaults, clockKinds } from "./clock.ts";
 import { type ConnectionFaults, connectionKinds } from "./connections.ts";
 import { type DiskFaults, diskKinds } from "./disk.ts";
@@ -32,6 +33,7 @@ type FieldsOfKinds = PartitionFaults &
   DiskFaults &
   OutsideFaults &
   ServerFaults &
+  ChildFaults &
   ActionFaults;
 
 export type FaultKind = keyof FieldsOfKinds;
@@ -52,6 +54,7 @@ export const KINDS: RecordsOf<FieldsOfKinds> = {
   ...diskKinds,
   ...outsideKinds,
   ...serverKinds,
+  ...childKinds,
   ...actionKind,
 };
 
@@ -63,11 +66,11 @@ export const PLAN_KINDS: readonly FaultKind[] = Object.keys(KINDS) as FaultKind[
 export const KNOWN_KINDS: readonly FaultKind[] = PLAN_KINDS.filter((kind) => kind !== "action");
 
 /**
- * All fault kinds except those that break connections, or that need an external service, a specific server or a second
- * program version. Scenarios use this list, so adding a kind to it changes their plans.
+ * All fault kinds except those that break connections, or that need an external service, a specific server, a child
+ * process or a second program version. Scenarios use this list, so adding a kind to it changes their plans.
  */
 export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter(
-  (kind) => !(kind in outsideKinds) && !isServerKind(kind) && !(kind in connectionKinds) && kind !== "upgrade",
+  (kind) => !(kind in outsideKinds) && !isServerKind(kind) && !(kind in connectionKinds) && !(kind in childKinds) && kind !== "upgrade",
 );
 
 /** The fault kinds that apply to any program. A scenario must list other kinds, such as `stop`, explicitly. */
@@ -160,7 +163,7 @@ export function injectFault<Kind extends FaultKind>(
 const BREAKING_KINDS: readonly string[] = [
   ...Object.keys(connectionKinds),
   ...DISCONNECTING_KINDS,
-  ...["kill", "stop", "power-loss", "group-crash", "wipe"],
+  ...["kill", "stop", "power-loss", "group-crash", "wipe", "kill-child"],
 ];
 const SLOW_DISK_KINDS: readonly string[] = ["disk-slow", "disk-stall"];
 

@@ -6,7 +6,7 @@ import { CALLS_RETURN } from "./accounting.ts";
 import type { CallLog } from "./call-log.ts";
 
 /** The fault kinds that only delay work. They break no connection, but can make a program abandon one. */
-const STALLING_KINDS: readonly string[] = ["partition", "pause", "hold"];
+const STALLING_KINDS: readonly string[] = ["partition", "pause", "pause-child", "hold"];
 
 export function hangCauseNotes(calls: CallLog): string[] {
   const { context, eventually, nemesis } = calls.run;

@@ -51,6 +51,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     // The parts share a process, so if one part refuses to start on a damaged disk, all of them stay down.
     mayRefuseDamage: some("mayRefuseDamage"),
     killsClients: every("killsClients") ?? false,
+    childKillsPerMillion: policies.findLast((it) => it.childKillsPerMillion !== undefined)?.childKillsPerMillion,
     intensityPerMille: Math.min(...policies.map(({ intensityPerMille = 1000 }) => intensityPerMille)),
     points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),
     episodes: some("episodes") && ((settings) => unite<FaultChains>(each(settings, (it, own) => it.episodes?.(own)))),

@@ -41,6 +41,11 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly points?: GenerateOptions["points"];
   /** Whether generated plans that kill nodes also kill clients, for up to 200 ms. Default: false. */
   readonly killsClients?: boolean;
+  /**
+   * With the kind "kill-child": the share of the messages to child processes after which generated plans kill the
+   * receiver. Default: 3% to 50%, depending on the seed.
+   */
+  readonly childKillsPerMillion?: number;
   /** Scales the number of generated faults: 1000 is the default, and 2000 doubles it. */
   readonly intensityPerMille?: number;
   /**

@@ -50,6 +50,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   conditions: z.array(z.enum(CONDITIONS)).optional(),
   storms: z.boolean().optional(),
   killsClients: z.boolean().optional(),
+  childKillsPerMillion: z.int().min(0).max(1_000_000).optional(),
   intensityPerMille: z.int().min(0).max(1_000_000).optional(),
   variant: anyFunction.optional(),
   learnsTiming: z.boolean().optional(),

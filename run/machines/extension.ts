@@ -2,7 +2,9 @@
  * With a scenario's `machines`, every boot of a host is a process of a machine (runtime/guests/machines/). A run in which
  * a process spins while it waits for another is unknown instead of failed, because the simulator cannot end that wait.
  */
+import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
 import type { Undecided } from "../../runtime/engine/undecided.ts";
+import { watchChildren } from "../../runtime/guests/machines/children.ts";
 import { Machines } from "../../runtime/guests/machines/machines.ts";
 import { callScenario } from "../definition/checked-scenario.ts";
 import type { Extension } from "../extension.ts";
@@ -29,6 +31,7 @@ export function machines(scenario: Scenario): Extension | null {
         wait ??= endless;
         stopEarly();
       });
+      childrenIn.set(control, watchChildren(control, all, (root) => control.world.point("mark", CHILD_POINT, root.incarnation)));
     },
     sharesWith: (host) => all?.sharesWith(host),
     findings: () => ({ undecided: wait === null ? undefined : undecidedBy(wait) }),

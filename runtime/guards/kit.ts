@@ -43,6 +43,12 @@ export type Advice = string | { readonly host: string; readonly guest: string };
 export const guestRefusals: WeakMap<HostGlobals, (what: string, instead: string) => Error> = new WeakMap();
 
 /**
+ * For each boot of a guest that may start threads, the IDs that its async resources have been given. Pools read these
+ * IDs, and the real ones would depend on earlier runs.
+ */
+export const asyncIds: WeakMap<HostGlobals, (resource: object) => number> = new WeakMap();
+
+/**
  * Creates the error for a forbidden call. For a guest, the error reports a limit of Seedbed, not a bug in the program.
  */
 export function refusalOf(what: string, by: HostGlobals, instead: Advice): Error {

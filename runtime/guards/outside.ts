@@ -5,6 +5,7 @@
 import {
   type Advice,
   type AnyFunction,
+  asyncIds,
   current,
   copyProperties,
   forbid,
@@ -36,6 +37,12 @@ export function guardOutside(replace: Replace): void {
     for (const [members, instead] of forbidden)
       for (const member of words(members)) replace(owner, member, forbid(`${label}${member}`, instead));
   }
+  const { AsyncResource } = nodeRequire("node:async_hooks") as { AsyncResource: AnyFunction };
+  replace(AsyncResource.prototype, "asyncId", (forbidden) =>
+    copyProperties(function (this: object) {
+      return asyncIds.get(current()!)?.(this) ?? forbidden.call(this);
+    }, forbidden),
+  );
   for (const [name, instead] of WHOLE_MODULES) guardModule(replace, name, instead);
   guardLoading(replace);
 }

@@ -13,7 +13,7 @@ export function isNumbered(hostName: string): boolean {
 }
 
 /** Returns the name of the scenario's host that has started a child process or thread: n1 for n1.1002 and for n1. */
-function rootOf(hostName: string): string {
+export function rootOf(hostName: string): string {
   return hostName.replace(/\.\d{4,}(?:\.t\d+)?$/, "");
 }
 

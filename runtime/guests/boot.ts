@@ -1,6 +1,7 @@
 /** Defines the options of a Node guest, and `Boot`, the state that all its bindings share during one boot. */
 import type { Readable } from "node:stream";
 import type { Host } from "../../sim/host.ts";
+import type { Child } from "./children/types.ts";
 import { hostHas } from "./host-behaviour.ts";
 import { type Folder, folderOf } from "./files/folder.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
@@ -81,7 +82,7 @@ export type Pipes = {
 
 export type Boot = {
   readonly host: Host;
-  readonly options: GuestOptions & { readonly pipes?: Pipes };
+  readonly options: GuestOptions & { readonly pipes?: Pipes; readonly child?: Child };
   readonly internals: Internals;
   /** The guest as a process of a machine. Undefined in a test without `machines` or the edition "0.11". */
   readonly process: MachineProcess | undefined;
@@ -117,6 +118,8 @@ export type Boot = {
    * Writes the program's output. Unless it is piped, output beyond `PRINTED_MAX` per boot is discarded with a notice.
    */
   print(stream: "stdout" | "stderr", chunk: string | Uint8Array): void;
+  /** Writes to the output of the simulated host, as `print` does for output that is not piped. */
+  log(stream: "stdout" | "stderr", chunk: string | Uint8Array): void;
   /** Returns libuv's error number for a code such as "ENOENT". */
   errno(code: string): number;
   /** Creates the error that Node throws for a failed system call. */
@@ -167,10 +170,10 @@ export function makeBoot(host: Host, options: Boot["options"], internals: Intern
       countStep(STEPS.call);
       if (boot.hasExited || printed > PRINTED_MAX) return;
       const chunk = typeof output === "string" ? withoutColumns(output) : output;
-      if (options.pipes !== undefined) {
-        options.pipes[stream](chunk);
-        return;
-      }
+      if (options.pipes === undefined) boot.log(stream, chunk);
+      else options.pipes[stream](chunk);
+    },
+    log: (stream, chunk) => {
       printed += chunk.length;
       process[stream].write(printed > PRINTED_MAX ? chunk.slice(0, PRINTED_MAX - printed + chunk.length) : chunk);
       if (printed > PRINTED_MAX)

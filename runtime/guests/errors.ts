@@ -25,8 +25,11 @@ export class GuestError extends Error {
   }
 }
 
-/** Records as uncaught each GuestError behind a fatal error: the error itself, its causes and any aggregated errors. */
-export function noteUncaught(error: unknown): void {
+/**
+ * Records as uncaught each GuestError behind a fatal error: the error itself, its causes and any aggregated errors.
+ * Returns true if there is one.
+ */
+export function noteUncaught(error: unknown): boolean {
   // The set grows during iteration, and visits each error once even if the causes form a cycle.
   const errors = new Set([error]);
   for (const each of errors) {
@@ -37,6 +40,7 @@ export function noteUncaught(error: unknown): void {
     if (each instanceof AggregateError && Array.isArray(each.errors))
       for (const inner of each.errors) errors.add(inner);
   }
+  return [...errors].some((each) => refusals.has(each as object));
 }
 
 /** Records that a feature is unsupported, without throwing. The program continues, and a failing run shows a note. */
@@ -48,21 +52,24 @@ export function noteRefusal(what: string, instead: string): void {
  * Returns a function that throws a GuestError when called or constructed. It has the prototype of `real`, so that
  * programs can still subclass it.
  */
-export function refusing(what: string, instead: string, real?: { readonly prototype?: object }): () => never {
+export function refusing(what: string, instead: string, real?: { readonly prototype?: object }, isForUser = false): () => never {
   function refuse(): never {
-    throw refusedCall(what, instead);
+    throw refusedCall(what, instead, isForUser);
   }
   if (real?.prototype !== undefined) refuse.prototype = real.prototype;
   return refuse;
 }
 
-/** Creates the error for an unsupported call. If a package made the call, the error names that package. */
-export function refusedCall(what: string, instead: string): GuestError {
+/**
+ * Creates the error for an unsupported call. If a package made the call, the error names that package. `isForUser` is
+ * true if the user can follow `instead` without changing the calling code.
+ */
+export function refusedCall(what: string, instead: string, isForUser = false): GuestError {
   const name = callingPackage();
   if (name === null) return new GuestError(what, instead);
   // `instead` advises the author of the call. The user cannot change a package, so give different advice.
   const remedy = `the package ${name} has called it: turn that feature off in its options, or use the guest option replace.`;
-  return new GuestError(what, `${instead} The package ${name} has called it.`, remedy);
+  return new GuestError(what, `${instead} The package ${name} has called it.`, isForUser ? instead : remedy);
 }
 
 /**

@@ -1,12 +1,14 @@
 /** Builds the `process` object of one boot, with its environment, standard streams, signals and exit handling. */
 import { EventEmitter } from "node:events";
 import { Readable, Writable } from "node:stream";
+import { inspect } from "node:util";
 import { bootKey, eventHooks, uncaughtOrigins } from "../engine/event-hooks.ts";
 import { guestUse } from "../guest-bridge/guest-use.ts";
 import { runAs } from "../guards/guards.ts";
 import { countStep, STEPS } from "../guards/steps.ts";
 import type { Boot } from "./boot.ts";
 import { originOf } from "./call-site.ts";
+import type { WatchedHost } from "./children/types.ts";
 import { GuestExit, isCalledByOwnCode, noteUncaught, refusing } from "./errors.ts";
 import { folderOf } from "./files/folder.ts";
 import { canonical } from "./files/paths.ts";
@@ -23,7 +25,9 @@ import { osConstants, linuxBindings } from "./platform/constants.ts";
 const IDLE_US = 10_000;
 
 /** Node's exit code for a program whose top-level `await` never settles. */
-const EXIT_UNSETTLED_AWAIT = 13;
+export const EXIT_UNSETTLED_AWAIT = 13;
+/** Node's exit code if a listener for "uncaughtException" throws. */
+const EXIT_HANDLER_FAILED = 7;
 
 const REFUSED_FINALIZATION = Object.fromEntries(
   ["register", "registerBeforeExit", "unregister"].map((name) => [
@@ -47,7 +51,10 @@ export type GuestProcess = NodeJS.Process;
  */
 export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const { host, options, process: self } = boot;
-  const events = new EventEmitter();
+  const guest: GuestProcess = Object.create(process);
+  // In a child, listeners get `process` as `this`, as Node's code for the IPC channel needs.
+  const emitter = new EventEmitter();
+  const events = options.child ? Object.defineProperties(guest as EventEmitter, Object.getOwnPropertyDescriptors(emitter)) : emitter;
   // Node caches the result of `process.cwd()`, so it does not change when the directory is renamed.
   let cwd = boot.directory.path;
   let isExiting = false;
@@ -67,7 +74,10 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     throw new GuestExit(status);
   };
   const own = {
-    env: makeEnvironment({ NODE_ENV: "production", HOSTNAME: options.machine?.hostname ?? host.name, ...options.env }),
+    env: makeEnvironment({
+      ...(!options.child && { NODE_ENV: "production", HOSTNAME: options.machine?.hostname ?? host.name }),
+      ...options.env,
+    }),
     argv: ["/usr/bin/node", filename, ...(options.argv ?? [])],
     // Each boot has its own `hrtime`, because fake timer libraries modify it, and that must not affect other hosts.
     hrtime: Object.assign(process.hrtime.bind(null), { bigint: () => process.hrtime.bigint() }),
@@ -99,7 +109,8 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
       if (self !== undefined && (!isOwn || self.threadId > 0 || signal === "SIGSTOP")) {
         countStep(STEPS.call);
         const name = signal === 0 ? 0 : signalOf(boot, signal).name;
-        if (!self.kill(isOwn ? self.pid : Number(pid), name)) throw boot.systemError("ESRCH", "kill");
+        if (!self.kill(isOwn ? self.pid : Number(pid), name))
+          throw Object.assign(boot.systemError("ESRCH", "kill"), { message: "kill ESRCH" });
       } else if (!isOwn) throw boot.systemError("ESRCH", "kill");
       else if (signal !== 0) raise(boot, events, signal);
       return true;
@@ -129,15 +140,15 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const chaining =
     (name: string) =>
     (...args: unknown[]): unknown => {
-      const result: unknown = Reflect.apply(events[name as "on"], events, args);
+      const result: unknown = Reflect.apply(emitter[name as "on"], events, args);
       return result === events ? guest : result;
     };
   const methods = Object.fromEntries(
     Object.getOwnPropertyNames(EventEmitter.prototype)
-      .filter((name) => name !== "constructor" && typeof events[name as "on"] === "function")
+      .filter((name) => name !== "constructor" && typeof emitter[name as "on"] === "function")
       .map((name) => [name, chaining(name)]),
   );
-  const guest: GuestProcess = Object.create(process, Object.getOwnPropertyDescriptors({ ...methods, ...own }));
+  Object.defineProperties(guest, Object.getOwnPropertyDescriptors({ ...methods, ...own }));
   if (self !== undefined) {
     // A process whose parent has ended belongs to init.
     const ppid = (): number => (self.main.parent?.main.hasEnded === false ? self.main.parent.pid : INIT_PID);
@@ -158,9 +169,28 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     endWhenIdle(boot, guest);
     return true;
   });
+  /** Ends a child after an uncaught error, which is for its parent to handle. Returns false if the run must hear of it. */
+  const crash = (error: unknown, code: number): boolean => {
+    const { child } = options;
+    if (noteUncaught(error) || child === undefined) return false;
+    if (child.isClusterWorker && (host as WatchedHost).failsByCrash?.(error)) return false;
+    host.log(`uncaught ${error instanceof Error ? stackForReport(error) : inspect(error)}`);
+    child.report(error);
+    // An "exit" listener may throw. The second call emits no event.
+    for (let i = 0; i < 2 && !boot.hasExited; i++)
+      try {
+        exit(code);
+      } catch {}
+    return true;
+  };
   host.onUncaught((error, rejected) => {
-    if (dispatchUncaught(events, error, rejected)) return true;
-    noteUncaught(error);
+    try {
+      if (dispatchUncaught(events, error, rejected)) return true;
+    } catch (thrown) {
+      if (options.child && (boot.hasExited || crash(thrown, self?.threadId ? 1 : EXIT_HANDLER_FAILED))) return true;
+      throw thrown;
+    }
+    if (crash(error, 1)) return true;
     finishFileCalls(boot);
     uncaughtOrigins.set(bootKey(host.name, host.boot.incarnation), originOf(error, rejected));
     if (error instanceof Error) Reflect.set(error, "stack", stackForReport(error));

@@ -48,15 +48,17 @@ export function timerDurationsOn(hostName: string): readonly number[] {
  * internal/timers.
  */
 export function trackTimers(boot: Boot, timers: Internal): void {
+  // A child's view of its host may have the name of its parent.
+  const { hostName } = current()!;
   reportDurations(timers);
   current()?.listTimersWith?.(() => [...eachTimer(timers)].map((timer) => timer["_idleTimeout"] * 1000));
-  timersByHost.set(boot.host.name, timers);
-  eventHooks().afterBoot.push(() => timersByHost.delete(boot.host.name));
+  timersByHost.set(hostName, timers);
+  eventHooks().afterBoot.push(() => timersByHost.delete(hostName));
   boot.beforeAccept = () => {
     boot.beforeAccept = null;
     const first = count(timers);
-    eventHooks().afterBoot.push(() => growthByHost.delete(boot.host.name));
-    growthByHost.set(boot.host.name, () => {
+    eventHooks().afterBoot.push(() => growthByHost.delete(hostName));
+    growthByHost.set(hostName, () => {
       const connections = [...boot.waiting].filter(({ isConnected }) => isConnected).length;
       return [...count(timers)].map(([callback, now]) => ({
         callback,

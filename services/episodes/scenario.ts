@@ -79,14 +79,12 @@ function runsOf(
     const { supervisor, tap, jobs } = stateOf(context);
     const program = supervisor.programOf(node);
     if (isServer(node.definition)) return program;
-    return (host) => {
-      if (jobRuns.length > 0) jobs.watch(host);
-      return program(tap.watched(host, node.port));
-    };
+    return (host) => program(tap.watched(jobRuns.length > 0 ? jobs.watch(host) : host, node.port));
   };
   const shared: Omit<Scenario, "operations"> = {
     name: random.name,
     title: random.title,
+    ...(random.machines && { machines: random.machines }),
     hasStrictServers: random.hasStrictServers === true,
     settings: {
       ...random.settings,

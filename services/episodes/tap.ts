@@ -9,7 +9,7 @@ import { resolverOf, type Statement } from "../../servers/kit/statement.ts";
 import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { type SystemCalls, systemCallsOf, withSystemCalls } from "../../sim/disk/system-calls.ts";
 import type { Host, Net } from "../../sim/host.ts";
-import { hostWith } from "../simulated/connections.ts";
+import { hostWith, watchingChildren } from "../simulated/connections.ts";
 import { fileMessage, isDataFile } from "./file-store.ts";
 import { TappedConnection } from "./tapped-connection.ts";
 import { TappedEmbedded } from "./tapped-embedded.ts";
@@ -102,6 +102,8 @@ export class Tap {
   readonly files: Map<string, FileSystem> = new Map();
   readonly #sites: Map<string, string> = new Map();
   readonly #embedded: Map<string, TappedEmbedded> = new Map();
+  /** For each program, the request whose data has arrived last, and when. */
+  readonly #arrivals: Map<string, { readonly who: Who; readonly atUs: number } | undefined> = new Map();
   #count = 0;
   /**
    * The requests that have received a reply and sent nothing since. The next message most likely comes from one of
@@ -213,14 +215,25 @@ export class Tap {
    * the port on which that program serves requests, if any.
    */
   watched(host: Host, port: number | null): Host {
-    const calls = systemCallsOf(host.disk);
-    calls.fileSystem.readPaths ??= new Set();
-    this.files.set(host.name, calls.fileSystem);
+    const { fileSystem } = systemCallsOf(host.disk);
+    fileSystem.readPaths ??= new Set();
+    this.files.set(host.name, fileSystem);
     this.#embedded.set(host.name, new TappedEmbedded(this, host));
-    let arrival: { readonly who: Who; readonly atUs: number } | undefined;
+    this.#arrivals.delete(host.name);
+    return watchingChildren(this.#tapped(host, port), (child) => this.#tapped(child, port));
+  }
+
+  /** Returns the tapped view of a program's host, or of one of its children. Call it in the first event of that host. */
+  #tapped(host: Host, port: number | null): Host {
+    const calls = systemCallsOf(host.disk);
+    this.#embedded.get(host.name)!.add(host); // `watched` has registered the program.
     if (this.wantsSites) {
-      eventHooks().followsCallSites = () => this.#isFollowing;
-      eventHooks().tagOfEvent = () => (arrival?.atUs === host.clock.monotonicUs() ? arrival.who : undefined);
+      const hooks = eventHooks();
+      hooks.followsCallSites = () => this.#isFollowing;
+      hooks.tagOfEvent = () => {
+        const arrival = this.#arrivals.get(host.name);
+        return arrival?.atUs === host.clock.monotonicUs() ? arrival.who : undefined;
+      };
     }
     const connect: Net["connect"] = (to, handlers, options) => {
       if (to.host === host.name) return host.net.connect(to, handlers, options);
@@ -233,7 +246,7 @@ export class Tap {
         const who = this.running.at(-1)!;
         const handlers = accept(fromNewAddress(connection, ++this.#addresses));
         const onData = (bytes: Uint8Array): void | Promise<void> => {
-          arrival = this.isAtOnce ? undefined : { who, atUs: host.clock.monotonicUs() };
+          this.#arrivals.set(host.name, this.isAtOnce ? undefined : { who, atUs: host.clock.monotonicUs() });
           return handlers.onData(bytes);
         };
         return { ...handlers, onData };

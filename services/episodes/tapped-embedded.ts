@@ -3,6 +3,7 @@
  * statement, which runs on another thread, can be suspended like any message. A synchronous one cannot, since nothing
  * else runs meanwhile, but the program can be killed before it.
  */
+import { current } from "../../runtime/guards/kit.ts";
 import { GuestExit } from "../../runtime/guests/errors.ts";
 import {
   type Connection,
@@ -22,7 +23,8 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
   /** Stops watching the database. Call it when the program has ended. */
   readonly close: () => void;
   readonly #tap: Tap;
-  readonly #host: Host;
+  /** The hosts of the program and of its children, by the globals of their boots. */
+  readonly #hosts: Map<unknown, Host> = new Map();
   /** The first message of each connection's open transaction. */
   readonly #begun: Map<Connection, Message> = new Map();
   /** Each connection's `totalChanges` when its last transaction ended. */
@@ -32,8 +34,17 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
 
   constructor(tap: Tap, host: Host) {
     this.#tap = tap;
-    this.#host = host;
     this.close = watchEmbedded(tap.files.get(host.name)!, this);
+  }
+
+  /** Registers the host whose event is running: that of the program, or of one of its children. */
+  add(host: Host): void {
+    this.#hosts.set(current(), host);
+  }
+
+  /** The host whose code is using the database. */
+  get #host(): Host {
+    return this.#hosts.get(current())!;
   }
 
   get transactions(): Message[] {

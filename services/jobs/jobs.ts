@@ -2,12 +2,14 @@
  * Runs the scheduled jobs of programs on demand, and moves the clocks to the time at which their work is due
  * (docs/services/jobs.md).
  */
+import { currentProcess, type MachineProcess } from "../../runtime/guests/machines/process.ts";
 import { parseDuration } from "../../runtime/text/duration.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { isServer, type Job } from "../definition.ts";
 import { type Pending, sendHttp } from "../flows/http.ts";
 import type { Layout } from "../layout.ts";
+import { watchingChildren } from "../simulated/connections.ts";
 import { type Scheduled, TIMEOUT_MS_MIN, watchTimers } from "./timers.ts";
 
 export const ABSENT = "not scheduled";
@@ -41,9 +43,14 @@ export class Jobs {
     this.#layout = layout;
   }
 
-  /** Starts tracking a program's timers, and listens for requests to run them. Call it when the program boots. */
-  watch(host: Host): void {
-    const all = watchTimers((name, periodMs) => this.isMuted(name, periodMs));
+  /**
+   * Starts tracking a program's timers, and listens for requests to run them. Call it when the program boots. Returns a
+   * view of the host that also tracks the timers of the program's children.
+   */
+  watch(host: Host): Host {
+    const all = new Map<string, Scheduled>();
+    const isMuted = (name: string, periodMs: number): boolean => this.isMuted(name, periodMs);
+    watchTimers(isMuted, all);
     this.scheduled.set(host.name, all);
     host.net.listen(PORT, (connection) => {
       let head = "";
@@ -62,6 +69,13 @@ export class Jobs {
         });
       };
       return { onData, onEnd: () => connection.end() };
+    });
+    const parent = currentProcess();
+    return watchingChildren(host, (view) => {
+      const child = currentProcess()!; // Only a process of a machine has children.
+      const set = (name: string, job: Scheduled): unknown => all.set(name, remoteJob(job, parent!, child));
+      watchTimers(isMuted, { get: (name) => all.get(name), set, size: all.size });
+      return view;
     });
   }
 
@@ -119,6 +133,16 @@ export class Jobs {
       control.addWallFault(name, { kind: "step", byUs: 1000 * aheadMs(client, clock), fault }),
     );
   }
+}
+
+/** Returns a child's job as the program's main process runs it, since only an event of the child may run its code. */
+function remoteJob(job: Scheduled, parent: MachineProcess, child: MachineProcess): Scheduled {
+  const run = (slotMs: number): Promise<void> =>
+    new Promise((resolve) =>
+      parent.post(child, () => void Promise.resolve(job.run(slotMs)).finally(() => child.post(parent, resolve))),
+    );
+  const { halt } = job;
+  return { ...job, run, isLive: () => !child.hasEnded && job.isLive(), ...(halt && { halt: () => parent.post(child, halt) }) };
 }
 
 export function aheadMs(client: Host, clock: Job["clock"] = "0s"): number {

@@ -77,11 +77,13 @@ export const TIMEOUT_MS_MIN = 200;
 const NAMES_MAX = 64;
 
 /**
- * Hooks a program's timers and cron libraries, and returns the live map of its jobs by name. Call it in the first event
- * of a boot. Names contain no line numbers, so that they stay valid when the code is edited.
+ * Hooks a program's timers and cron libraries, and adds its jobs to `all` by name. Call it in the first event of a
+ * boot. Names contain no line numbers, so that they stay valid when the code is edited.
  */
-export function watchTimers(isMuted: (name: string, periodMs: number) => boolean): ReadonlyMap<string, Scheduled> {
-  const all = new Map<string, Scheduled>();
+export function watchTimers(
+  isMuted: (name: string, periodMs: number) => boolean,
+  all: Pick<Map<string, Scheduled>, "get" | "size"> & { set(name: string, job: Scheduled): unknown },
+): void {
   const freeName = (stem: string): string => {
     let name = stem;
     for (let i = 2; all.get(name)?.isLive(); i++) name = `${stem} #${i}`;
@@ -163,7 +165,6 @@ export function watchTimers(isMuted: (name: string, periodMs: number) => boolean
     for (const each of [exports, ...Object.values(exports ?? {})])
       afterCall(each?.prototype, method, (task, [first]) => adopt(task, partsOf(task, first)));
   };
-  return all;
 }
 
 /**

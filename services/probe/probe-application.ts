@@ -2,6 +2,7 @@
  * Boots an application without faults, and finds out which servers it needs, which ports it listens on and how it
  * responds. Whenever a program connects to a new address, the application is booted again with a suitable server there.
  */
+import { rootOf } from "../../runtime/guests/addresses.ts";
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
@@ -95,7 +96,7 @@ async function withFlows(
 async function probeOnce(probe: Probe, findings: Findings, request: ProbeRequest): Promise<ProbeResult> {
   const { client } = request;
   const { trouble, layout, control } = probe;
-  const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === host);
+  const isProgram = (host: string | null): boolean => layout.programs.some(({ name }) => name === rootOf(host ?? ""));
   const output = control.world.prints.filter(({ host }) => isProgram(host)).map(({ text }) => text);
   const printed = output.length === 0 && trouble !== null ? loggedBy(probe) : output;
   const operations = client === null ? null : await operationsOf(probe, client);

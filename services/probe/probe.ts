@@ -1,4 +1,7 @@
 /** The probe: runs an application once in a simulation without faults, and observes what its programs do. */
+import { current } from "../../runtime/guards/kit.ts";
+import { rootOf } from "../../runtime/guests/addresses.ts";
+import { Machines } from "../../runtime/guests/machines/machines.ts";
 import { MODULE_LOADED } from "../../runtime/guests/modules/loader.ts";
 import { type Executed, sqliteOn } from "../../runtime/guests/sqlite/databases.ts";
 import { timerDurationsOn } from "../../runtime/guests/timer-counts.ts";
@@ -7,7 +10,7 @@ import { Control } from "../../sim/control.ts";
 import type { Engine } from "../../sim/engine.ts";
 import type { Address, Host, Net, Program } from "../../sim/host.ts";
 import { isHandshake } from "../../servers/kit/tls.ts";
-import { hostWith } from "../simulated/connections.ts";
+import { hostWith, watchingChildren } from "../simulated/connections.ts";
 import { type Application, isServer, type SetupStep } from "../definition.ts";
 import { fromNewAddress } from "../episodes/tap.ts";
 import { isErrorLine } from "../first-error.ts";
@@ -77,6 +80,8 @@ export class Probe {
   /** Boots all hosts. Connections to the addresses in `missing` fail, as they will in the generated scenario. */
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
+    // The generated scenario lets programs start children. Its own runs report a process that spins.
+    void new Machines(this.control, {}, () => {});
     this.layout = new Layout(hosts);
     this.jobs = new Jobs(this.layout);
     this.#supervisor = new Supervisor(
@@ -93,13 +98,13 @@ export class Probe {
     );
     this.control.world.onObservation(MODULE_LOADED, (host, _incarnation, record) => {
       const { file, exports } = record as { readonly file: string; readonly exports: unknown };
-      this.inventories.get(host)?.onModule(file, exports);
+      this.inventories.get(rootOf(host))?.onModule(file, exports);
     });
     this.control.world.onObservation(FASTIFY_CHANNEL, (host, _incarnation, message) =>
-      this.inventories.get(host)?.onFastify(message),
+      this.inventories.get(rootOf(host))?.onFastify(message),
     );
     this.control.world.onObservation(REQUEST_CHANNEL, (host, _incarnation, message) => {
-      this.inventories.get(host)?.onRequest(message);
+      this.inventories.get(rootOf(host))?.onRequest(message);
       const { request } = message as { readonly request: { headers: object } };
       const names = this.headersRead;
       const get = (all: object, name: string | symbol): unknown => names!.push(String(name)) && Reflect.get(all, name);
@@ -115,8 +120,8 @@ export class Probe {
       const program = this.#supervisor.programOf(node, dns);
       const watched: Program = (host) => {
         this.inventories.set(node.name, new ProgramInventory());
-        this.jobs.watch(host);
-        return program(hostWith(host, { net: this.tables.watched(this.#watched(host, node)) }));
+        const watch = (each: Host): Host => hostWith(each, { net: this.tables.watched(this.#watched(each, node)) });
+        return program(watchingChildren(watch(this.jobs.watch(host)), watch));
       };
       this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });
     }
@@ -172,7 +177,7 @@ export class Probe {
    * number.
    */
   takePrints(): Line[] {
-    const prints = this.control.world.prints.splice(0);
+    const prints = this.control.world.prints.splice(0).map(({ host, text }) => ({ host: host && rootOf(host), text }));
     for (const { text } of prints) {
       const expiry = /^A key expires after (\d+) ms/.exec(text)?.[1];
       if (expiry !== undefined) this.expiriesMs.add(Number(expiry));
@@ -255,7 +260,7 @@ export class Probe {
                 if (seen?.sent.length === 0 && !isHandshake(bytes)) seen.sent = bytes;
                 // Sample the pending timers when a program writes, because a request's timeout or a lock's renewal is
                 // pending then.
-                for (const ms of timerDurationsOn(name)) this.timersMs.add(ms);
+                for (const ms of timerDurationsOn(current()!.hostName)) this.timersMs.add(ms);
                 return connection.write(bytes);
               },
             }),

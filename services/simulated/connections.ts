@@ -1,6 +1,7 @@
 /**
  * Tracks the outgoing connections of a program during one boot. It routes them, and notices when a peer is unreachable.
  */
+import type { WatchedHost } from "../../runtime/guests/children/types.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import type { Connection, ConnectionHandlers, Host, Net } from "../../sim/host.ts";
 import type { Layout } from "../layout.ts";
@@ -16,6 +17,7 @@ export class Connections {
   /** The names of the other nodes that the program has tried to connect to. */
   readonly peers: Set<string> = new Set();
   readonly #host: Host;
+  readonly #layout: Layout;
   /** The connections that are waiting for a response, or to be established. */
   readonly #waiting: Set<object> = new Set();
   readonly #open: Set<object> = new Set();
@@ -24,6 +26,13 @@ export class Connections {
 
   constructor(host: Host, layout: Layout) {
     this.#host = host;
+    this.#layout = layout;
+    this.net = this.netOf(host);
+  }
+
+  /** Returns the tracked network of the program's own host, or of one of its children. */
+  netOf(host: Host): Net {
+    const layout = this.#layout;
     const connect: Net["connect"] = (wanted, handlers, options) => {
       const to = layout.route(host.name, wanted);
       const peer = layout.nodes.find(({ name }) => name === to.host)?.definition;
@@ -41,7 +50,7 @@ export class Connections {
       connected.catch(() => this.#lose(token));
       return connected;
     };
-    this.net = { ...host.net, connect };
+    return { ...host.net, connect };
   }
 
   /** True if the program has received any data on a connection to another node. */
@@ -145,6 +154,18 @@ export class Connections {
 }
 
 /** Returns a view of the host with some of its members replaced. */
-export function hostWith(host: Host, members: Partial<Host>): Host {
+export function hostWith(host: Host, members: Partial<WatchedHost>): Host {
   return Object.create(host, Object.getOwnPropertyDescriptors(members)) as Host;
+}
+
+/**
+ * Returns a view of the host whose children and threads get the view that `watch` returns, on top of the views that they
+ * get already. In these views, a child has the name of the program that has started it.
+ */
+export function watchingChildren(host: WatchedHost, watch: (child: Host) => Host): Host {
+  const viewOfChild = (child: Host): Host => {
+    const view = watch(host.viewOfChild?.(child) ?? hostWith(child, { name: host.name }));
+    return hostWith(view, { viewOfChild });
+  };
+  return hostWith(host, { viewOfChild });
 }

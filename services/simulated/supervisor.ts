@@ -7,6 +7,8 @@ import * as path from "node:path";
 import { runAs } from "../../runtime/guards/guards.ts";
 import { type GuestOptions, guest } from "../../servers/index.ts";
 import { useSequentialPorts } from "../../runtime/guests/bindings/any-port.ts";
+import { descendantsOf } from "../../runtime/guests/machines/children.ts";
+import { currentProcess } from "../../runtime/guests/machines/process.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { isInPackages } from "../../runtime/files/paths.ts";
@@ -17,7 +19,7 @@ import type { FileSystem } from "../../sim/disk/file-system.ts";
 import { systemCallsOf } from "../../sim/disk/system-calls.ts";
 import type { Host, Net, Program, Timer } from "../../sim/host.ts";
 import { SETUP_DONE } from "../../run/verdict/tested.ts";
-import { Connections, hostWith } from "./connections.ts";
+import { Connections, hostWith, watchingChildren } from "./connections.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import {
   fileOf,
@@ -35,6 +37,8 @@ import { type StartupRules, watchStartup } from "./startup.ts";
 import type { Template } from "./template.ts";
 import { Outbox } from "../flows/mail.ts";
 
+/** The processors that a program sees if it may start children, so that a cluster with one worker for each has two. */
+const CPUS = 2;
 const POLL_US = 50_000;
 const BACKOFF_US = { min: 100_000, max: 10_000_000 };
 /**
@@ -143,7 +147,9 @@ export class Supervisor {
     );
     const channels = this.#programChannels;
     const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
-    const main = guest(entry, { ...options, ...placeOf(entry, definition) });
+    const alone = guest(entry, { ...options, ...placeOf(entry, definition) });
+    const parent = guest(entry, { ...options, ...placeOf(entry, definition), machine: { cpus: CPUS } });
+    const main: Program = (host) => (currentProcess() === undefined ? alone : parent)(host);
     const first = this.#layout.programs[0]!;
     const steps =
       first.name === name
@@ -248,11 +254,24 @@ export class Supervisor {
     let awaitsPort = node.port !== null || isSetup;
     const isStartDisturbed =
       this.startup === null ? () => false : watchStartup(this.startup, node.name, connections, () => awaitsPort);
-    return hostWith(host, {
-      net: this.#listening(node, connections.net, () => {
+    const netOf = (each: Host): Net =>
+      this.#listening(node, connections.netOf(each), () => {
         awaitsPort = false;
         probe?.cancel();
-      }),
+      });
+    /** Reports an uncaught error, and returns true unless an unreachable server explains it. */
+    const failsByCrash = (error: unknown): boolean => {
+      if (this.onEnd === null) return !connections.explains(awaitsPort && isStartDisturbed(), error);
+      this.onEnd(node.name, `uncaught ${String(error)}`);
+      return false;
+    };
+    // As in a container, the children of a program end with it.
+    const self = currentProcess();
+    self?.onEnd(() => {
+      for (const child of descendantsOf(self.machine.processes, host.name)) child.host.end("kill", "its program has ended");
+    });
+    return hostWith(watchingChildren(host, (child) => hostWith(child, { net: netOf(child), failsByCrash })), {
+      net: netOf(host),
       onStop: (handler) =>
         host.onStop(() => {
           isStopping = true;
@@ -261,8 +280,7 @@ export class Supervisor {
       onUncaught: (handler) =>
         host.onUncaught((error, rejected) => {
           if (handler(error, rejected)) return true;
-          if (this.onEnd !== null) this.onEnd(node.name, `uncaught ${String(error)}`);
-          else if (!connections.explains(awaitsPort && isStartDisturbed(), error)) return false;
+          if (failsByCrash(error)) return false;
           process.stderr.write(`Uncaught ${String(error)}\n`);
           restartLater("it could not reach its server");
           return true;

@@ -6,7 +6,7 @@
  */
 import { checkedNet } from "../arguments.ts";
 import { behavioursOn } from "../behaviours.ts";
-import type { Net } from "../host.ts";
+import type { Address, Net } from "../host.ts";
 import type { ActiveFault, Incarnation, Kernel } from "../kernel.ts";
 import type { BreakOptions } from "./breaks.ts";
 import { type HalfOpen, halfOpenOf, type Unanswered, unansweredOf } from "./contacts.ts";
@@ -171,6 +171,14 @@ export class Network {
         state === "syn-sent" ? `to ${peer.name}:${remotePort}` : `from ${peer.name} on ${localPort}`,
       ),
     ];
+  }
+
+  /**
+   * Returns the function that gives a connection of this boot to another process of its machine, or null if the
+   * connection has closed. `local` must be the connection's own address object.
+   */
+  moverOf({ hostIndex }: Incarnation, local: Address): ((owner: Incarnation) => void) | null {
+    return this.#streams.moverOf(this.#topology.hostAt(hostIndex), local);
   }
 
   /** Returns the number of connections that the host's process keeps open although their other end is gone. */

@@ -10,7 +10,8 @@ import { configOf } from "../world-options.ts";
 import type { Endpoint } from "./endpoint.ts";
 
 export type ProcessSide = {
-  readonly incarnation: Incarnation;
+  /** The process that uses the connection. It changes if a guest sends the socket to another process of its machine. */
+  incarnation: Incarnation;
   readonly connection: Connection;
   /** Creates the connection's handlers. Null once it has been called. */
   makeHandlers: ((connection: Connection) => ConnectionHandlers) | null;
@@ -49,33 +50,33 @@ export function makeProcessSide(
     local,
     remote,
     write: (bytes) => {
-      if (!kernel.enter(incarnation)) return false;
+      if (!kernel.enter(side.incarnation)) return false;
       if (configOf(kernel).hasCommandPoints) endpoint.offerCommand(bytes);
       // A fault triggered by this command may have killed the process.
-      if (!incarnation.isAlive) return false;
+      if (!side.incarnation.isAlive) return false;
       if (kernel.isTracing) traceWrite(kernel, endpoint, side, bytes);
       return endpoint.write(bytes);
     },
     end: () => {
-      if (kernel.enter(incarnation)) endpoint.end();
+      if (kernel.enter(side.incarnation)) endpoint.end();
     },
     reset: () => {
-      if (kernel.enter(incarnation)) endpoint.reset();
+      if (kernel.enter(side.incarnation)) endpoint.reset();
     },
     setKeepAlive: (options) => {
-      if (kernel.enter(incarnation)) endpoint.setKeepAlive(options);
+      if (kernel.enter(side.incarnation)) endpoint.setKeepAlive(options);
     },
     pause: () => {
-      if (kernel.enter(incarnation)) side.isPaused = true;
+      if (kernel.enter(side.incarnation)) side.isPaused = true;
     },
     resume: () => {
-      if (!kernel.enter(incarnation) || !side.isPaused) return;
+      if (!kernel.enter(side.incarnation) || !side.isPaused) return;
       side.isPaused = false;
       endpoint.resumed();
     },
     close: () => {
       // Closing the socket has the same effect on the connection as killing the process.
-      if (kernel.enter(incarnation) && endpoint.process === side) endpoint.orphan();
+      if (kernel.enter(side.incarnation) && endpoint.process === side) endpoint.orphan();
     },
   };
   const side: ProcessSide = {

@@ -77,7 +77,7 @@ export class Streams implements Protocol, EndpointContext {
   readonly #deliverKind: EventKind = {
     name: "net.tell",
     sync: null,
-    run: (endpoint: Endpoint) => this.#deliverEvent(endpoint),
+    run: (endpoint: Endpoint, owner: Incarnation) => this.#deliverEvent(endpoint, owner),
   };
   readonly #failKind: EventKind = { name: "net.tell", sync: false, run: (fail: () => void) => fail() };
 
@@ -167,6 +167,18 @@ export class Streams implements Protocol, EndpointContext {
     });
   }
 
+  /** Implements `Network.moverOf`. */
+  moverOf(host: NetHost, local: Address): ((owner: Incarnation) => void) | null {
+    const endpoint = [...host.endpoints.values()].find(({ process }) => process?.connection.local === local);
+    if (endpoint === undefined) return null;
+    const side = endpoint.process!; // The search has found it.
+    return (owner) => {
+      side.incarnation = owner;
+      side.isScheduled = false;
+      this.wake(endpoint);
+    };
+  }
+
   // ---- Crashes, faults and diagnostics ----
 
   /**
@@ -174,11 +186,15 @@ export class Streams implements Protocol, EndpointContext {
    * and notifies the peers. After "power-loss", they vanish silently.
    */
   endProcess(host: NetHost, how: "kill" | "power-loss"): void {
-    for (const endpoint of host.endpoints.values()) this.breaks.crashing(endpoint);
+    const owned = (): Endpoint[] =>
+      host.machine
+        .flatMap(({ endpoints }) => [...endpoints.values()])
+        .filter(({ process, start }) => (process?.incarnation.hostIndex ?? start.host.index) === host.index);
+    for (const endpoint of owned()) this.breaks.crashing(endpoint);
     const listeners = [...host.listeners.values()];
     host.listeners.clear();
     if (how === "kill") for (const listener of listeners) this.#resetPending(listener);
-    for (const endpoint of [...host.endpoints.values()]) {
+    for (const endpoint of owned()) {
       endpoint.dropQueued();
       if (how === "kill") endpoint.orphan();
       else endpoint.vanish();
@@ -236,7 +252,7 @@ export class Streams implements Protocol, EndpointContext {
     writes?: Segment["writes"],
   ): void {
     const { flow, connection, localPort, remotePort } = endpoint.start;
-    this.#send(flow, {
+    const segment: Segment = {
       connection,
       fromPort: localPort,
       toPort: remotePort,
@@ -246,7 +262,10 @@ export class Streams implements Protocol, EndpointContext {
       writes,
       ack: kind === "rst" ? -1 : endpoint.ack,
       windowBytes: endpoint.receiveSide.windowBytes,
-    });
+    };
+    // The wire delays the packets of a host that is ahead of the world, but another process may have this connection.
+    const owner = endpoint.process?.incarnation;
+    if (owner?.holds === undefined || !owner.holds(() => this.#send(flow, segment))) this.#send(flow, segment);
   }
 
   opened(endpoint: Endpoint): void {
@@ -286,7 +305,8 @@ export class Streams implements Protocol, EndpointContext {
     const isSync = side.makeHandlers === null && side.handlers?.sync === true;
     const { tieKey } = endpoint.start;
     const { nowUs } = this.kernel;
-    this.kernel.at(nowUs, { owner: side.incarnation, kind: this.#deliverKind, a: endpoint, isSync, tieKey });
+    const owner = side.incarnation;
+    this.kernel.at(nowUs, { owner, kind: this.#deliverKind, a: endpoint, b: owner, isSync, tieKey });
   }
 
   cork(endpoint: Endpoint): boolean {
@@ -321,9 +341,10 @@ export class Streams implements Protocol, EndpointContext {
     listener.pending.clear();
   }
 
-  #deliverEvent(endpoint: Endpoint): void | Promise<void> {
+  #deliverEvent(endpoint: Endpoint, owner: Incarnation): void | Promise<void> {
     const side = endpoint.process;
-    if (side === null) return;
+    // The connection may have been closed, or moved to another process, since the event was scheduled.
+    if (side?.incarnation !== owner) return;
     side.isScheduled = false;
     let event = nextConnectionEvent(endpoint, side);
     if (event === "open" && this.acceptsInOrder) {

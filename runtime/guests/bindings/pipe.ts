@@ -2,23 +2,24 @@
 import { type SystemFiles, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import type { Boot } from "../boot.ts";
-import { GuestExit, refusing } from "../errors.ts";
+import { GuestExit, refusedCall, refusing } from "../errors.ts";
 import { canonical } from "../files/paths.ts";
 import type { Internal } from "../internals.ts";
-import { type LocalEnd, localStream } from "../machines/local-stream.ts";
+import { noteMessage } from "../machines/children.ts";
+import { LocalEnd, localStream } from "../machines/local-stream.ts";
 import type { UnixListener } from "../machines/machine.ts";
 import type { MachineProcess } from "../machines/process.ts";
-import { type Request, StreamHandle } from "./stream-handle.ts";
+import { type Bindings, type Request, type SentHandle, StreamHandle } from "./stream-handle.ts";
 
 const ALLOW = 'let the program listen on a port, or set edition: "0.11" or `machines` in the test.';
 
-export function makePipes(boot: Boot): Internal {
+export function makePipes(boot: Boot, bindings: Bindings): Internal {
   const real = boot.internals.internalBinding("pipe_wrap");
   if (boot.process === undefined) return { ...real, Pipe: refusing("a Unix socket", ALLOW) };
   const self = boot.process;
   class Pipe extends PipeHandle {
     constructor() {
-      super(boot, self, () => new Pipe());
+      super(boot, self, bindings);
     }
   }
   return { ...real, Pipe };
@@ -26,17 +27,19 @@ export function makePipes(boot: Boot): Internal {
 
 export class PipeHandle extends StreamHandle {
   onconnection: ((status: number, client: PipeHandle) => void) | undefined;
+  /** The socket that has arrived with the next bytes on an IPC channel. Node's library takes it from here. */
+  pendingHandle: object | null = null;
   readonly #self: MachineProcess;
-  readonly #makeClient: () => PipeHandle;
+  readonly #bindings: Bindings;
   #end: LocalEnd | null = null;
   /** The address that this handle has bound. `key` is its entry in the machine's table of sockets. */
   #bound: { readonly path: string; readonly key: number | string } | null = null;
   #listener: UnixListener | null = null;
 
-  constructor(boot: Boot, self: MachineProcess, makeClient: () => PipeHandle) {
+  constructor(boot: Boot, self: MachineProcess, bindings: Bindings) {
     super(boot);
+    this.#bindings = bindings;
     this.#self = self;
-    this.#makeClient = makeClient;
   }
 
   protected override get isActive(): boolean {
@@ -47,10 +50,49 @@ export class PipeHandle extends StreamHandle {
     return this.#end?.isBroken === true;
   }
 
-  /** Makes this handle read and write one end of a local stream, which its process must own. */
+  /** The end of the local stream that this handle reads and writes, or null if it is not connected. */
+  get localEnd(): LocalEnd | null {
+    return this.#end;
+  }
+
+  /** Makes this handle read and write one end of a local stream, which its process must have open. */
   adopt(end: LocalEnd): void {
     this.#end = end;
-    end.attach(this.use(end));
+    const onAttachment = (sent: object): void => {
+      this.pendingHandle = (sent as SentHandle)(this.#bindings, this.#self);
+    };
+    end.attach({ ...this.use(end), onAttachment }, this.#self);
+  }
+
+  /** Opens a descriptor that the process has got from its parent. */
+  open(descriptor: number): number {
+    const end = this.boot.options.child?.stdio[descriptor];
+    if (!(end instanceof LocalEnd)) return this.boot.errno("EBADF");
+    this.adopt(end);
+    return 0;
+  }
+
+  /** Returns the function with which another process opens this socket. Undefined if the socket is not connected. */
+  share(receiver: MachineProcess): SentHandle | undefined {
+    const end = this.#end;
+    if (end === null) return undefined;
+    end.shareWith(receiver);
+    return (binding) => {
+      const pipe: PipeHandle = new (binding("pipe_wrap")["Pipe"])();
+      pipe.adopt(end);
+      return pipe;
+    };
+  }
+
+  /** Writes to the stream. On an IPC channel, `handle` is a socket that Node's library sends with the message. */
+  protected override transmit(bytes: Uint8Array, handle?: Internal): boolean {
+    const end = this.#end!; // Only a connected handle transmits.
+    const sent: SentHandle | undefined = handle?.["share"]?.(end.receiver);
+    if (handle && sent === undefined)
+      throw refusedCall("Sending a server or a UDP socket to another process", "use node:cluster, or send each connection.");
+    const hasRoom = end.write(bytes, sent);
+    if (end.receiver.parent === this.#self) noteMessage(end.receiver);
+    return hasRoom;
   }
 
   /** Creates the socket's file, which must not exist. A name that begins with a NUL is abstract, and has no file. */
@@ -90,7 +132,7 @@ export class PipeHandle extends StreamHandle {
         end.close();
         return;
       }
-      const client = this.#makeClient();
+      const client: PipeHandle = new (this.#bindings("pipe_wrap")["Pipe"])();
       client.adopt(end);
       this.boot.beforeAccept?.();
       this.onconnection?.(0, client);
@@ -132,6 +174,9 @@ export class PipeHandle extends StreamHandle {
 
   /** As libuv does, removes the socket's file before it stops listening. A killed process leaves the file behind. */
   protected override release(): void {
+    // A child may have inherited the stream, so close it only for this process.
+    this.#end?.release(this.#self);
+    this.connection = null;
     super.release();
     if (this.#bound === null) return;
     const { path, key } = this.#bound;

@@ -1,12 +1,18 @@
 /** The reading and writing of libuv's stream handles, over a `Connection`. TCP sockets and pipes both inherit it. */
 import type { Connection, ConnectionHandlers, NetError } from "../../../sim/host.ts";
 import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+import type { MachineProcess } from "../machines/process.ts";
 import { Handle } from "./handle.ts";
 
 /**
  * The request object that Node passes to an asynchronous binding call. The binding calls `oncomplete` with the result.
  */
 export type Request = { oncomplete(...results: unknown[]): void; [name: string]: unknown };
+/** Returns one of the bindings of a boot, by name. */
+export type Bindings = (name: string) => Internal;
+/** A socket on its way to another process. The function opens it there, and returns the new handle. */
+export type SentHandle = (bindings: Bindings, receiver: MachineProcess) => object;
 /**
  * The result of a write: 0 or an error number. Node 26 passes no request object, and gets one back if the write must
  * wait.
@@ -93,7 +99,7 @@ export class StreamHandle extends Handle {
         this.#hasEnded = true;
         this.#deliver(this.boot.errno("EOF"));
       },
-      onClose: (error) => this.#ended(error),
+      onClose: (error) => this.fail(error),
     };
   }
 
@@ -150,7 +156,8 @@ export class StreamHandle extends Handle {
     }
   }
 
-  #ended(error: NetError | null): void {
+  /** Notes that the connection has closed, and reports its error to pending writes and to the reader. */
+  protected fail(error: NetError | null): void {
     this.connection = null;
     this.#failure = error;
     this.#completeWrites(this.boot.errno(error?.code ?? "EPIPE"));
@@ -159,8 +166,8 @@ export class StreamHandle extends Handle {
 
   // ---- Writing ----
 
-  writeBuffer(request: Request | null, bytes: Uint8Array): Written {
-    return this.#write(request, new Uint8Array(bytes));
+  writeBuffer(request: Request | null, bytes: Uint8Array, handle?: Internal): Written {
+    return this.#write(request, new Uint8Array(bytes), handle);
   }
 
   writev(request: Request | null, chunks: readonly unknown[], isAllBuffers: boolean): Written {
@@ -174,8 +181,8 @@ export class StreamHandle extends Handle {
     return this.#write(request, new Uint8Array(Buffer.concat(parts)));
   }
 
-  writeUtf8String(request: Request | null, text: string): Written {
-    return this.#write(request, new Uint8Array(Buffer.from(text, "utf8")));
+  writeUtf8String(request: Request | null, text: string, handle?: Internal): Written {
+    return this.#write(request, new Uint8Array(Buffer.from(text, "utf8")), handle);
   }
 
   writeLatin1String(request: Request | null, text: string): Written {
@@ -193,7 +200,7 @@ export class StreamHandle extends Handle {
   /**
    * Writes to the connection, which takes ownership of `bytes`. If the send buffer is full, the write completes later.
    */
-  #write(request: Request | null, bytes: Uint8Array): Written {
+  #write(request: Request | null, bytes: Uint8Array, handle?: Internal): Written {
     const { values, bytesWritten, lastWriteWasAsync, lastWriteError } = this.#state;
     values[bytesWritten] = bytes.length;
     values[lastWriteWasAsync] = 0;
@@ -201,12 +208,17 @@ export class StreamHandle extends Handle {
     if (this.connection === null)
       return this.boot.errno(this.#failure?.code === "ECONNRESET" && !this.#hasEnded ? "ECONNRESET" : "EPIPE");
     if (this.isBroken) return this.boot.errno("EPIPE");
-    if (this.connection.write(bytes)) return 0;
+    if (this.transmit(bytes, handle)) return 0;
     values[lastWriteWasAsync] = 1;
     if (lastWriteError !== undefined) values[lastWriteError] = 0;
     const waiting = request ?? { oncomplete: () => {}, writeStatus: null };
     this.#writes.push(waiting);
     return request === null ? waiting : 0;
+  }
+
+  /** Hands bytes to the open connection. Returns false if its send buffer is full. */
+  protected transmit(bytes: Uint8Array, _handle?: Internal): boolean {
+    return this.connection!.write(bytes);
   }
 
   #completeWrites(status: number): void {

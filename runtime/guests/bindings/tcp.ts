@@ -2,12 +2,14 @@
  * The simulated TCP handle behind net.Socket and net.Server, built on the host's connections. Node's own code above the
  * handle still determines the error codes, the order of events and the socket's states.
  */
-import type { Connection, ConnectionHandlers, KeepAliveOptions, Listener, NetError } from "../../../sim/host.ts";
+import { type Connection, type ConnectionHandlers, type KeepAliveOptions, type Listener, NetError } from "../../../sim/host.ts";
 import { addressOf, destinationOf, isOwnAddress, sourceOf } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
+import { SharedSocket } from "../children/shared-socket.ts";
 import type { Internal } from "../internals.ts";
+import type { MachineProcess } from "../machines/process.ts";
 import { routeTo } from "./names.ts";
-import { type Request, StreamHandle } from "./stream-handle.ts";
+import { type Request, type SentHandle, StreamHandle } from "./stream-handle.ts";
 import { TcpPorts } from "./tcp-ports.ts";
 
 type Destination = { readonly accepted?: string | undefined; readonly dialed?: string | undefined };
@@ -42,6 +44,8 @@ class TcpHandle extends StreamHandle {
   /** The local port that the program bound explicitly, or 0 if it chose none. */
   #ownPort = 0;
   #listener: Listener | null = null;
+  /** The connection, in a guest that may send it to another process. */
+  #socket: SharedSocket | null = null;
   #isKeptAlive = false;
   #probing: KeepAliveOptions = LINUX_KEEP_ALIVE;
   /** Cancels the pending connect. Null if no connect is pending. */
@@ -144,7 +148,9 @@ class TcpHandle extends StreamHandle {
    * host, `accepted` (server side) or `dialed` (client side) is the address of the listening end.
    */
   #attach(connection: Connection, { accepted, dialed }: Destination): ConnectionHandlers {
-    const handlers = this.use(connection);
+    const { process } = this.boot;
+    if (process !== undefined) this.#hold(new SharedSocket(connection), process);
+    const handlers = this.#socket?.handlers ?? this.use(connection);
     if (this.#isKeptAlive) connection.setKeepAlive(this.#probing);
     const { local, remote } = connection;
     const isLocal = local.host === remote.host || this.boot.process?.machine.has(remote.host) === true;
@@ -156,6 +162,27 @@ class TcpHandle extends StreamHandle {
     this.#local = nameOf(local, accepted);
     this.#remote = nameOf(remote, dialed);
     return handlers;
+  }
+
+  // ---- Sending to another process ----
+
+  /** Returns the function with which another process opens this socket. Undefined if it is no connection. */
+  share(): SentHandle | undefined {
+    const socket = this.#socket;
+    if (socket === null) return undefined;
+    socket.offer();
+    return (bindings, receiver) => {
+      const handle: TcpHandle = new (bindings("tcp_wrap")["TCP"])();
+      [handle.#local, handle.#remote] = [this.#local, this.#remote];
+      if (socket.isOpen) handle.#hold(socket, receiver);
+      else handle.boot.soon(() => handle.fail(new NetError("ECONNRESET", "the connection has closed")));
+      return handle;
+    };
+  }
+
+  #hold(socket: SharedSocket, process: MachineProcess): void {
+    this.#socket = socket;
+    socket.hold(process, (connection) => this.use(connection));
   }
 
   // ---- Closing ----

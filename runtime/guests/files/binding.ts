@@ -75,6 +75,8 @@ export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]
     fileJobs(binding, kUsePromises, boot),
     handles(binding, kUsePromises),
     {
+      // Node has no such function. A child opens the file by its path if its parent passes the descriptor.
+      pathOfDescriptor: (number: number) => descriptors.get(number).path,
       internalModuleStat: (path: string) => {
         const status = binding["stat"](path, false, undefined, false) as Float64Array | undefined;
         return status === undefined ? -2 : Number((status[1]! & 0o170000) === 0o040000);

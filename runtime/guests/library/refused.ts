@@ -2,10 +2,15 @@
  * Lists the built-in modules and members that cannot be simulated. Packages often import them without calling them, so
  * they can be loaded, and throw only when called.
  */
+import type { Behaviours } from "../../../sim/behaviours.ts";
 import { refusing } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 
 const ONE_PROCESS = "a simulated host has one process: give the other program a host of its own.";
+const ONE_THREAD = "a simulated host has one thread: turn the workers of the package off.";
+const BLOCKS = "no child can run while its parent blocks: start Node with fork, spawn or execFile, and await its end.";
+const ALLOW =
+  'this test allows no child processes or threads: give it edition: "0.11", or give its scenario `machines: {}`.';
 const TOOLING = "it works on the process that simulates all hosts: turn this feature of the program off.";
 const NATIVE = "its native code reaches the real machine: use a package in JavaScript or WebAssembly on node:fs.";
 
@@ -14,9 +19,7 @@ const NATIVE = "its native code reaches the real machine: use a package in JavaS
  * members.
  */
 const REFUSED: readonly (readonly [ids: string, members: string, instead: string])[] = [
-  ["worker_threads", "Worker", "a simulated host has one thread: turn the workers of the package off."],
-  ["child_process", "spawn spawnSync exec execSync execFile execFileSync fork", ONE_PROCESS],
-  ["cluster", "fork setupPrimary setupMaster", ONE_PROCESS],
+  ["child_process", "spawnSync execSync execFileSync", BLOCKS],
   ["tls", "createSecurePair", "use a TLSSocket."],
   ["tls", "setDefaultCACertificates", "it changes all hosts, and every certificate is trusted here: remove the call."],
   ["tty", "ReadStream WriteStream", "a simulated host has no terminal: use process.stdout."],
@@ -55,6 +58,24 @@ export function refusedMembers(id: string, real: Internal): Internal {
   // Let `inspector.url` work, because packages call it to check whether a debugger is attached.
   if (id.startsWith("inspector")) refused["url"] = () => undefined;
   return refused;
+}
+
+/** The members that start children, with the advice of release 0.10.0, which the programs of its repros have seen. */
+const OF_CHILDREN: { readonly [id: string]: readonly [members: string, earlier: string] } = {
+  worker_threads: ["Worker", ONE_THREAD],
+  child_process: ["spawn spawnSync exec execSync execFile execFileSync fork", ONE_PROCESS],
+  cluster: ["fork setupPrimary setupMaster", ONE_PROCESS],
+};
+
+/** Returns throwing replacements for the members that start children, in a test that does not allow children. */
+export function refusedChildren(id: string, real: Internal, { namesWayToChildren }: Behaviours): Internal {
+  const [members, earlier = ""] = OF_CHILDREN[id] ?? [];
+  const refuse = (name: string): unknown => {
+    const what = `node:${id} ${name}`;
+    if (!namesWayToChildren) return refusing(what, earlier, real[name]);
+    return /Sync$/.test(name) ? refusing(what, BLOCKS) : refusing(what, ALLOW, real[name], true);
+  };
+  return Object.fromEntries(members?.split(" ").flatMap((name) => (name in real ? [[name, refuse(name)]] : [])) ?? []);
 }
 
 /**

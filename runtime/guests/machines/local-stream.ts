@@ -1,6 +1,6 @@
 /** A two-way byte stream between processes of one machine, like a socket pair. Unix sockets and pipes are built on it. */
 import { type Address, type Connection, type ConnectionHandlers, NetError } from "../../../sim/host.ts";
-import type { MachineProcess } from "./process.ts";
+import { currentProcess, type MachineProcess } from "./process.ts";
 
 /** The unread bytes at which a writer must wait: about Linux's default buffer of a Unix socket. */
 const BUFFER_BYTES = 200 * 1024;
@@ -24,7 +24,10 @@ export class LocalEnd implements Connection {
   readonly remote: Address;
   /** True once the other end has closed, so that a write would fail with EPIPE. */
   isBroken = false;
+  /** The process that reads from this end. */
   #owner: MachineProcess;
+  /** The processes that have this end open. There are several once a child has inherited it. */
+  readonly #holders: Set<MachineProcess> = new Set();
   #peer: LocalEnd;
   #handlers: LocalHandlers | null = null;
   #input: Input[] = [];
@@ -42,25 +45,33 @@ export class LocalEnd implements Connection {
     this.#owner = owner;
     this.#peer = peer ?? this;
     if (peer !== null) peer.#peer = this;
-    this.moveTo(owner);
+    this.shareWith(owner);
   }
 
-  /** Gives this end to a process, which must attach its own handlers. The end closes when that process ends. */
-  moveTo(owner: MachineProcess): void {
-    this.#owner = owner;
-    this.#handlers = null;
-    this.#isScheduled = false;
-    owner.ends.add(this);
-    if (owner.hasEnded) this.close();
+  /** The process that reads from the other end. */
+  get receiver(): MachineProcess {
+    return this.#peer.#owner;
   }
 
-  /** Closes this end if the process still owns it. */
+  /** Opens this end in a further process. The end closes when every such process has released it or ended. */
+  shareWith(process: MachineProcess): void {
+    this.#holders.add(process);
+    process.ends.add(this);
+    if (process.hasEnded) this.release(process);
+  }
+
+  /** Closes this end for one process. */
   release(process: MachineProcess): void {
-    if (this.#owner === process) this.close();
+    if (!this.#holders.delete(process)) return;
+    process.ends.delete(this);
+    const [next = process] = this.#holders;
+    if (this.#owner === process) this.#moveTo(next);
+    if (this.#holders.size === 0) this.close();
   }
 
-  /** Sets the handlers, which run in events of the owner. Until then, input waits. */
-  attach(handlers: LocalHandlers): void {
+  /** Sets the handlers, which run in events of `owner`. Until then, input waits. */
+  attach(handlers: LocalHandlers, owner: MachineProcess = this.#owner): void {
+    if (owner !== this.#owner) this.#moveTo(owner);
     this.#handlers = handlers;
     this.#wakeSelf();
   }
@@ -110,9 +121,16 @@ export class LocalEnd implements Connection {
   /** Does nothing, because the other end of a local stream cannot vanish unnoticed. */
   setKeepAlive(): void {}
 
+  #moveTo(owner: MachineProcess): void {
+    this.#owner = owner;
+    this.#handlers = null;
+    this.#isScheduled = false;
+  }
+
   #send(input: Input): void {
     const peer = this.#peer;
-    this.#owner.output(() => {
+    const running = currentProcess();
+    (running !== undefined && this.#holders.has(running) ? running : this.#owner).output(() => {
       if (!peer.#isClosed) peer.#input.push(input);
       peer.#wake();
     });

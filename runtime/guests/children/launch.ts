@@ -1,0 +1,71 @@
+/** Starts the host of a child process or a thread, within the limits on their number, and ends it when it is idle. */
+import type { Host } from "../../../sim/host.ts";
+import { eventHooks } from "../../engine/event-hooks.ts";
+import type { Boot } from "../boot.ts";
+import { GuestError } from "../errors.ts";
+import { noteMessage } from "../machines/children.ts";
+import type { SharedMachine } from "../machines/machine.ts";
+import type { MachineProcess } from "../machines/process.ts";
+import { EXIT_UNSETTLED_AWAIT } from "../process.ts";
+import type { Realm, WatchedHost } from "./types.ts";
+
+/** Maximum number of children and threads that run on one machine at a time. Each has its own copy of all modules. */
+const LIVING_MAX = 64;
+/** Maximum number of children and threads that one machine starts in a run. Each remains a host of the simulation. */
+const STARTED_MAX = 1_000;
+
+const started = new WeakMap<SharedMachine, number>();
+
+/** Starts a child of the running guest. `optionsOf` returns the options in which the child differs from its parent. */
+export function launch(
+  { boot, self, start }: Realm,
+  isThread: boolean,
+  optionsOf: (child: MachineProcess) => Boot["options"],
+): MachineProcess {
+  const { machine } = self;
+  const count = started.get(machine) ?? 0;
+  if ([...machine.processes].filter(({ parent }) => parent !== null).length >= LIVING_MAX)
+    throw new GuestError(
+      `More than ${LIVING_MAX} child processes and threads at a time`,
+      "give the program a smaller pool, and check that it ends the children that it no longer needs.",
+    );
+  if (count >= STARTED_MAX)
+    throw new GuestError(
+      `More than ${STARTED_MAX} child processes and threads in one run`,
+      "check whether a child fails at each start, or give the test fewer calls.",
+    );
+  started.set(machine, count + 1);
+  const { stdin: _stdin, machine: { pid: _pid, ...described } = {}, ...inherited } = boot.options;
+  const { viewOfChild = (host: Host) => host } = boot.host as WatchedHost;
+  const child = self.spawn((host) => start(viewOfChild(host), options), { isThread });
+  const options = { ...inherited, machine: described, isScript: true, ...optionsOf(child) };
+  if (!isThread) noteMessage(child);
+  return child;
+}
+
+/**
+ * Makes a child exit as soon as its event loop is empty, after "beforeExit". Unlike the check of a script, this one
+ * does not poll, because a pool's children are idle for most of a run.
+ */
+export function exitWhenIdle({ boot, self, process }: Realm): void {
+  const isIdle = (): boolean => {
+    for (const each of boot.waiting) if (each.hasRef()) return false;
+    return true;
+  };
+  let isScheduled = false;
+  let wasIdle = false;
+  const check = (): void => {
+    isScheduled = false;
+    if (!isIdle()) return;
+    if (wasIdle) process["exit"](process["exitCode"] ?? (boot.isAwaiting ? EXIT_UNSETTLED_AWAIT : 0));
+    wasIdle = true;
+    process["emit"]("beforeExit", Number(process["exitCode"] ?? 0));
+  };
+  eventHooks().afterEvent.push(() => {
+    if (!isIdle()) wasIdle = false;
+    else if (!isScheduled && !self.hasEnded) {
+      isScheduled = true;
+      self.post(self, check);
+    }
+  });
+}

@@ -1,0 +1,43 @@
+/** The types through which child processes and worker threads take part in the boot of a guest. */
+import type { Host } from "../../../sim/host.ts";
+import type { Boot } from "../boot.ts";
+import type { Internal } from "../internals.ts";
+import type { MachineProcess } from "../machines/process.ts";
+import type { Main } from "../modules/loader.ts";
+import type { Stdio } from "./stdio.ts";
+import type { ThreadStart } from "./threads.ts";
+
+/** The boot of a guest that may start children. */
+export type Realm = {
+  readonly boot: Boot;
+  readonly self: MachineProcess;
+  /** The guest's `process` object. */
+  readonly process: Internal;
+  readonly globals: Internal;
+  /** Returns the guest's instance of a module of Node's library. */
+  load(id: string): Internal;
+  /** Returns the guest's instance of one of Node's bindings. */
+  binding(name: string): Internal;
+  /** Boots the same project on another host. */
+  start(host: Host, options: Boot["options"]): void;
+};
+
+/** What the boot of a child process or a thread gets from its parent. */
+export type Child = {
+  /** Connects the child to its parent, once Node's library has loaded. Returns the code to run. */
+  prepare(realm: Realm): Main;
+  /** Reports an uncaught error as Node does. The child exits afterwards. */
+  report(error: unknown): void;
+  /** The descriptors that the child's process was started with. */
+  readonly stdio: Stdio;
+  readonly thread?: ThreadStart;
+  readonly isClusterWorker?: boolean;
+};
+
+/** A view of a host through which the test side watches a program, and which also wants to watch its children. */
+export type WatchedHost = Host & {
+  /** Returns the view that a child of this host's program gets of its own host. */
+  readonly viewOfChild?: (child: Host) => WatchedHost;
+  /** Called with the uncaught error of a worker of node:cluster. Returns true if the error fails the run. */
+  readonly failsByCrash?: (error: unknown) => boolean;
+};
