@@ -64,7 +64,7 @@ test("an unknown kind is named, with the nearest one", () => {
   `);
   expect(complaint([{ ...kill, kind: "earthquake" }])).toMatchInlineSnapshot(`
     "plan.json: faults[0].kind: unknown kind "earthquake".
-    Kinds are partition, loss, delay, duplicate, reorder, corrupt, hold, slow-link, reset, clean-close, blackhole, kill, power-loss, pause, wipe, stop, group-crash, reader-stall, upgrade, clock-step, clock-drift, clock-strobe, clock-freeze, clock-backward, clock-rho, clock-offset, disk-torn, disk-lost-sync, disk-failed-sync, disk-rot, disk-latent, disk-misdirect, disk-phantom, disk-rollback, disk-eio, disk-full, disk-short-read, disk-stall, disk-slow, http-429, http-5xx, http-slow, http-lost-reply, http-5xx-applied, s3-slow-down, s3-conflict, sqs-duplicate, aws-batch-entry, redis-failover, redis-switchover, rabbitmq-close, rabbitmq-late-confirms, rabbitmq-cancel, action."
+    Kinds are partition, loss, delay, duplicate, reorder, corrupt, hold, slow-link, reset, clean-close, blackhole, kill, power-loss, pause, wipe, stop, group-crash, reader-stall, upgrade, clock-step, clock-drift, clock-strobe, clock-freeze, clock-backward, clock-rho, clock-offset, disk-torn, disk-lost-sync, disk-failed-sync, disk-rot, disk-latent, disk-misdirect, disk-phantom, disk-rollback, disk-eio, disk-full, disk-short-read, disk-stall, disk-slow, http-429, http-5xx, http-slow, http-lost-reply, http-5xx-applied, s3-slow-down, s3-conflict, sqs-duplicate, aws-batch-entry, redis-failover, redis-switchover, rabbitmq-close, rabbitmq-late-confirms, rabbitmq-cancel, kill-child, pause-child, action."
   `);
   expect(complaint([{ atUs: 1, forUs: 1 }])).toMatchInlineSnapshot(`
     "plan.json: faults[0].kind: the kind of the fault is missing.

@@ -225,7 +225,12 @@ const COMMON = {
   calls: z.int().min(1).max(CALLS_MAX).optional(),
   expectedErrors: z.array(z.custom(isPattern, "expected a regular expression, or a text that is not empty")).optional(),
   mayWait: z.array(z.string()).optional(),
-  oneMachine: z.union([z.boolean(), z.strictObject({ childKillsPerMillion: z.int().min(0).max(1_000_000).optional() })], "expected true or false").optional(),
+  oneMachine: z
+    .union(
+      [z.boolean(), z.strictObject({ childKillsPerMillion: z.int().min(0).max(1_000_000).optional() })],
+      "expected true or false",
+    )
+    .optional(),
   server: program.optional(),
   servers: z
     .union([count, z.record(z.string(), program)], 'expected a count, or programs by name, as in { db: "./db.js" }')

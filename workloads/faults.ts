@@ -34,7 +34,14 @@ export type Kills = {
 
 type Faulted = Pick<
   Definition<never>,
-  "server" | "servers" | "faults" | "stress" | "hasSilentConnections" | "edition" | "survivesMinorityDown" | "oneMachine"
+  | "server"
+  | "servers"
+  | "faults"
+  | "stress"
+  | "hasSilentConnections"
+  | "edition"
+  | "survivesMinorityDown"
+  | "oneMachine"
 >;
 
 /** Returns the fault kinds that are injected on participants. */
@@ -43,7 +50,9 @@ export function participantKindsOf(definition: Faulted, kills: boolean): FaultKi
   const usual = usualOn("participants", definition, kills);
   const silencing: readonly FaultKind[] = hasSilentConnections ? ["blackhole"] : [];
   const ofChildren: readonly FaultKind[] = childKillsOf(definition) ? ["kill-child"] : [];
-  return [...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? []), ...silencing, ...ofChildren])];
+  return [
+    ...new Set([...(faults.participants ?? usual), ...(faults.also?.participants ?? []), ...silencing, ...ofChildren]),
+  ];
 }
 
 function childKillsOf({ oneMachine }: Faulted): number {

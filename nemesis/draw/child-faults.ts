@@ -3,7 +3,7 @@
  * short, so a fault at a random time would usually hit an idle child.
  */
 import type { Random } from "../../sim/random.ts";
-import { CHILD_POINT } from "../kinds/children.ts";
+import { CHILD_KINDS, CHILD_POINT } from "../kinds/children.ts";
 import { KINDS } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import { isAllowed } from "./fitted/hosts.ts";
@@ -19,7 +19,7 @@ const DELAY_US = { min: 100, max: 200_000 };
 
 export function childFaults(random: Random, stage: Stage): Fault[] {
   const hosts = [...stage.nodes, ...stage.clients];
-  return (["kill-child", "pause-child"] as const).flatMap((kind) =>
+  return CHILD_KINDS.flatMap((kind) =>
     hosts.flatMap((target) => {
       if (!isAllowed(stage, kind, target)) return [];
       const draws = random.fork(`${kind}/${target}`);

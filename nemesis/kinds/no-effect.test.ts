@@ -7,6 +7,7 @@ import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control, type ControlOptions } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";
 import { makeChatter } from "../fixtures/chatter.ts";
+import { CHILD_KINDS } from "./children.ts";
 import { FAULT_KINDS, type FaultKind, familyOf } from "./registry.ts";
 import { AWS_KINDS, REDIS_KINDS } from "./servers.ts";
 import { Nemesis, type NemesisOptions } from "../execute/nemesis.ts";
@@ -67,6 +68,8 @@ const STRONG: { readonly [K in FaultKind]: Omit<Fault & { readonly kind: K }, "k
   "aws-batch-entry": { perMillion: 1_000_000 },
   "redis-failover": { primary: "dies", lagUs: 1_000_000 },
   "redis-switchover": { primary: "demoted" },
+  "kill-child": { hosts: ["n1"] },
+  "pause-child": { hosts: ["n1"] },
 };
 
 function faultOf(kind: FaultKind, parameters: object): Fault {
@@ -118,9 +121,12 @@ describe("where nothing happens, nothing is effective", () => {
   });
 });
 
-test.each([...AWS_KINDS, ...REDIS_KINDS])("%s has no effect on hosts that run other programs", async (kind) => {
-  expect(await busy(faultOf(kind, STRONG[kind]))).toEqual({ [kind]: idle });
-});
+test.each([...AWS_KINDS, ...REDIS_KINDS, ...CHILD_KINDS])(
+  "%s has no effect on hosts that run other programs",
+  async (kind) => {
+    expect(await busy(faultOf(kind, STRONG[kind]))).toEqual({ [kind]: idle });
+  },
+);
 
 describe("where all happens, the same faults are effective", () => {
   const late: readonly FaultKind[] = ["disk-torn", "disk-lost-sync", "disk-rollback", "disk-short-read"];

@@ -70,7 +70,12 @@ export const KNOWN_KINDS: readonly FaultKind[] = PLAN_KINDS.filter((kind) => kin
  * process or a second program version. Scenarios use this list, so adding a kind to it changes their plans.
  */
 export const EVERY_KIND: readonly FaultKind[] = KNOWN_KINDS.filter(
-  (kind) => !(kind in outsideKinds) && !isServerKind(kind) && !(kind in connectionKinds) && !(kind in childKinds) && kind !== "upgrade",
+  (kind) =>
+    !(kind in outsideKinds) &&
+    !isServerKind(kind) &&
+    !(kind in connectionKinds) &&
+    !(kind in childKinds) &&
+    kind !== "upgrade",
 );
 
 /** The fault kinds that apply to any program. A scenario must list other kinds, such as `stop`, explicitly. */

@@ -31,7 +31,10 @@ export function machines(scenario: Scenario): Extension | null {
         wait ??= endless;
         stopEarly();
       });
-      childrenIn.set(control, watchChildren(control, all, (root) => control.world.point("mark", CHILD_POINT, root.incarnation)));
+      childrenIn.set(
+        control,
+        watchChildren(control, all, (root) => control.world.point("mark", CHILD_POINT, root.incarnation)),
+      );
     },
     sharesWith: (host) => all?.sharesWith(host),
     findings: () => ({ undecided: wait === null ? undefined : undecidedBy(wait) }),

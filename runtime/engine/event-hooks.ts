@@ -19,6 +19,8 @@ export type EventHooks = {
   readonly afterBoot: (() => void)[];
   readonly afterRun: (() => void)[];
   needsTurn: boolean;
+  /** True once a child process or thread has ended. Its host never boots again. */
+  isOver?: boolean;
   /** Called when the run ends, for the last boot of each host, before the `afterBoot` and `afterRun` hooks. */
   atEnd?: () => void;
   /** Returns the source location in the guest's own code that is executing now. */
@@ -151,13 +153,13 @@ export function reportSharedFunctions(properties: Properties, hasFailed: boolean
 }
 
 /**
- * Runs the `afterBoot` hooks of the current host's earlier boots, and forgets those boots. Their `afterRun` hooks move
- * to the current boot.
+ * Runs the `afterBoot` hooks of the current host's earlier boots and of ended children, and forgets those boots. Their
+ * `afterRun` hooks move to the current boot.
  */
 export function finishEarlierBoots(): void {
   const { hostName, incarnation } = current()!;
-  for (const [owner, { afterBoot, afterRun }] of hooks) {
-    if (owner?.hostName !== hostName || owner.incarnation >= incarnation) continue;
+  for (const [owner, { afterBoot, afterRun, isOver }] of hooks) {
+    if (!isOver && (owner?.hostName !== hostName || owner.incarnation >= incarnation)) continue;
     hooks.delete(owner);
     for (const hook of afterRun) eventHooks().afterRun.push(hook);
     for (const hook of afterBoot) runAs(null, hook);

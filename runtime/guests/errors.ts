@@ -52,7 +52,12 @@ export function noteRefusal(what: string, instead: string): void {
  * Returns a function that throws a GuestError when called or constructed. It has the prototype of `real`, so that
  * programs can still subclass it.
  */
-export function refusing(what: string, instead: string, real?: { readonly prototype?: object }, isForUser = false): () => never {
+export function refusing(
+  what: string,
+  instead: string,
+  real?: { readonly prototype?: object },
+  isForUser = false,
+): () => never {
   function refuse(): never {
     throw refusedCall(what, instead, isForUser);
   }

@@ -54,7 +54,9 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   const guest: GuestProcess = Object.create(process);
   // In a child, listeners get `process` as `this`, as Node's code for the IPC channel needs.
   const emitter = new EventEmitter();
-  const events = options.child ? Object.defineProperties(guest as EventEmitter, Object.getOwnPropertyDescriptors(emitter)) : emitter;
+  const events = options.child
+    ? Object.defineProperties(guest as EventEmitter, Object.getOwnPropertyDescriptors(emitter))
+    : emitter;
   // Node caches the result of `process.cwd()`, so it does not change when the directory is renamed.
   let cwd = boot.directory.path;
   let isExiting = false;
@@ -317,7 +319,7 @@ function input(text = ""): Readable {
 }
 
 /** Creates a guest's stdout or stderr. Like any program's output, it goes into the trace and the output of `run`. */
-function output({ print }: Boot, name: "stdout" | "stderr", fd: number): Writable {
+function output({ print, process: self }: Boot, name: "stdout" | "stderr", fd: number): Writable {
   const stream = new Writable({
     decodeStrings: false,
     write: (chunk: string | Uint8Array, _encoding, done) => {
@@ -325,5 +327,11 @@ function output({ print }: Boot, name: "stdout" | "stderr", fd: number): Writabl
       done();
     },
   });
+  // `pipe` leaves only the real standard streams open at the end of its source, so remove the listener that it has added.
+  const keepOpen = (source: Readable): void => {
+    const listener = source.listeners("end").at(-1) as (() => void) | undefined;
+    if (listener?.name === "onend") source.off("end", listener);
+  };
+  if (self !== undefined) stream.on("pipe", keepOpen);
   return Object.assign(stream, { fd, isTTY: false });
 }

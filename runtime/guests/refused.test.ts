@@ -20,8 +20,8 @@ test.each([
   ["nothing", /refused\.js ended as soon as it had started: it listens to nothing/],
   ["exit", /refused\.js called process\.exit\(2\) as soon as it had started/],
   ["addon", /The native add-on addon\.node cannot run in a simulation: turn this feature/],
-  ["thread", /node:worker_threads Worker cannot run in a simulation: a simulated host has one thread/],
-  ["process", /node:child_process spawn cannot run in a simulation: a simulated host has one process/],
+  ["thread", /node:worker_threads Worker cannot run in a simulation: this test allows no child .* edition: "0.11"/],
+  ["process", /node:child_process spawn cannot run in a simulation: this test allows no child .* `machines: \{\}`/],
   ["socket", /a Unix socket cannot run in a simulation: let the program listen on a port/],
 ])("a program that does %s is told why it cannot", async (action, message) => {
   expect((await troubleOf(action)).trouble).toMatch(message);

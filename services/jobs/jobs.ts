@@ -142,7 +142,12 @@ function remoteJob(job: Scheduled, parent: MachineProcess, child: MachineProcess
       parent.post(child, () => void Promise.resolve(job.run(slotMs)).finally(() => child.post(parent, resolve))),
     );
   const { halt } = job;
-  return { ...job, run, isLive: () => !child.hasEnded && job.isLive(), ...(halt && { halt: () => parent.post(child, halt) }) };
+  return {
+    ...job,
+    run,
+    isLive: () => !child.hasEnded && job.isLive(),
+    ...(halt && { halt: () => parent.post(child, halt) }),
+  };
 }
 
 export function aheadMs(client: Host, clock: Job["clock"] = "0s"): number {

@@ -19,6 +19,7 @@ import { Supervisor } from "../simulated/supervisor.ts";
 import { templateOf } from "../simulated/template.ts";
 import { ProgramInventory } from "./program-inventory.ts";
 import { FASTIFY_CHANNEL } from "../discovery/frameworks/fastify.ts";
+import type { Foreign } from "../discovery/frameworks/framework.ts";
 import { Refusals } from "./refusals.ts";
 import { sniff } from "./sniffer.ts";
 import { ServerTraffic, WRITE_SCORE } from "./server-traffic.ts";
@@ -96,20 +97,6 @@ export class Probe {
     this.control.world.onObservation(SQLITE_STATEMENT, (_host, _incarnation, record) =>
       this.tables.onSqlite(record as Executed),
     );
-    this.control.world.onObservation(MODULE_LOADED, (host, _incarnation, record) => {
-      const { file, exports } = record as { readonly file: string; readonly exports: unknown };
-      this.inventories.get(rootOf(host))?.onModule(file, exports);
-    });
-    this.control.world.onObservation(FASTIFY_CHANNEL, (host, _incarnation, message) =>
-      this.inventories.get(rootOf(host))?.onFastify(message),
-    );
-    this.control.world.onObservation(REQUEST_CHANNEL, (host, _incarnation, message) => {
-      this.inventories.get(rootOf(host))?.onRequest(message);
-      const { request } = message as { readonly request: { headers: object } };
-      const names = this.headersRead;
-      const get = (all: object, name: string | symbol): unknown => names!.push(String(name)) && Reflect.get(all, name);
-      if (names !== undefined) request.headers = new Proxy(request.headers, { get });
-    });
     const isMissing = (name: string): boolean => [...missing].some((address) => address.startsWith(`${name}:`));
     const dns = new Proxy(this.layout.dns, {
       get: (known, name: string) =>
@@ -120,7 +107,8 @@ export class Probe {
       const program = this.#supervisor.programOf(node, dns);
       const watched: Program = (host) => {
         this.inventories.set(node.name, new ProgramInventory());
-        const watch = (each: Host): Host => hostWith(each, { net: this.tables.watched(this.#watched(each, node)) });
+        const watch = (each: Host): Host =>
+          hostWith(each, { net: this.tables.watched(this.#watched(each, node)), observe: this.#observerOf(each) });
         return program(watchingChildren(watch(this.jobs.watch(host)), watch));
       };
       this.control.addHost({ name: node.name, program: isServer(node.definition) ? program : watched });
@@ -231,6 +219,26 @@ export class Probe {
       isNeeded()
     )
       if ((await control.run(control.nowUs + STEP_US)) === "events-max") return;
+  }
+
+  /**
+   * Returns an `observe` that passes a program's modules and requests to its inventory at once. The world may delay an
+   * observation, and a framework must be hooked before the program registers its routes.
+   */
+  #observerOf(host: Host): Host["observe"] {
+    const inventory = this.inventories.get(host.name)!; // The program's boot has set it.
+    const onRequest = (message: Foreign): void => {
+      inventory.onRequest(message);
+      const names = this.headersRead;
+      const get = (all: object, name: string | symbol): unknown => names!.push(String(name)) && Reflect.get(all, name);
+      if (names !== undefined) message.request.headers = new Proxy(message.request.headers, { get });
+    };
+    const observers = new Map<string, (message: Foreign) => void>([
+      [MODULE_LOADED, ({ file, exports }) => inventory.onModule(file, exports)],
+      [FASTIFY_CHANNEL, (message) => inventory.onFastify(message)],
+      [REQUEST_CHANNEL, onRequest],
+    ]);
+    return (kind, data) => (observers.has(kind) ? observers.get(kind)!(data()) : host.observe(kind, data));
   }
 
   #watched({ net, name }: Host, { group }: Node): Net {

@@ -34,8 +34,8 @@ export class ProgramInventory {
         this.ownSchema = () => exports.graphqlSync({ schema, source: INTROSPECTION }).data?.__schema;
       });
     this.hasGraphql ||= /graphql/i.test(file);
-    if (!file.includes("/node_modules/")) this.ownFiles.push(file);
-    else for (const { onModule } of this.#frameworks) onModule(file, exports);
+    if (file.includes("/node_modules/")) for (const { onModule } of this.#frameworks) onModule(file, exports);
+    else if (!this.ownFiles.includes(file)) this.ownFiles.push(file);
   }
 
   onFastify(message: unknown): void {

@@ -268,38 +268,42 @@ export class Supervisor {
     // As in a container, the children of a program end with it.
     const self = currentProcess();
     self?.onEnd(() => {
-      for (const child of descendantsOf(self.machine.processes, host.name)) child.host.end("kill", "its program has ended");
+      for (const child of descendantsOf(self.machine.processes, host.name))
+        child.host.end("kill", "its program has ended");
     });
-    return hostWith(watchingChildren(host, (child) => hostWith(child, { net: netOf(child), failsByCrash })), {
-      net: netOf(host),
-      onStop: (handler) =>
-        host.onStop(() => {
-          isStopping = true;
-          return handler();
-        }),
-      onUncaught: (handler) =>
-        host.onUncaught((error, rejected) => {
-          if (handler(error, rejected)) return true;
-          if (failsByCrash(error)) return false;
-          process.stderr.write(`Uncaught ${String(error)}\n`);
-          restartLater("it could not reach its server");
-          return true;
-        }),
-      exit: (reason) => {
-        if (isStopping) return host.exit(reason);
-        if (isSetup && reason === "process.exit(0)") {
-          if (this.#migrator === node.name) this.#migrationsDone++;
-          else this.#setupDone++;
-          syncDatabases(this.disks.get(node.name)!);
-          return host.exit(SETUP_DONE);
-        }
-        const what = this.#migrator === node.name ? "A migration" : isSetup ? "The setup" : node.name;
-        const mayEnd = connections.explains(isStartDisturbed()) || (!mustRun && !isSetup);
-        if (this.onEnd !== null && mustRun) this.onEnd(node.name, reason);
-        else host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
-        restartLater(reason);
+    return hostWith(
+      watchingChildren(host, (child) => hostWith(child, { net: netOf(child), failsByCrash })),
+      {
+        net: netOf(host),
+        onStop: (handler) =>
+          host.onStop(() => {
+            isStopping = true;
+            return handler();
+          }),
+        onUncaught: (handler) =>
+          host.onUncaught((error, rejected) => {
+            if (handler(error, rejected)) return true;
+            if (failsByCrash(error)) return false;
+            process.stderr.write(`Uncaught ${String(error)}\n`);
+            restartLater("it could not reach its server");
+            return true;
+          }),
+        exit: (reason) => {
+          if (isStopping) return host.exit(reason);
+          if (isSetup && reason === "process.exit(0)") {
+            if (this.#migrator === node.name) this.#migrationsDone++;
+            else this.#setupDone++;
+            syncDatabases(this.disks.get(node.name)!);
+            return host.exit(SETUP_DONE);
+          }
+          const what = this.#migrator === node.name ? "A migration" : isSetup ? "The setup" : node.name;
+          const mayEnd = connections.explains(isStartDisturbed()) || (!mustRun && !isSetup);
+          if (this.onEnd !== null && mustRun) this.onEnd(node.name, reason);
+          else host.always(mayEnd, "guest-runs", () => `${what} ended by itself, with ${reason}.`);
+          restartLater(reason);
+        },
       },
-    });
+    );
   }
 }
 

@@ -187,7 +187,7 @@ export class Streams implements Protocol, EndpointContext {
    */
   endProcess(host: NetHost, how: "kill" | "power-loss"): void {
     const owned = (): Endpoint[] =>
-      host.machine
+      machineOf(host)
         .flatMap(({ endpoints }) => [...endpoints.values()])
         .filter(({ process, start }) => (process?.incarnation.hostIndex ?? start.host.index) === host.index);
     for (const endpoint of owned()) this.breaks.crashing(endpoint);

@@ -79,6 +79,7 @@ main();
 
 export type FeatureName =
   | "machines"
+  | "children"
   | "campaign"
   | "start"
   | "raftGroup"
@@ -155,6 +156,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
         console.log(history.undo(), JSON.stringify(cards.read()), Buffer.from(document.save()).includes("confidential"));`,
     });
     expect(await project.expect("node erasing.mjs")).toContain('true [{"text":""}] false');
+  },
+  children: async (project) => {
+    const blocks = readPage("docs/services/children.md").matchAll(/^```js (\S+)\n(.*?)^```/gms);
+    project.write(Object.fromEntries([...blocks].map(([, name, text]) => [`children/${name}`, text!])));
+    const campaign = "seedbed campaign children/pool.scenario.mjs --seeds 10 --base demo --bail --workers 1";
+    expect(await project.expect(campaign, 1)).toContain("double() never returned");
+    expect(await project.expect("seedbed explain 1", 1)).toMatch(/the kill-child on n1\.\d+ at /);
   },
   machines: async (project) => {
     await project.expect("cp -rL node_modules/seedbed/examples/settings settings");

@@ -198,6 +198,9 @@ test("a document erases an item, and undoes a register's first write", () => FEA
 
 test("examples/settings fails with a race between processes, and its fix holds", () => FEATURES.machines(project));
 
+test("a pool that forgets the task of a killed child fails, and the kill is explained", () =>
+  FEATURES.children(project));
+
 test("the library merges, shrinks, explains and reports", () => FEATURES.library(project));
 
 test("the example of transactions.md runs, and finds its data again", () => FEATURES.transactions(project));

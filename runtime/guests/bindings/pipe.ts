@@ -1,6 +1,7 @@
 /** The simulated handle behind Unix sockets. A socket is a file on the disk, and a connection is a local stream. */
 import { type SystemFiles, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
+import { keepingContexts } from "../../../sim/net/contexts.ts";
 import type { Boot } from "../boot.ts";
 import { GuestExit, refusedCall, refusing } from "../errors.ts";
 import { canonical } from "../files/paths.ts";
@@ -61,7 +62,8 @@ export class PipeHandle extends StreamHandle {
     const onAttachment = (sent: object): void => {
       this.pendingHandle = (sent as SentHandle)(this.#bindings, this.#self);
     };
-    end.attach({ ...this.use(end), onAttachment }, this.#self);
+    const handlers = keepingContexts(this.#self.machine.control.world, (connection) => this.use(connection))(end);
+    end.attach({ ...handlers, onAttachment }, this.#self);
   }
 
   /** Opens a descriptor that the process has got from its parent. */
@@ -89,7 +91,10 @@ export class PipeHandle extends StreamHandle {
     const end = this.#end!; // Only a connected handle transmits.
     const sent: SentHandle | undefined = handle?.["share"]?.(end.receiver);
     if (handle && sent === undefined)
-      throw refusedCall("Sending a server or a UDP socket to another process", "use node:cluster, or send each connection.");
+      throw refusedCall(
+        "Sending a server or a UDP socket to another process",
+        "use node:cluster, or send each connection.",
+      );
     const hasRoom = end.write(bytes, sent);
     if (end.receiver.parent === this.#self) noteMessage(end.receiver);
     return hasRoom;

@@ -2,7 +2,13 @@
  * The simulated TCP handle behind net.Socket and net.Server, built on the host's connections. Node's own code above the
  * handle still determines the error codes, the order of events and the socket's states.
  */
-import { type Connection, type ConnectionHandlers, type KeepAliveOptions, type Listener, NetError } from "../../../sim/host.ts";
+import {
+  type Connection,
+  type ConnectionHandlers,
+  type KeepAliveOptions,
+  type Listener,
+  NetError,
+} from "../../../sim/host.ts";
 import { addressOf, destinationOf, isOwnAddress, sourceOf } from "../addresses.ts";
 import type { Boot } from "../boot.ts";
 import { SharedSocket } from "../children/shared-socket.ts";

@@ -38,9 +38,12 @@ export function requireNode(file: string, args: readonly string[]): void {
   );
 }
 
-/** Parses Node's flags at the start of `args`. Throws a GuestError for a flag that would be ignored wrongly. */
-export function parseFlags(args: readonly string[]): Flags {
-  const rest = [...args];
+/**
+ * Parses Node's flags in `options`, the value of NODE_OPTIONS, and at the start of `args`. Throws a GuestError for a flag
+ * whose effect a child would lack.
+ */
+export function parseFlags(args: readonly string[], options = ""): Flags {
+  const rest = [...(options.match(/(?:"[^"]*"|\S)+/g) ?? []).map((each) => each.replaceAll('"', "")), ...args];
   const [required, imported]: [string[], string[]] = [[], []];
   let code: string | undefined;
   let isModule = false;

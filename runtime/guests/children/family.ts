@@ -26,7 +26,11 @@ export function makeFamily(realm: Realm): Family {
   Object.defineProperty(globals, "Atomics", { value: atomics, writable: true, configurable: true });
   // Ports emit the boot's own MessageEvent. A browser's WebSocket emits the real one.
   if (boot.options.isBrowser !== true)
-    defineLazily(globals, "MessageEvent", () => load("internal/worker/io")["MessageEvent"] ?? load(UNDICI)["MessageEvent"]);
+    defineLazily(
+      globals,
+      "MessageEvent",
+      () => load("internal/worker/io")["MessageEvent"] ?? load(UNDICI)["MessageEvent"],
+    );
   const ids = new WeakMap<object, number>();
   let lastId = 1;
   asyncIds.set(current()!, (resource) => ids.get(resource) ?? ids.set(resource, ++lastId).get(resource)!);
@@ -44,7 +48,11 @@ export function makeFamily(realm: Realm): Family {
     "internal/cluster/shared_handle": () =>
       function SharedHandle(key: string, address: string, message: Internal): object {
         if (!String(message["addressType"]).startsWith("udp"))
-          return new (load("internal/cluster/round_robin_handle") as new (...args: unknown[]) => object)(key, address, message);
+          return new (load("internal/cluster/round_robin_handle") as new (...args: unknown[]) => object)(
+            key,
+            address,
+            message,
+          );
         throw refusedCall("A UDP port that cluster workers share", "bind it with `exclusive: true` in one worker.");
       },
     "internal/locks": () => ({ locks: { request: refusing("locks.request", "use messages between the threads.") } }),

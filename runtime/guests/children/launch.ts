@@ -5,7 +5,7 @@ import type { Boot } from "../boot.ts";
 import { GuestError } from "../errors.ts";
 import { noteMessage } from "../machines/children.ts";
 import type { SharedMachine } from "../machines/machine.ts";
-import type { MachineProcess } from "../machines/process.ts";
+import { currentProcess, type MachineProcess } from "../machines/process.ts";
 import { EXIT_UNSETTLED_AWAIT } from "../process.ts";
 import type { Realm, WatchedHost } from "./types.ts";
 
@@ -15,6 +15,15 @@ const LIVING_MAX = 64;
 const STARTED_MAX = 1_000;
 
 const started = new WeakMap<SharedMachine, number>();
+
+/** The function that boots each running child. A host keeps its program forever, so the program must hold no memory. */
+const starts = new WeakMap<MachineProcess, (host: Host) => void>();
+
+function startChild(host: Host): void {
+  const [child, hooks] = [currentProcess()!, eventHooks()]; // A child's program runs in an event of the child.
+  child.onEnd(() => (hooks.isOver = true));
+  starts.get(child)!(host);
+}
 
 /** Starts a child of the running guest. `optionsOf` returns the options in which the child differs from its parent. */
 export function launch(
@@ -37,8 +46,10 @@ export function launch(
   started.set(machine, count + 1);
   const { stdin: _stdin, machine: { pid: _pid, ...described } = {}, ...inherited } = boot.options;
   const { viewOfChild = (host: Host) => host } = boot.host as WatchedHost;
-  const child = self.spawn((host) => start(viewOfChild(host), options), { isThread });
+  const child = self.spawn(startChild, { isThread });
   const options = { ...inherited, machine: described, isScript: true, ...optionsOf(child) };
+  starts.set(child, (host) => start(viewOfChild(host), options));
+  child.onEnd(() => starts.delete(child));
   if (!isThread) noteMessage(child);
   return child;
 }

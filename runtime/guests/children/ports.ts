@@ -3,6 +3,7 @@
  * code above the binding makes them event targets, and builds `BroadcastChannel` from them.
  */
 import { types } from "node:util";
+import { bindContext } from "../../guards/contexts.ts";
 import { countStep, STEPS } from "../../guards/steps.ts";
 import { refusedCall, refusing } from "../errors.ts";
 import type { Internal } from "../internals.ts";
@@ -86,7 +87,7 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
       nextEnd = null;
       if (this.#end === null) throw codedError("ERR_CONSTRUCT_CALL_INVALID", "Constructor cannot be called");
       held.add(this.#end);
-      this.#end.holder = { thread: self, deliver: () => this.#deliver() };
+      this.#end.holder = { thread: self, deliver: bindContext(() => this.#deliver()) };
       makeTransferable(this);
       (this as Internal)[symbols["oninit"]]();
       this.#redeliver();
@@ -117,7 +118,8 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
       const transferred = transferListOf(args[1]).filter((each) => !(MessagePort.is(each) && isUntransferable(each)));
       const ports = transferred.filter(MessagePort.is);
       if (ports.includes(this)) throw cloneError("Transfer list contains source port");
-      if (ports.some((port) => port.#end === null)) throw cloneError("MessagePort in transfer list is already detached");
+      if (ports.some((port) => port.#end === null))
+        throw cloneError("MessagePort in transfer list is already detached");
       if (new Set(ports).size < ports.length) throw cloneError("Transfer list contains duplicate MessagePort");
       const buffers = transferred.filter((each) => !MessagePort.is(each)).map(requireBuffer);
       const first = clone(args[0], ports, buffers);
@@ -173,7 +175,7 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
 
     /** Schedules one event for each message that is already in the inbox. */
     #redeliver(): void {
-      for (const _ of this.#end?.inbox ?? []) self.post(self, () => this.#deliver());
+      for (const _ of this.#end?.inbox ?? []) self.post(self, this.#end!.holder!.deliver);
     }
 
     #deliver(): void {
@@ -212,7 +214,10 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
     if (types.isArrayBuffer(object)) return object;
     if (typeof object !== "object" || object === null || !(symbols["messaging_transfer_symbol"] in object))
       throw codedError("ERR_INVALID_TRANSFER_OBJECT", "Found invalid object in transferList");
-    throw refusedCall(`A transfer of a ${object.constructor.name}`, "transfer a MessagePort or an ArrayBuffer instead.");
+    throw refusedCall(
+      `A transfer of a ${object.constructor.name}`,
+      "transfer a MessagePort or an ArrayBuffer instead.",
+    );
   }
 
   const binding = {

@@ -3,6 +3,7 @@
  * Node's own `child_process` and `cluster` run above the binding, in the parent and in the child.
  */
 import * as path from "node:path";
+import { bindContext } from "../../guards/contexts.ts";
 import { Handle } from "../bindings/handle.ts";
 import type { Boot } from "../boot.ts";
 import { refusedCall } from "../errors.ts";
@@ -30,6 +31,9 @@ type Command = { readonly env: Internal; readonly cwd: string; readonly argv0: s
 
 export function makeProcesses(realm: Realm): Internal {
   const { boot, self, process } = realm;
+
+  // A guest ignores the NODE_OPTIONS that the test has given it, and so do its children.
+  const rootOptions = boot.options.child === undefined ? (boot.options.env?.["NODE_OPTIONS"] ?? "") : "";
 
   class Process extends Handle {
     pid: number | undefined;
@@ -64,7 +68,7 @@ export function makeProcesses(realm: Realm): Internal {
       requireNode(file, args);
       if (uid || gid) throw refusedCall("A child with another user or group", "remove the options uid and gid.");
       const env = Object.fromEntries(envPairs.map((pair) => pair.split(/=(.*)/s, 2)));
-      const flags = parseFlags(args.slice(1));
+      const flags = parseFlags(args.slice(1), env["NODE_OPTIONS"]?.replace(rootOptions, ""));
       if (flags.code === undefined && (flags.rest[0] ?? "-") === "-")
         throw refusedCall("Node without a script", "pass the child a file, or its code after -e.");
       const cwd = path.posix.resolve(process["cwd"](), given || ".");
@@ -75,7 +79,8 @@ export function makeProcesses(realm: Realm): Internal {
       }
       const own = { env, cwd, argv0: args[0] ?? "node", flags };
       const child = launch(realm, false, (child) => childOptions(connect(child), own));
-      child.onEnd(() => child.post(self, () => this.#exited(child)));
+      const exited = bindContext(() => this.#exited(child));
+      child.onEnd(() => child.post(self, exited));
       this.pid = child.pid;
       return 0;
     }

@@ -6,7 +6,12 @@ import type { Connection, ConnectionHandlers } from "../../../sim/host.ts";
 import type { Incarnation } from "../../../sim/kernel.ts";
 import type { MachineProcess } from "../machines/process.ts";
 
-type Holder = { readonly process: MachineProcess; handlers: ConnectionHandlers; isReading: boolean; endingCount: number };
+type Holder = {
+  readonly process: MachineProcess;
+  handlers: ConnectionHandlers;
+  isReading: boolean;
+  endingCount: number;
+};
 type Ending = (handlers: ConnectionHandlers) => void | Promise<void>;
 
 export class SharedSocket {

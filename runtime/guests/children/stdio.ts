@@ -83,7 +83,9 @@ export function openStdio(stdio: Stdio): { readonly options: Boot["options"]; pr
       realm = given;
       let stdin: Internal | undefined;
       const open = (): Internal =>
-        input instanceof LocalEnd ? socketOf(realm) : realm.load("fs")["createReadStream"](Reflect.get(Object(input), "path"));
+        input instanceof LocalEnd
+          ? socketOf(realm)
+          : realm.load("fs")["createReadStream"](Reflect.get(Object(input), "path"));
       if (text === undefined && input !== "log")
         defineLazily(realm.process, "stdin", () => (stdin ??= Object.assign(open(), { isTTY: false })));
     },

@@ -4,6 +4,7 @@
  * lib/internal/main/worker_thread.js.
  */
 import { PassThrough } from "node:stream";
+import { bindContext } from "../../guards/contexts.ts";
 import type { Boot } from "../boot.ts";
 import { refusing } from "../errors.ts";
 import type { Internal } from "../internals.ts";
@@ -54,11 +55,13 @@ export function makeWorkers(realm: Realm, ports: () => Ports, own: ThreadStart |
       const start = { end, flags, limits: this.#limits, name: this.threadName, sharedEnvironment };
       const options = { env: { ...(env ?? process["env"]) }, cwd: process["cwd"](), argv: [] };
       this.#thread = launch(realm, true, () => ({ ...options, ...threadOptions(realm, start, () => this.#isStarted) }));
+      const exited = bindContext(() => {
+        if (boot.waiting.delete(this.#waiting)) this.onexit?.(this.#thread.status.code ?? EXIT_TERMINATED);
+      });
       this.#thread.onEnd(() => {
         closeEnd(this.#thread, end);
-        this.#thread.post(self, () => {
-          if (boot.waiting.delete(this.#waiting)) this.onexit?.(this.#thread.status.code ?? EXIT_TERMINATED);
-        });
+        // The second step lets the parent first see that the thread's ports have closed.
+        this.#thread.post(self, () => self.post(self, exited));
       });
       this.threadId = this.#thread.threadId;
       this.messagePort = ports().portOf(near);

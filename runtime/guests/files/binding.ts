@@ -14,7 +14,7 @@ import { fileJobs } from "./jobs.ts";
 import { checkLastName, checkPathLength, LinuxError } from "./linux-error.ts";
 import { FILE_OPERATIONS, type FileOperation, type FilesOfBoot } from "./operations.ts";
 import { canonical, parentOf, textOfPath } from "./paths.ts";
-import { writeToStream } from "./standard-streams.ts";
+import { refuseReadOfPipe, writeToStream } from "./standard-streams.ts";
 import { withSync } from "./synchronous.ts";
 import { type ThreadPool, threadPoolOf, untilExit } from "./thread-pool.ts";
 import { treeCalls } from "./trees.ts";
@@ -108,6 +108,7 @@ function callable(boot: Boot, files: FilesOfBoot, { name, operation, kUsePromise
     if (name === "mkdtemp") args[0] = `${args[0]}XXXXXX`;
     for (let i = 0; i < paths; i++) args[i] = pathOf(boot, args[i] as string | Uint8Array);
     const [request, context] = all.slice(arity);
+    refuseReadOfPipe(boot, operation, args);
     const written = writeToStream(boot, operation, args);
     if (written !== null) {
       if (request === kUsePromises && request !== undefined) return Promise.resolve(written);

@@ -2,6 +2,8 @@
  * Treats writes to descriptors 1 and 2 as output, not as disk operations. Loggers use them to bypass process.stdout.
  */
 import type { Boot } from "../boot.ts";
+import { refusedCall } from "../errors.ts";
+import { STDIN_PATH } from "./descriptors.ts";
 import type { FileOperation } from "./operations.ts";
 
 const NAMES: { readonly [descriptor: number]: "stdout" | "stderr" } = { 1: "stdout", 2: "stderr" };
@@ -19,6 +21,17 @@ export function writeToStream(
   const bytes = bytesOf(args);
   print(stream, bytes);
   return bytes.length;
+}
+
+/** Throws a GuestError if a child reads its piped standard input as a file, because that call would block. */
+export function refuseReadOfPipe(
+  { options }: Boot,
+  { name, paths }: FileOperation,
+  [target]: readonly unknown[],
+): void {
+  if (options.child === undefined || options.stdin !== undefined) return;
+  if (paths === 0 ? target === 0 && name !== "close" : target === STDIN_PATH)
+    throw refusedCall("Reading a child's standard input through node:fs", "read the stream process.stdin.");
 }
 
 function bytesOf([, data, from, size]: readonly unknown[]): Buffer {

@@ -155,6 +155,13 @@ export class MachineProcess {
   /** Sends a signal, or tests with 0 whether the process exists. Returns false if it does not (ESRCH). */
   kill(pid: number, signal: string | 0): boolean {
     if (pid === INIT_PID) return true;
+    if (pid < -INIT_PID) {
+      // A process group is taken to be its leader with all descendants, as for a child that was started `detached`.
+      const isMember = (each: MachineProcess | null): boolean =>
+        each !== null && (each.pid === -pid || isMember(each.parent));
+      const members = [...this.machine.processes].filter((each) => each.main === each && isMember(each));
+      return members.map((each) => this.kill(each.pid, signal)).includes(true);
+    }
     const target = [...this.machine.processes].find((each) => each.pid === pid && each.main === each);
     // A process that has called process.exit ahead of the world is gone from its own time on.
     if (target === undefined || (!target.incarnation.isAlive && this.nowUs >= target.aheadUs)) return false;

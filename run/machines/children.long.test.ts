@@ -1,0 +1,51 @@
+/** Whole runs of a pool whose child process is killed and paused by the plan. */
+import { expect, test } from "vitest";
+import { workload } from "../../workloads/index.ts";
+import { execute, run } from "../execute.ts";
+
+const pool = (MODE, more) =>
+  workload({
+    edition: "0.11",
+    participant: { file: new URL("fixtures/pool.cjs", import.meta.url), env: { MODE } },
+    participants: 1,
+    writes: { double: (random) => [random.below(100)] },
+    model: { initial: () => ({}), double: (_, n) => 2 * n },
+    faults: { participants: ["kill-child", "pause-child"] },
+    calls: 12,
+    timeoutUs: 10_000_000,
+    ...more,
+  });
+
+async function runsOf(tested) {
+  const results = [];
+  for (let seed = 1; seed <= 6; seed++) results.push(await run(tested, { seed: `${seed}` }));
+  return results;
+}
+const verdictsOf = async (tested) => new Set((await runsOf(tested)).map(({ verdict }) => verdict));
+
+test("a pool that forgets a killed child's task fails, and only with the kills of its plan", async () => {
+  const racy = pool("racy");
+  const { input, digest } = (await runsOf(racy)).find(({ verdict }) => verdict === "failed");
+  const { result, trace } = await execute(racy, input, { isTracing: true });
+  expect(result.digest).toBe(digest);
+  expect(trace.filter(({ action }) => action === "host.kill").map(({ host }) => host)).toContain("n1.1002");
+  const faults = input.plan.faults.filter(({ kind }) => kind !== "kill-child");
+  expect((await run(racy, { ...input, plan: { ...input.plan, faults } })).verdict).toBe("held");
+});
+
+test("a pool that retries the task holds", async () => {
+  expect(await verdictsOf(pool("correct"))).toEqual(new Set(["held"]));
+});
+
+test("children are hit only if the test allows it, by the kind or by a rate", async () => {
+  const faults = { participants: [] };
+  expect(await verdictsOf(pool("racy", { faults }))).toEqual(new Set(["held"]));
+  const oneMachine = { childKillsPerMillion: 200_000 };
+  expect(await verdictsOf(pool("racy", { faults, oneMachine, edition: "0.10" }))).toContain("failed");
+});
+
+test("an earlier edition refuses the child, and names the way to allow it", async () => {
+  const result = await run(pool("correct", { edition: "0.10", faults: { participants: [] } }), { seed: "1" });
+  expect(result.verdict).toBe("unknown");
+  expect(JSON.stringify(result.properties)).toMatch(/child_process fork cannot run.*edition: \\"0\.11\\"/);
+});
