@@ -87,6 +87,7 @@ export const PATTERNS: readonly Pattern[] = [
   // The basic faults for a scenario with `timing: "auto"`, drawn from the learned profile.
   { name: "fitted", needs: (it) => it.isLearned, draw: drawFitted },
   { name: "long-cut", needs: isLearnedMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
+  { name: "child-faults", draw: childFaults },
 
   // The fault chains of `faults.episodes`.
   { ...lastingChain("lost-leader", drawLostLeader), needs: (it) => it.storm === undefined },
@@ -132,7 +133,6 @@ export const PATTERNS: readonly Pattern[] = [
     draw: drawLayer("joint-crashes", jointCrashes),
     displaces: ({ kind }) => kind === "kill" || kind === "power-loss",
   },
-  { name: "child-faults", draw: childFaults },
   BROKER_FAULTS,
   { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds !== undefined, draw: drawFavoured },
   // A storm displaces the crashes that expose earlier disk damage, so some plans draw the damage again after the storm.

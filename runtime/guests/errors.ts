@@ -74,7 +74,8 @@ export function refusedCall(what: string, instead: string, isForUser = false): G
   if (name === null) return new GuestError(what, instead);
   // `instead` advises the author of the call. The user cannot change a package, so give different advice.
   const remedy = `the package ${name} has called it: turn that feature off in its options, or use the guest option replace.`;
-  return new GuestError(what, `${instead} The package ${name} has called it.`, isForUser ? instead : remedy);
+  const message = `${instead} The package ${name} has called it.`;
+  return new GuestError(what, message, isForUser ? message : remedy);
 }
 
 /**

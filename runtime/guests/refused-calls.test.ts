@@ -65,8 +65,11 @@ test.each([
   expect(await openPropertiesOf(atStart, inRequest)).toEqual(["unsupported"]);
 });
 
-test("the advice for a call that a package makes is one that its user can follow", async () => {
-  const server = project({ "server.js": 'require("agent");', "node_modules/agent/index.js": SPAWN });
+test.each([
+  ['require("node:child_process").spawnSync("ls");', /ended\.\nThe package agent has called it: turn that feature off/],
+  [SPAWN, /ended\.\nThis test allows no child .* edition: "0\.11".* The package agent has called it/],
+])("the advice for the call %s of a package is one that its user can follow", async (call, advice) => {
+  const server = project({ "server.js": 'require("agent");', "node_modules/agent/index.js": call });
   const starts = scenario({
     name: "starts",
     title: "starts",
@@ -77,7 +80,7 @@ test("the advice for a call that a package makes is one that its user can follow
     checks: [ZERO],
   });
   const { properties } = (await execute(starts, { seed: "1" })).result;
-  expect(properties[0].reason).toMatch(/ended\.\nThe package agent has called it: turn that feature off/);
+  expect(properties[0].reason).toMatch(advice);
 });
 
 test.each([
