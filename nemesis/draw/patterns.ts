@@ -87,7 +87,7 @@ export const PATTERNS: readonly Pattern[] = [
   // The basic faults for a scenario with `timing: "auto"`, drawn from the learned profile.
   { name: "fitted", needs: (it) => it.isLearned, draw: drawFitted },
   { name: "long-cut", needs: isLearnedMesh, draw: (random, it) => drawLongCut(random, whileBusy(it)) },
-  { name: "child-faults", draw: childFaults },
+  { name: "child-faults", needs: (it) => !it.isCalm, draw: childFaults },
 
   // The fault chains of `faults.episodes`.
   { ...lastingChain("lost-leader", drawLostLeader), needs: (it) => it.storm === undefined },
