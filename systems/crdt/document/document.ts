@@ -345,7 +345,7 @@ export class CrdtDocument<F extends RecordFields> {
   /** Applies the waiting updates and partial states whose dependencies have arrived. */
   #release(call: Call): void {
     const { version } = this.#states.committed;
-    for (;;) {
+    while (this.#waiting.size + this.#early.length > 0) {
       for (let next = this.#waiting.takeReady(version); next !== null; next = this.#waiting.takeReady(version))
         this.#apply(next, call);
       const ready = this.#early.findIndex(({ base }) => version.covers(base));

@@ -17,6 +17,8 @@ export function withNamedFields(type: AnyType): AnyType {
   if (!isRecord(type)) return type;
   const fields = new Map(Object.entries(type.fields).map(([name, inner]) => [name, withNamedFields(inner)]));
   const names = [...fields.keys()].sort();
+  // A decoded string is slow as the key of a property, so an operation gets the record's own string.
+  const interned = new Map(names.map((name) => [name, name]));
   const blank: RecordState = Object.fromEntries(names.map((name) => [name, undefined]));
   const namesIn = (state: RecordState): string[] => names.filter((name) => state[name] !== undefined);
   const record = crdtRecord(Object.fromEntries(fields));
@@ -55,8 +57,8 @@ export function withNamedFields(type: AnyType): AnyType {
       fields.get(field)!.writeOp(writer, op);
     },
     readOp: (reader) => {
-      const field = reader.text("a field");
-      return { field, op: (fields.get(field) ?? reader.fail("the record has no such field.")).readOp(reader) };
+      const field = interned.get(reader.text("a field")) ?? reader.fail("the record has no such field.");
+      return { field, op: fields.get(field)!.readOp(reader) };
     },
   };
   return named;
