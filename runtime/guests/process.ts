@@ -176,12 +176,12 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     const { child } = options;
     if (noteUncaught(error) || child === undefined) return false;
     if (child.isClusterWorker && (host as WatchedHost).failsByCrash?.(error)) return false;
-    host.log(`uncaught ${error instanceof Error ? stackForReport(error) : inspect(error)}`);
-    child.report(error);
-    // An "exit" listener may throw. The second call emits no event.
-    for (let i = 0; i < 2 && !boot.hasExited; i++)
+    const log = (): void => host.log(`uncaught ${error instanceof Error ? stackForReport(error) : inspect(error)}`);
+    const end = (): void => exit(code);
+    // A getter of the error or an "exit" listener may throw, and so does `exit` itself. Its second call emits no event.
+    for (const step of [log, () => child.report(error), end, end])
       try {
-        exit(code);
+        if (!boot.hasExited) step();
       } catch {}
     return true;
   };

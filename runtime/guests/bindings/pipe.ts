@@ -88,6 +88,8 @@ export class PipeHandle extends StreamHandle {
 
   /** Writes to the stream. On an IPC channel, `handle` is a socket that Node's library sends with the message. */
   protected override transmit(bytes: Uint8Array, handle?: Internal): boolean {
+    // A process that has called process.exit may still be unwinding its stack.
+    if (!this.#self.incarnation.isAlive) return true;
     const end = this.#end!; // Only a connected handle transmits.
     const sent: SentHandle | undefined = handle?.["share"]?.(end.receiver);
     if (handle && sent === undefined)

@@ -2,7 +2,7 @@
 import type { Host } from "../../../sim/host.ts";
 import { eventHooks } from "../../engine/event-hooks.ts";
 import type { Boot } from "../boot.ts";
-import { GuestError } from "../errors.ts";
+import { GuestError, GuestExit } from "../errors.ts";
 import { noteMessage } from "../machines/children.ts";
 import type { SharedMachine } from "../machines/machine.ts";
 import { currentProcess, type MachineProcess } from "../machines/process.ts";
@@ -31,7 +31,9 @@ export function launch(
   isThread: boolean,
   optionsOf: (child: MachineProcess) => Boot["options"],
 ): MachineProcess {
-  const { machine } = self;
+  const { machine, incarnation } = self;
+  // A process that has called process.exit may still be unwinding its stack.
+  if (!incarnation.isAlive) throw new GuestExit(null);
   const count = started.get(machine) ?? 0;
   if ([...machine.processes].filter(({ parent }) => parent !== null).length >= LIVING_MAX)
     throw new GuestError(

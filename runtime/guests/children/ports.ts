@@ -127,7 +127,7 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
       const ends = ports.flatMap((port) => port.#detach() ?? []);
       const receivers = [...(this.#end?.channel ?? [])].filter((end) => end !== this.#end && !ends.includes(end));
       // A thread that has called process.exit may still be unwinding its stack.
-      if (receivers.length === 0 || boot.hasExited) for (const end of ends) closeEnd(self, end);
+      if (receivers.length === 0 || !self.incarnation.isAlive) for (const end of ends) closeEnd(self, end);
       else
         for (const [i, end] of receivers.entries())
           enqueue(self, end, { clone: i === 0 ? first : clone(first.open([]), [], []), ends, sentUs: self.nowUs });

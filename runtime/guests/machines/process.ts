@@ -137,9 +137,11 @@ export class MachineProcess {
     let root: MachineProcess = this;
     while (root.parent !== null) root = root.parent;
     const suffix = isThread ? `${main.pid}.t${main.#threadCount + 1}` : machine.nextPid;
+    // The host keeps this function until the run ends, so the function must not keep the child and its memory.
     const start: Program = (api) => {
-      child.#hasStarted = true;
-      for (const _ of child.#inbox) child.#wake();
+      const started = currentProcess()!; // This is the child's first event.
+      started.#hasStarted = true;
+      for (const _ of started.#inbox) started.#wake();
       return program(api);
     };
     const spec = { name: `${root.host.name}.${suffix}`, program: start, sharesWith: this.host };
