@@ -123,7 +123,9 @@ function callable(nodes: readonly Node[]): Node[] {
 
 function isPublic(node: Node): boolean {
   if (node.getFullText().slice(0, node.getLeadingTriviaWidth()).includes("@deprecated")) return false;
-  return !hasPrivateModifier(node) && !/^(protected |static \{|(static |readonly |async |get |\*)*#)/.test(node.getText());
+  return (
+    !hasPrivateModifier(node) && !/^(protected |static \{|(static |readonly |async |get |\*)*#)/.test(node.getText())
+  );
 }
 
 function resolved(checker: ts.Checker, symbol: ts.Symbol): ts.Symbol {
