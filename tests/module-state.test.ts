@@ -9,6 +9,9 @@ import { expect, test } from "vitest";
 
 const SYSTEMS = fileURLToPath(new URL("../systems", import.meta.url));
 
+/** Caches of pure functions of an immutable key. Sharing them changes no result, only the time to compute it. */
+const CACHES = [/^crdt\/document\/earlier-records.ts: const KNOWN /, /^crdt\/document\/schema.ts: const DERIVED /];
+
 /** Declarations at the top level of a module that can change after it was loaded. */
 function mutableDeclarations(source: string): string[] {
   return source.split("\n").filter((line) => {
@@ -38,5 +41,5 @@ test("no module of a system holds mutable state", () => {
   const found = files.flatMap((file) =>
     mutableDeclarations(fs.readFileSync(path.join(SYSTEMS, file), "utf8")).map((line) => `${file}: ${line}`),
   );
-  expect(found).toEqual([]);
+  expect(found.filter((line) => !CACHES.some((cache) => cache.test(line)))).toEqual([]);
 });
