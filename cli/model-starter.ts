@@ -50,7 +50,7 @@ export const seats = workload({
     cancel: (seats, ticket) => seats.delete(ticket),
     isFree: (seats, seat) => ![...seats.values()].includes(seat),
   },
-  edition: "0.10",
+  edition: "0.11",
 });
 `;
 

@@ -105,7 +105,7 @@ const PASSED = [
  *   servers: { db: redisServer },
  *   participant: "./store.cjs",
  *   faults: { also: { participants: ["kill"] } },
- *   edition: "0.10",
+ *   edition: "0.11",
  * });
  * ```
  */
@@ -114,7 +114,8 @@ export type Definition<Functions> = Partial<Pick<Scenario, (typeof PASSED)[numbe
    * Selects the defaults that a release recommends. Set it in every new test. With "0.8", `stress` and
    * `hasProductionLimits` default to true, a call that throws or never returns fails a run without faults, and most
    * runs are small. "0.9" also requires calls to end and writes to work again after faults, reorders file calls, and
-   * varies the length of values. "0.10" also calls a library in the tick in which it was created.
+   * varies the length of values. "0.10" also calls a library in the tick in which it was created. "0.11" also has
+   * strict servers, connections that close cleanly, and child processes and threads.
    */
   readonly edition?: "0.8" | "0.9" | "0.10" | "0.11";
   /**

@@ -50,7 +50,7 @@ export type ElectionDefinition = Definition<ElectionFunctions> & HolderGuarantee
  *     return { isLeader: () => replica.leader() === host.name, token: () => replica.status().term };
  *   },
  *   overlapUs: 2_000_000,
- *   edition: "0.10",
+ *   edition: "0.11",
  * });
  * ```
  */

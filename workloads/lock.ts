@@ -96,7 +96,7 @@ export type LockDefinition<Grant = unknown> = Definition<LockFunctions<Grant>> &
  *   }),
  *   guarantee: "lease",
  *   overlapUs: 100_000,
- *   edition: "0.10",
+ *   edition: "0.11",
  * });
  * ```
  */

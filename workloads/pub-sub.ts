@@ -107,7 +107,7 @@ const WORDS = { offered: "publishes", refused: "is refused", published: null, he
  *     };
  *   },
  *   guarantee: "best-effort",
- *   edition: "0.10",
+ *   edition: "0.11",
  * });
  * ```
  */

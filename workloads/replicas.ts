@@ -139,7 +139,7 @@ function lastEdit(f: string, remainder = 0): (id: number) => Step {
  *     };
  *   },
  *   guarantee: "durable",
- *   edition: "0.10",
+ *   edition: "0.11",
  * });
  * ```
  */

@@ -4,5 +4,5 @@ import { keyValue } from "seedbed/workloads";
 export const toy = keyValue({
   servers: { db: redisServer },
   participant: go("./key-value"),
-  edition: "0.10",
+  edition: "0.11",
 });

@@ -4,5 +4,5 @@ import { queue } from "seedbed/workloads";
 export const toy = queue({
   servers: { db: redisServer },
   participant: go("./queue"),
-  edition: "0.10",
+  edition: "0.11",
 });

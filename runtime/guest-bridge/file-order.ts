@@ -7,7 +7,7 @@ import type { Host } from "../../sim/host.ts";
  */
 export const reordersByDefault: WeakMap<Host["boot"], boolean> = new WeakMap();
 
-export const FILE_ORDER = 'overlapping file calls in another order (edition: "0.10")';
+export const FILE_ORDER = 'overlapping file calls in another order (edition: "0.11")';
 
 /** What a run leaves out if a guest watches files, but is no process of a machine. */
 export const SILENT_WATCH = 'file changes, because fs.watch and fs.watchFile never fire (edition: "0.11", or machines)';

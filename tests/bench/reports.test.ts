@@ -27,7 +27,7 @@ test.each(reportNames())("%s is a ready workload, with no fault timing or genera
   const options = shape.exec(code)![1]!;
   expect(options).not.toMatch(/\.\.\.|=>|function/);
   expect(OPTIONS).toEqual(expect.arrayContaining(options.match(/(?<=^ {2})\w+/gm)!));
-  expect(options).toContain('edition: "0.10"');
+  expect(options).toContain('edition: "0.11"');
 });
 
 const symptom = { kinds: ["jobs-finish: a job was never delivered"], evidence: "no worker got it" };

@@ -49,7 +49,7 @@ const SUBJECTS = {
       // It has no edition, which the outputs must suggest.
       "repeating.scenario.mjs": toys["counter.scenario.mjs"]
         .replace("counter.participant", "repeating")
-        .replace('edition: "0.10"', "stress: true"),
+        .replace('edition: "0.11"', "stress: true"),
     },
     correct: "counter.scenario.mjs",
     faulty: "repeating.scenario.mjs",

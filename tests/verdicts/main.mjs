@@ -22,7 +22,7 @@ process.on("exit", () => fs.rmSync(project, { recursive: true }));
 await stage(path.resolve(positionals[0]), project);
 const { cellsOf } = await import(pathToFileURL(path.join(project, "table.mjs")));
 const all = await cellsOf({
-  defaults: values.stress ? { stress: true } : { edition: "0.10" },
+  defaults: values.stress ? { stress: true } : { edition: "0.11" },
   hasGo: !values["without-go"],
 });
 

@@ -69,7 +69,7 @@ const PROBES = share(400_000, "a write is sent only after a read has succeeded, 
  *     },
  *     count: (taken) => taken.length,
  *   },
- *   edition: "0.10",
+ *   edition: "0.11",
  * });
  * ```
  */

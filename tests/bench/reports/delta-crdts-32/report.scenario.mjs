@@ -2,5 +2,5 @@ import { replicas } from "seedbed/workloads";
 
 export const report = replicas({
   participant: "./participant.cjs",
-  edition: "0.10",
+  edition: "0.11",
 });

@@ -4,5 +4,5 @@ import { election } from "seedbed/workloads";
 export const report = election({
   participant: "./participant.cjs",
   overlapUs: 4_250_000,
-  edition: "0.10",
+  edition: "0.11",
 });

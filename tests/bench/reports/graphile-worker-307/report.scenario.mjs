@@ -6,5 +6,5 @@ export const report = queue({
   servers: { db: postgres({ engine: "installed" }) },
   participant: "./participant.cjs",
   guarantee: "at-most-once",
-  edition: "0.10",
+  edition: "0.11",
 });

@@ -6,5 +6,5 @@ export const report = keyValue({
   servers: { db: redisServer },
   participant: "./participant.cjs",
   guarantee: "linearizable",
-  edition: "0.10",
+  edition: "0.11",
 });

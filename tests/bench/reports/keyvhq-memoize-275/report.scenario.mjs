@@ -5,5 +5,5 @@ export const report = keyValue({
   servers: { origin: redisServer, cache: redisServer },
   participant: "./participant.cjs",
   guarantee: "read-your-writes",
-  edition: "0.10",
+  edition: "0.11",
 });

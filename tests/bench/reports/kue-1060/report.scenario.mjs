@@ -10,5 +10,5 @@ export const report = queue({
     participants: ["partition", "pause", "delay", "loss", "hold"],
   },
   hasHangingJobs: true,
-  edition: "0.10",
+  edition: "0.11",
 });

@@ -4,5 +4,5 @@ export const report = replicas({
   server: "./server.mjs",
   participant: "./participant.mjs",
   hasSilentConnections: true,
-  edition: "0.10",
+  edition: "0.11",
 });

@@ -4,5 +4,5 @@ import { membership } from "seedbed/workloads";
 export const report = membership({
   servers: { db: redisServer },
   participant: "./participant.cjs",
-  edition: "0.10",
+  edition: "0.11",
 });

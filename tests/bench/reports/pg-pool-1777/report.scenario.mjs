@@ -9,5 +9,5 @@ export const report = keyValue({
     }),
   },
   participant: "./participant.cjs",
-  edition: "0.10",
+  edition: "0.11",
 });

@@ -5,5 +5,5 @@ export const report = lock({
   servers: { db: redisServer },
   participant: "./participant.cjs",
   overlapUs: 500_000,
-  edition: "0.10",
+  edition: "0.11",
 });

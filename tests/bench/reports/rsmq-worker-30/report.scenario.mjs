@@ -4,5 +4,5 @@ import { queue } from "seedbed/workloads";
 export const report = queue({
   servers: { db: redisServer },
   participant: "./participant.cjs",
-  edition: "0.10",
+  edition: "0.11",
 });

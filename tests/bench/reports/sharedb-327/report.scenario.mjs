@@ -3,5 +3,5 @@ import { replicas } from "seedbed/workloads";
 export const report = replicas({
   server: "./server.cjs",
   participant: "./participant.cjs",
-  edition: "0.10",
+  edition: "0.11",
 });
