@@ -43,6 +43,17 @@ test("a withdrawal is confirmed only when a neighbour has it", () =>
     expect(stored(cluster)).toEqual(["n1,n2"]);
   }));
 
+test("services are sorted by name, also if one name starts with another", () => {
+  let directory: Directory;
+  const own = () => ["web-2", "web.a", "web"].map((service) => ({ service, host: "n1", port: 80, weight: 1 }));
+  const onStart = (host, membership) => {
+    directory = startDirectory(host, { membership, own });
+  };
+  return withCluster({ nodes: 1, onStart }, async () =>
+    expect(directory.services()).toEqual(["web", "web-2", "web.a"]),
+  );
+});
+
 test("a node that is alone withdraws without waiting", () =>
   withDirectories(1, async (cluster, all) => {
     expect(await cluster.call("n1", () => all.get("n1")!.withdraw(100 * SECOND))).toBe(false);

@@ -5,6 +5,7 @@
 import type { Address, Host } from "../../sim/host.ts";
 import { claimsOn, demand, demandLike, mismatch } from "../kit/demands.ts";
 import { addressText } from "../kit/single-port.ts";
+import { compareText } from "../kit/text.ts";
 import { hasLeft } from "../membership/gm/record.ts";
 import { checkLimit, CONFIRM_US, retryUntilDecided } from "../membership/retry.ts";
 import type { Receipts } from "../membership/kv/kv.ts";
@@ -39,7 +40,10 @@ export type DirectoryParts = {
    * `vip/`.
    */
   readonly membership: Pick<Membership, "kv" | "routes">;
-  /** This node's backends. Polled every `pollUs`. Service names have lower-case letters, digits, `.`, `-` and `_`. */
+  /**
+   * This node's backends. Polled every `pollUs`. If it throws, the published backends stay. Service names have
+   * lower-case letters, digits, `.`, `-` and `_`, and are not IPv4 addresses.
+   */
   readonly own: () => readonly Registration[];
   /** The interval at which `own` is called, in microseconds. Default: 200 ms. */
   readonly pollUs?: number;
@@ -51,13 +55,14 @@ export type Directory = {
   services(): readonly string[];
   /**
    * Returns a service's backends from all nodes. An address that several nodes publish appears once, with the smallest
-   * weight among the reachable publishers.
+   * weight among the reachable publishers, or among all if none is reachable. Nodes that have left are omitted.
    */
   backendsOf(service: string): readonly PublishedBackend[];
   /**
    * Removes this node's backends until its next boot; `own` is no longer called. Resolves to true once a neighbour has
    * the removal. False means that none confirmed it within `withinUs` (default: 5 s), or that there is no other member,
-   * or that this node has left. The removal may still spread, and a further call waits again.
+   * or that this node has left. The removal may still spread, and a further call waits again. If this boot has neither
+   * published nor removed a backend, there is nothing to confirm, and the call resolves to true at once.
    */
   withdraw(withinUs?: number): Promise<boolean>;
 };
@@ -148,7 +153,8 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
       .keys(VIP_PREFIX)
       .filter((key) => key.startsWith(KEY_START) && key.endsWith(KEY_END))
       .map((key) => key.slice(KEY_START.length, -KEY_END.length))
-      .filter((service) => backendsOf(service).length > 0);
+      .filter((service) => backendsOf(service).length > 0)
+      .sort(compareText);
   const attempt = withdrawal(membership, publisher);
   const withdraw = async (withinUs = CONFIRM_US): Promise<boolean> => {
     checkLimit(withinUs);
