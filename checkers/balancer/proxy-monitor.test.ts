@@ -3,7 +3,7 @@ import { ProxyMonitor } from "./proxy-monitor.ts";
 
 /** Events are separated by ";". A step is "type [side|backend] [bytes] [full]"; "@n" sets the time; "#n" the client. */
 function judge(script: string): string[] {
-  const monitor = new ProxyMonitor({ connectionsMax: 1, attemptsMax: 2, idleUs: 100_000 });
+  const monitor = new ProxyMonitor({ connectionsMax: 1, attemptsMax: 2, idleUs: 100_000, connectTimeoutUs: 100_000 });
   const moment = { host: "n1", incarnation: 1, isQuarantined: false, timeUs: 0 };
   monitor.listens["proxy.backends"]!(["a", "b", "c"], moment);
   let client = 1;
@@ -14,6 +14,7 @@ function judge(script: string): string[] {
       if (type.startsWith("@")) moment.timeUs = Number(type.slice(1));
       else if (type.startsWith("#")) client = Number(type.slice(1));
       else if (type.startsWith("host.")) monitor.listens[type]("n1", moment);
+      else if (type.startsWith("proxy.")) monitor.listens[type](Number(side), moment);
       else {
         const fields = side === undefined ? {} : type === "connect" ? { backend: side } : { side };
         const record = { type, ...fields, bytes: Number(bytes), isFull: !!full, client, atUs: moment.timeUs };
@@ -37,6 +38,7 @@ test.each([
   `${JOINED}; @110000, ${RESET}`,
   `${JOINED}; host.paused; @500000, host.resumed; @510000, ${RESET}`,
   `${JOINED}; #2, accept, reset client`,
+  `${JOINED}; proxy.connections 1; proxy.stop 0; ${RESET}; proxy.drained`,
 ])("accepts %s", (script) => expect(judge(script)).toEqual([]));
 
 test.each([
@@ -54,6 +56,10 @@ test.each([
   ["proxy.choice", "accept, connect a; connect-failed, connect a"],
   ["proxy.choice", "accept, connect a; connect-failed"],
   ["proxy.limit", `${JOINED}; #2, accept, connect b, reset client`],
+  ["proxy.limit", "proxy.stop 0; accept, connect a, reset client"],
+  ["proxy.count", `${JOINED}; proxy.connections 0`],
+  ["proxy.drain", `${JOINED}; proxy.stop 0; proxy.drained`],
+  ["proxy.timeout", "accept, connect a; @200000, connect-failed"],
   ["proxy.idle", `${JOINED}; @200000, ${RESET}`],
   ["proxy.own-pause", `${JOINED}; host.paused; @500000, host.resumed, ${RESET}`],
 ])("%s rejects %s", (property, script) => expect(judge(script)).toEqual([property]));

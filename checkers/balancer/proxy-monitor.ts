@@ -11,6 +11,7 @@ export type ProxyLimits = {
   readonly connectionsMax: number;
   readonly attemptsMax: number;
   readonly idleUs: number;
+  readonly connectTimeoutUs?: number;
 };
 
 /**
@@ -68,6 +69,8 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
       const boot = this.#bootOf(host);
       boot.resetFromUs = Math.min(boot.resetFromUs, atUs);
     },
+    "proxy.connections": (count, { host }) => this.#checkCount(host, "proxy.count", `connections() is ${count}`, count),
+    "proxy.drained": (_, { host }) => this.#checkCount(host, "proxy.drain", "drain has resolved", 0),
     "host.down": (host) => void this.#boots.delete(host),
     "host.paused": (host, { timeUs }) => {
       this.#bootOf(host).pause = { startUs: timeUs, endUs: timeUs };
@@ -102,13 +105,20 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     for (const [host, boot] of this.#boots) if (boot.latest?.timeUs !== timeUs) this.#demandSettled(host, boot);
   }
 
+  #checkCount(host: string, property: string, what: string, count: number): void {
+    const { size } = this.#bootOf(host).pairs;
+    const message = `${what}, but the proxy has ${size} client connections`;
+    if (size !== count) addViolation(this.violations, { property, host, message }, VIOLATIONS_MAX);
+  }
+
   #take(record: ProxyRecord, { host, timeUs }: Moment): void {
     const boot = this.#bootOf(host);
     const { client } = record;
     this.#judged += 1;
     if (boot.latest?.client !== client || boot.latest.timeUs !== timeUs) this.#demandSettled(host, boot);
     boot.latest = { client, timeUs };
-    if (record.type === "accept") boot.pairs.set(client, newPair(boot.pairs.size >= this.#limits.connectionsMax));
+    const isFull = boot.pairs.size >= this.#limits.connectionsMax;
+    if (record.type === "accept") boot.pairs.set(client, newPair(isFull || boot.resetFromUs < Infinity));
     const pair = boot.pairs.get(client);
     if (pair === undefined) return;
     const broken =
@@ -164,6 +174,9 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
   }
 
   #stepOfConnect(boot: Boot, pair: Pair, record: ProxyRecord): Broken | null {
+    const tookUs = pair.state === "connecting" && boot.pause === null ? record.atUs - pair.activeUs : 0;
+    if (tookUs > (this.#limits.connectTimeoutUs ?? Infinity) + IDLE_SLACK_US)
+      return ["proxy.timeout", `waited ${tookUs} us for a backend; the limit is ${this.#limits.connectTimeoutUs} us`];
     if (record.type === "connect-failed") pair.state = "choosing";
     if (record.type === "connected") {
       pair.state = "joined";
@@ -173,8 +186,9 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     if (record.type !== "connect") return null;
     const flaw = this.#flawOfAttempt(boot, pair, record.backend);
     pair.state = "connecting";
+    pair.activeUs = record.atUs;
     pair.tried.push(record.backend);
-    if (pair.mustReset) return ["proxy.limit", "was served beyond the limit of connections"];
+    if (pair.mustReset) return ["proxy.limit", "was served beyond the limit of connections, or during a drain"];
     return flaw === null ? null : ["proxy.choice", `went to ${record.backend}, which was ${flaw}`];
   }
 

@@ -93,7 +93,9 @@ export function balancerSentences(): Sentences<BalancerRecords & ProxyRecords> &
         ? `has only ${record.bytes} of ${record.dueBytes} bytes at the end of exchange ${record.id}`
         : null,
     "proxy.listed": () => null,
-    "proxy.stop": () => "is told to stop its proxy",
+    "proxy.stop": () => "calls drain on its proxy",
+    "proxy.drained": () => "sees that drain resolves",
+    "proxy.connections": (count) => `calls connections(), which returns ${count}`,
   };
 }
 

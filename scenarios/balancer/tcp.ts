@@ -23,6 +23,8 @@ import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { ProxyBackend } from "../../systems/balancer/pool.ts";
 import { type ProxyOptions, proxyOptions } from "../../systems/balancer/proxy-options.ts";
+import type { TcpProxy } from "../../systems/balancer/proxy.ts";
+import { feature } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { PACE_SETTING, paced } from "../pace.ts";
 import { listed } from "./index.ts";
@@ -37,6 +39,7 @@ const SETTINGS = {
   connectTimeoutUs: { kind: "integer", min: 50_000, max: 300_000, about: "timeout for connecting to a backend" },
   idleUs: { kind: "integer", min: 250_000, max: 900_000, about: "idle timeout of a connection" },
   failuresMax: { kind: "integer", min: 1, max: 5, about: "consecutive failures that open a circuit breaker" },
+  hasShortMemory: feature(300_000, "an open circuit breaker is probed every 100 ms, and latencies decay in 500 ms"),
   pace: PACE_SETTING,
 } as const;
 
@@ -46,7 +49,8 @@ const PROXY_PORT = 80;
 const BACKEND_PORT = 9001;
 /** A port on which nothing listens, so connections to it are refused. */
 const CLOSED_PORT = 9002;
-const DRAIN_US = 200_000;
+/** The interval at which a draining proxy is examined. */
+const DRAIN_POLL_US = 50_000;
 
 export const balancerTcp: Scenario = scenario({
   ...listed("balancer-tcp"),
@@ -123,28 +127,42 @@ function wholeStreams(control: Control, nodes: readonly string[], idleUs: number
 
 function optionsOf(settings: Context["settings"]): ProxyOptions {
   const { connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax } = settings;
-  return proxyOptions({ connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax, backoffUs: 300_000 });
+  const memory = settings.hasShortMemory ? { backoffUs: 100_000, decayUs: 500_000 } : { backoffUs: 300_000 };
+  return proxyOptions({ connectionsMax, attemptsMax, connectTimeoutUs, idleUs, failuresMax, ...memory });
 }
 
 function startNode(host: Host, context: Context): void {
   const options = optionsOf(context.settings);
   serveExchanges(host, BACKEND_PORT);
-  const proxy = startTappedProxy(host, { port: PROXY_PORT, backends: operate(host, context), options });
+  const backends = operate(host, context, () => host.observe("proxy.connections", () => proxy.connections()));
+  const proxy = startTappedProxy(host, { port: PROXY_PORT, backends, options });
   host.onStop(() => {
-    host.observe("proxy.stop", () => host.clock.monotonicUs() + DRAIN_US - 1);
-    host.spawn("drain", async () => {
-      await proxy.drain(DRAIN_US);
-      host.exit("stopped");
-    });
+    host.spawn("drain", () => drainAndExit(host, proxy));
     return true;
   });
 }
 
+/** Drains the proxy, which must resolve soon after its last connection has ended or its time limit has passed. */
+async function drainAndExit(host: Host, proxy: TcpProxy): Promise<void> {
+  const withinUs = host.random.pick([0, 20_000, 200_000, 600_000]);
+  const endUs = host.clock.monotonicUs() + withinUs;
+  const poll = (latePolls: number): void => {
+    host.always(latePolls < 3, "proxy.drain", () => `drain(${withinUs}) has not resolved in time`);
+    const isDue = proxy.connections() === 0 || host.clock.monotonicUs() >= endUs;
+    host.timers.after(DRAIN_POLL_US, () => poll(isDue ? latePolls + 1 : 0));
+  };
+  host.observe("proxy.stop", () => endUs - 1);
+  poll(0);
+  await proxy.drain(withinUs);
+  host.observe("proxy.drained", () => null);
+  host.exit("stopped");
+}
+
 /**
  * Simulates an operator, and returns the proxy's `backends` callback. Every 20 to 600 ms, it redraws which backends are
- * drained, removed or unreachable, and whether the callback throws.
+ * drained, removed or unreachable, and whether the callback throws. It calls `inspect` before each later change.
  */
-function operate(host: Host, { nodes }: Context): () => readonly ProxyBackend[] {
+function operate(host: Host, { nodes }: Context, inspect: () => void): () => readonly ProxyBackend[] {
   let backends: readonly ProxyBackend[] | null = null;
   const change = (): void => {
     const { random } = host;
@@ -154,7 +172,10 @@ function operate(host: Host, { nodes }: Context): () => readonly ProxyBackend[] 
     backends = random.chance(40_000) ? null : backends.map((it) => ({ ...it, isReachable: !random.chance(150_000) }));
     const taking = backends?.filter(({ weight }) => weight !== 0) ?? [];
     host.observe("proxy.backends", () => taking.map((backend) => `${backend.host}:${backend.port}`));
-    host.timers.after(random.between(20_000, 600_000), change);
+    host.timers.after(random.between(20_000, 600_000), () => {
+      inspect();
+      change();
+    });
   };
   change();
   return () => {
