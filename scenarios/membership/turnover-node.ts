@@ -1,19 +1,19 @@
 /**
- * The node program of the turnover scenario. On request it sets its tags, forgets other nodes, withdraws its backends
- * or leaves, and reports each action to the monitor.
+ * The node program of the turnover scenario. It calls the member list and the directory on request, in the event in
+ * which it starts, and from their callbacks. It compares the results with turnover-model.ts, and reports each call to
+ * the monitors.
  */
-import { type Listed, PLACES_PER_BOOT, type TurnoverRecords } from "../../checkers/membership/turnover.ts";
+import { byName, type Call, mismatch, type TurnoverRecords } from "../../checkers/membership/turnover-record.ts";
 import type { DatagramSocket, Host } from "../../sim/host.ts";
-import { type Directory, startDirectory } from "../../systems/balancer/directory.ts";
-import { backendsIn, VIP_PREFIX } from "../../systems/balancer/entries.ts";
-import { parseBackend } from "../../systems/balancer/vip.ts";
+import { type Directory, type Registration, startDirectory } from "../../systems/balancer/directory.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { onSinglePort } from "../../systems/kit/single-port.ts";
-import { hasLeft } from "../../systems/membership/gm/record.ts";
 import type { Member, Membership, Tags } from "../../systems/membership/membership.ts";
 import { startMembership } from "../../systems/membership/node.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
-import { UNTIDY_TEXTS } from "../untidy.ts";
+import { tapped } from "./tap.ts";
+import { drawBackends, drawInvalidBackend, drawInvalidTags, drawTags } from "./turnover-arguments.ts";
+import { checkDirectory, checkMembers, expectEqual, statusOf, storedBackends } from "./turnover-model.ts";
 
 export type Request = { readonly type: string; readonly id: number };
 
@@ -25,58 +25,66 @@ export const CONTACT: string = `n1:${PEER_PORT}`;
  * confirmed.
  */
 const PATIENT_US = 600_000_000;
+const DEFAULT_LIMIT_US = 5_000_000;
+/** The interval between comparisons with the model. Delays are measured in polls, which a pause does not advance. */
+const POLL_US = 100_000;
+/** The number of polls by which a notification, or the result of a call, may be late. */
+const LAG_MAX = 3;
+/** The actions that a node may perform without a request, in the event in which it starts or begins to leave. */
+const OWN_ACTIONS = ["tag", "forget", "listen", "register", "withdraw"];
 
 export async function startNode(real: Host, options: MembershipOptions, hasDirectory: boolean): Promise<void> {
   // Half of the boots use a new port, and therefore a new node name. The old name stays dead, as in a rolling
   // deployment.
   const isReplaced = real.name !== "n1" && real.random.chance(500_000);
   const port = PEER_PORT + (isReplaced ? real.boot.incarnation : 0);
-  const host = onSinglePort(real, { port, name: `${real.name}:${port}`, cluster: "turnover" });
-  const tags = host.random.chance(600_000) ? tagsOf(host, 1) : {};
-  const membership = await startMembership(host, { ...options, tags });
-  const own = [{ service: "web", host: real.name, port: real.boot.incarnation, weight: 1 }];
-  const directory = hasDirectory ? startDirectory(host, { membership, own: () => own, pollUs: 100_000 }) : null;
-  new Operator(host, membership, directory).start(real, tags);
+  const named = onSinglePort(real, { port, name: `${real.name}:${port}`, cluster: "turnover" });
+  const host = tapped(named, new Map([[options.gm.port, "gm"]]));
+  const tags = host.random.chance(600_000) ? drawTags(host.random) : {};
+  new Operator(host, await startMembership(host, { ...options, tags }), tags).start(real, hasDirectory);
 }
 
-/** Returns random tags, with a `place` tag that orders them. The keys are sorted, as membership returns them. */
-function tagsOf({ boot, random }: Host, count: number): Tags {
-  const name = random.pick(UNTIDY_TEXTS);
-  const entries = [
-    ["place", `${boot.incarnation * PLACES_PER_BOOT + count}`],
-    [name, random.pick(UNTIDY_TEXTS)],
-  ];
-  return Object.fromEntries(name < "place" ? entries.reverse() : entries);
-}
+/** A subscription of `onMembers`, with its last list and the number of polls at which that list was outdated. */
+type Subscription = { cancel: (() => void) | null; members: readonly Member[]; lag: number };
 
 class Operator {
   readonly #host: Host;
   readonly #membership: Membership;
-  readonly #directory: Directory | null;
-  #tagCount = 1;
-  #hasLeft = false;
+  #directory: Directory | null = null;
+  #backends: readonly Registration[] = [];
+  #tags: Tags;
+  /** The member list with which this node left, or null before it leaves. */
+  #frozen: readonly Member[] | null = null;
+  readonly #subscriptions: Subscription[] = [];
+  readonly #forgotten: Set<string> = new Set();
+  #polls = 0;
+  #hasWithdrawn = false;
 
-  constructor(host: Host, membership: Membership, directory: Directory | null) {
+  constructor(host: Host, membership: Membership, tags: Tags) {
     this.#host = host;
     this.#membership = membership;
-    this.#directory = directory;
+    this.#tags = tags;
   }
 
   /**
    * Starts reporting to the monitor and serving clients. Clients connect to the `real` host, whose name is the same in
    * every boot.
    */
-  start(real: Host, tags: Tags): void {
+  start(real: Host, hasDirectory: boolean): void {
     const host = this.#host;
-    const { members, onMembers } = this.#membership;
-    const backends = (): ReturnType<TurnoverRecords["turnover.started"]["backends"]> => this.#backends();
-    this.#report("turnover.started", { name: host.name, members: () => this.#listed(members()), backends });
-    this.#report("turnover.tagged", JSON.stringify(tags));
-    onMembers(() => {
-      if (host.random.chance(50_000)) this.#perform(host.random.pick(["tag", "forget"]));
-      if (host.random.chance(200_000)) throw new Error("This listener throws on purpose.");
-    });
-    onMembers((list) => this.#report("turnover.notified", this.#listed(list)));
+    const membership = this.#membership;
+    const { name, random, boot } = host;
+    const stored = (): string[] => storedBackends(membership).map((it) => backendText(it.node, it));
+    this.#report("turnover.started", { instance: { name, members: membership.members, stored }, tags: this.#tags });
+    if (hasDirectory) {
+      this.#register();
+      const pollUs = random.pick([30_000, 100_000, 500_000]);
+      this.#directory = startDirectory(host, { membership, own: () => this.#own(), pollUs });
+    }
+    if (random.chance(800_000)) this.#listen();
+    // Leave at the start only in the first boots, because a campaign would report more exits as a crash loop.
+    while (random.chance(250_000)) this.#perform(random.pick([...OWN_ACTIONS, boot.incarnation < 3 ? "leave" : "tag"]));
+    this.#poll();
     const socket: DatagramSocket<Request> = real.net.open<Request>({
       port: CLIENT_PORT,
       codec: jsonCodec(),
@@ -91,44 +99,108 @@ class Operator {
     });
   }
 
+  #poll(): void {
+    const host = this.#host;
+    this.#polls += 1;
+    this.#report("turnover.polled", null);
+    checkMembers(host, this.#membership, this.#tags, this.#frozen);
+    if (this.#directory !== null) checkDirectory(host, this.#membership, this.#directory, this.#forgotten);
+    const members = byName(this.#membership.members());
+    for (const [id, it] of this.#subscriptions.entries()) {
+      it.lag = it.cancel !== null && mismatch("", byName(it.members), members) ? it.lag + 1 : 0;
+      if (it.lag > LAG_MAX)
+        expectEqual(host, "members-notified", `the list of listener ${id}`, byName(it.members), members);
+    }
+    host.timers.after(POLL_US, () => this.#poll(), { sync: true });
+  }
+
   #perform(type: string): void {
     const host = this.#host;
     if (type === "leave") host.spawn(type, () => this.#leave());
     else if (type === "withdraw") host.spawn(type, () => this.#withdraw());
-    else if (type === "list") return;
-    else {
-      let isRefused = false;
-      try {
-        if (type === "tag") this.#tag();
-        else this.#forget();
-      } catch (error) {
-        if (!String(error).includes("has left the cluster")) throw error;
-        isRefused = true;
-      }
-      host.always(isRefused === this.#hasLeft, "left-refuses-changes", () => ({ type, isRefused }));
-    }
+    else if (type === "tag") this.#tag();
+    else if (type === "forget") this.#forget();
+    else if (type === "listen") this.#listen();
+    else if (type === "register" && this.#directory !== null) this.#register();
   }
 
   #tag(): void {
-    const tags = this.#host.random.chance(100_000) ? {} : tagsOf(this.#host, ++this.#tagCount);
-    this.#membership.setTags(tags);
-    this.#report("turnover.tagged", JSON.stringify(tags));
+    const { random } = this.#host;
+    const isInvalid = random.chance(150_000);
+    const argument = isInvalid ? drawInvalidTags(random) : drawTags(random);
+    const isRefused = isInvalid || this.#frozen !== null;
+    if (!isRefused) this.#tags = argument;
+    const passed = { ...argument };
+    this.#call({ name: "setTags", argument, isRefused }, () => this.#membership.setTags(passed));
+    // Change the object afterwards, which must not affect the node's tags.
+    passed["version"] = "changed after the call";
   }
 
+  /** Forgets a failed member, or any other name: its own, an unknown one, or an expired one that still has backends. */
   #forget(): void {
-    const { self, members, forget } = this.#membership;
-    const others = members().filter(({ name }) => name !== self);
-    const failed = others.filter(({ status }) => status === "failed");
-    const { name, status } = this.#host.random.pick(failed.length > 0 ? failed : [...others, UNKNOWN]);
-    const isForgotten = forget(name);
-    if (isForgotten) this.#report("turnover.forgot", name);
-    const actual = [isForgotten, members().find((member) => member.name === name)?.status ?? null];
-    const expected = status === "failed" || status === "left" ? [true, "left"] : [false, status];
-    this.#host.always(`${actual}` === `${expected}`, "forget-takes-effect", () => ({ about: name, actual, expected }));
+    const host = this.#host;
+    const membership = this.#membership;
+    const listed = membership.members().map(({ name }) => name);
+    const all = [...listed, ...storedBackends(membership).map(({ node }) => node), "unknown:1"];
+    const dead = all.filter((name) => statusOf(membership, name) !== "alive" && name !== "unknown:1");
+    const name = host.random.pick(dead.length > 0 && host.random.chance(700_000) ? dead : all);
+    const before = statusOf(membership, name);
+    const isRefused = name === host.name || this.#frozen !== null;
+    const result = this.#call({ name: "forget", argument: name, isRefused }, () => membership.forget(name));
+    if (isRefused) return;
+    // A new neighbour is reachable, and so keeps its backends, even before its record has arrived.
+    const isAlive = before !== "left" && membership.routes.reachable(name);
+    if (!isAlive) this.#forgotten.add(name);
+    const isGone = before === "failed" || before === "left";
+    const isOffered = (service: string): boolean => this.#directory!.backendsOf(service).some((it) => it.node === name);
+    const backends = isAlive ? [] : (this.#directory?.services().filter(isOffered) ?? []);
+    const expected = { result: isGone, status: isGone ? "left" : before, backends: [] };
+    expectEqual(host, "forget-takes-effect", name, { result, status: statusOf(membership, name), backends }, expected);
+  }
+
+  /** Adds a listener, which sometimes makes calls and sometimes fails. It may first end an earlier subscription. */
+  #listen(): void {
+    const host = this.#host;
+    const listener = this.#subscriptions.length;
+    const id = host.random.below(listener + 1);
+    const ended = this.#subscriptions[id];
+    if (ended?.cancel) this.#call({ name: "unsubscribe", argument: id }, ended.cancel);
+    if (ended !== undefined) ended.cancel = null;
+    const subscription: Subscription = { cancel: null, members: [], lag: 0 };
+    this.#subscriptions.push(subscription);
+    this.#call({ name: "onMembers", argument: listener }, () => {
+      subscription.cancel = this.#membership.onMembers((members) => {
+        this.#report("turnover.notified", { listener, members });
+        host.always(subscription.cancel !== null, "members-notified", () => `listener ${listener} is not subscribed`);
+        Object.assign(subscription, { members, lag: 0 });
+        if (host.random.chance(50_000)) this.#perform(host.random.pick(["tag", "forget", "listen"]));
+        if (host.random.chance(100_000)) throw new Error("This listener throws on purpose.");
+        return host.random.chance(100_000) ? Promise.reject(new Error("This listener rejects on purpose.")) : null;
+      });
+    });
+  }
+
+  #register(): void {
+    const host = this.#host;
+    const valid = drawBackends(host);
+    this.#report(
+      "turnover.registered",
+      valid.map((backend) => backendText(host.name, backend)),
+    );
+    this.#backends = host.random.chance(300_000) ? [drawInvalidBackend(host.random), ...valid] : valid;
+  }
+
+  /** The directory's callback `own`, which sometimes withdraws and sometimes fails. */
+  #own(): readonly Registration[] {
+    const host = this.#host;
+    host.always(!this.#hasWithdrawn, "withdraw-ends-polls", () => "the directory calls own after withdraw");
+    if (host.random.chance(1_000)) this.#perform("withdraw");
+    if (host.random.chance(20_000)) throw new Error("This callback throws on purpose.");
+    return this.#backends;
   }
 
   async #withdraw(): Promise<void> {
-    if (this.#directory !== null && !this.#hasLeft) await this.#call("withdraw", this.#directory.withdraw);
+    if (this.#directory !== null) await this.#confirm("withdraw", this.#directory.withdraw);
   }
 
   /**
@@ -137,43 +209,64 @@ class Operator {
    */
   async #leave(): Promise<void> {
     const { random, timers } = this.#host;
-    if (random.chance(500_000)) await this.#withdraw();
-    this.#hasLeft = true;
+    if (random.chance(400_000)) await this.#withdraw();
+    else if (random.chance(500_000)) this.#perform(random.pick(OWN_ACTIONS));
     this.#host.mark("turnover.leaving");
-    await this.#call("leave", this.#membership.leave);
+    do await this.#confirm("leave", this.#membership.leave);
+    while (random.chance(200_000));
     if (random.chance(500_000)) await timers.sleep(random.between(1, 800_000));
     this.#host.exit("left the cluster");
   }
 
-  async #call(call: "leave" | "withdraw", perform: (withinUs: number) => Promise<boolean>): Promise<void> {
-    const { clock, name, random } = this.#host;
+  /** Calls `leave` or `withdraw`, sometimes after a call with an invalid time limit, which must change nothing. */
+  async #confirm(name: "leave" | "withdraw", perform: (withinUs?: number) => Promise<boolean>): Promise<void> {
+    const host = this.#host;
+    const { clock, random } = host;
+    const { members, gm } = this.#membership;
     // The contact node never uses the long time limit, because all other nodes may be waiting for it to restart.
-    const withinUs = name !== CONTACT && random.chance(500_000) ? PATIENT_US : random.pick([0, 30_000, 500_000]);
-    const endUs = clock.monotonicUs() + withinUs;
+    const isPatient = host.name !== CONTACT && random.chance(400_000);
+    const withinUs = isPatient ? PATIENT_US : random.pick([0, 30_000, 500_000, undefined]);
+    for (const argument of random.chance(150_000) ? [random.pick([-1, 0.5]), withinUs] : [withinUs]) {
+      const call = { name, argument, isRefused: argument !== withinUs };
+      const [startUs, polls, limitUs] = [clock.monotonicUs(), this.#polls, withinUs ?? DEFAULT_LIMIT_US];
+      this.#hasWithdrawn ||= name === "withdraw" && !call.isRefused;
+      if (name === "leave" && !call.isRefused)
+        this.#frozen ??= members().map((it) => (it.name === host.name ? { ...it, status: "left" } : it));
+      this.#report("turnover.called", call);
+      const result = this.#returned(call, await perform(argument).catch((error: Error) => error.name));
+      const hasPeer = gm
+        .records()
+        .some(({ node }) => node !== host.name && statusOf(this.#membership, node) !== "left");
+      const tookUs = clock.monotonicUs() - startUs;
+      const isEarly = result === false && tookUs < limitUs && hasPeer && (name === "leave" || this.#frozen === null);
+      const isLate = (this.#polls - polls - LAG_MAX) * POLL_US > limitUs;
+      host.always(
+        !isEarly && !isLate,
+        "calls-keep-time",
+        () => `${name} took ${tookUs} us; its limit is ${limitUs} us`,
+      );
+    }
+  }
+
+  #call(call: Call, perform: () => unknown): unknown {
     this.#report("turnover.called", call);
-    const isConfirmed = await perform(withinUs);
-    const hasPeer = this.#membership.gm.records().some((record) => record.node !== name && !hasLeft(record));
-    const isPremature = clock.monotonicUs() < endUs && hasPeer && (call === "leave" || !this.#hasLeft);
-    this.#report("turnover.returned", { call, isConfirmed, isPremature });
+    let result: unknown;
+    try {
+      result = perform();
+    } catch (error) {
+      result = (error as Error).name;
+    }
+    return this.#returned(call, result);
   }
 
-  #listed(members: readonly Member[]): Listed[] {
-    return members.map(({ name, status, tags }) => {
-      const epoch = this.#membership.gm.record(name)?.epoch ?? 0;
-      return { name, status, epoch, tags: JSON.stringify(tags), place: Number(tags["place"] ?? 0) };
-    });
-  }
-
-  #backends(): ReturnType<TurnoverRecords["turnover.started"]["backends"]> {
-    if (this.#directory === null) return null;
-    const { kv } = this.#membership;
-    const entries = kv.keys(VIP_PREFIX).flatMap((key) => backendsIn(kv.read(key).value).map(parseBackend));
-    const offered = this.#directory.backendsOf("web").filter(({ isReachable }) => isReachable);
-    return {
-      own: `${this.#host.name} ${this.#host.boot.incarnation}`,
-      offered: offered.map(({ node, port }) => `${node} ${port}`),
-      stored: entries.map(({ agent, port }) => `${decodeURIComponent(agent)} ${port}`),
-    };
+  /** Reports and returns a call's result. Exactly the refused calls must throw, and before `leave` a RangeError. */
+  #returned(call: Call, result: unknown): unknown {
+    this.#report("turnover.returned", { call, result });
+    const error = typeof result === "string" ? result : null;
+    const expected = !call.isRefused ? null : this.#frozen === null ? "RangeError" : (error ?? "Error");
+    expectEqual(this.#host, "calls-validate", `the error of ${call.name}`, error, expected);
+    checkMembers(this.#host, this.#membership, this.#tags, this.#frozen);
+    return result;
   }
 
   #report<Kind extends keyof TurnoverRecords>(kind: Kind, record: TurnoverRecords[Kind]): void {
@@ -181,4 +274,6 @@ class Operator {
   }
 }
 
-const UNKNOWN = { name: "unknown:1", status: null };
+function backendText(node: string, { service, host, port, weight }: Registration): string {
+  return `${node} ${service} ${host}:${port}*${weight}`;
+}

@@ -2,7 +2,9 @@
  * A cluster whose nodes leave, are forgotten, change their tags and return under new names. It is a part of the
  * scenario `membership`, and with a directory on each node a part of `balancer`.
  */
-import { TurnoverMonitor, type TurnoverRecords } from "../../checkers/membership/turnover.ts";
+import { PublishedMonitor } from "../../checkers/membership/published.ts";
+import { TurnoverMonitor } from "../../checkers/membership/turnover.ts";
+import type { Violation } from "../../checkers/monitor.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import {
@@ -25,6 +27,8 @@ const SETTINGS = {
   hasTinyViews: feature(333_000, "a node has at most two neighbours"),
   hasSmallViews: feature(500_000, "without hasTinyViews: at most three instead of seven"),
   hasShortDay: feature(500_000, "names expire after 4 s instead of a day"),
+  hasSmallMessages: feature(250_000, "a gossip message has one or two records instead of 25"),
+  hasPlainContact: feature(250_000, "the contact runs no directory"),
 } as const;
 
 type Context = ScenarioContext<typeof SETTINGS>;
@@ -37,8 +41,11 @@ const TRIM_EVERY_US = 250_000;
  */
 const HEAL_US = 40_000_000;
 const MARKS = ["turnover.leaving", "gm.epoch-lost"];
-/** The relative frequencies of the client operations. A `list` only shows that the node responds. */
-const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 8, list: 7 };
+/**
+ * The relative frequencies of the client operations. In each run, some kinds become a `list`, which only shows that the
+ * node responds. Frequent changes would otherwise repair what a bug has left undone.
+ */
+const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 5, listen: 2, register: 4 };
 
 /**
  * Maximum number of leave operations per node, because a campaign would report more exits as a crash loop. The `stop`
@@ -46,21 +53,15 @@ const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 8, list: 7 };
  */
 const LEAVES_MAX = 2;
 
-const SENTENCES: Sentences<TurnoverRecords> = {
-  "turnover.started": ({ name }) => ({ text: `starts as ${name}`, about: [name] }),
-  "turnover.tagged": (tags) => `sets its tags to ${tags}`,
-  "turnover.forgot": (name) => ({ text: `forgets ${name}`, about: [name] }),
-  "turnover.called": (call) => `calls ${call}`,
-  "turnover.returned": ({ call, isConfirmed }) => `returns from ${call}, ${isConfirmed ? "confirmed" : "unconfirmed"}`,
-  "turnover.notified": (list) => `lists ${list.map(({ name, status }) => `${name} as ${status}`).join(", ")}`,
-};
-
 /** Returns `main` with the feature `hasTurnover`, whose runs execute the turnover scenario instead. */
 export function withTurnover(main: Scenario, { hasDirectory }: { readonly hasDirectory: boolean }): Scenario {
   const about = "nodes leave, are forgotten, change tags and return under new names, with the settings turnover.*";
   const sizes = { nodes: [5, 3, 4, 6], clients: [2], chaosUs: [6_000_000], healing: ["all"] };
-  const setting = feature(150_000, about, sizes);
-  const sentences = async (): Promise<Sentences> => ({ ...(await main.sentences?.()), ...SENTENCES });
+  const setting = feature(hasDirectory ? 400_000 : 300_000, about, sizes);
+  const sentences = async (): Promise<Sentences> => ({
+    ...(await main.sentences?.()),
+    ...(await import("./turnover-sentences.ts")).turnoverSentences(),
+  });
   const other = turnover(hasDirectory);
   return withOtherProgram({ ...main, sentences }, { name: "hasTurnover", setting, prefix: "turnover", other });
 }
@@ -70,7 +71,8 @@ function turnover(hasDirectory: boolean): Scenario {
     name: "turnover",
     title: "nodes leave, are forgotten and are replaced",
     settings: SETTINGS,
-    node: (_name, context) => (host) => startNode(host, optionsOf(context), hasDirectory),
+    node: (name, context) => (host) =>
+      startNode(host, optionsOf(context), hasDirectory && !(name === "n1" && context.settings.hasPlainContact)),
     client,
     operations,
     livenessOperations: (process, { nodes }) => nodes.map((node) => ({ process, afterUs: 0, f: "list", value: node })),
@@ -87,12 +89,16 @@ function turnover(hasDirectory: boolean): Scenario {
       episodes: () => ({ recovery: { mark: MARKS }, damage: ["wipe"], lateCopiesUs: 1_000_000 }),
     },
     watch: (control, context, options) => {
-      const dayUs = optionsOf(context).gm.trimAfterUs;
-      const monitor = new TurnoverMonitor({ dayUs, lateUs: 2 * TRIM_EVERY_US, calmUs: 8 * TRIM_EVERY_US });
-      const pending = (): string | null => monitor.fault(context.nodes, control.nowUs);
+      const { trimAfterUs: dayUs, recordsPerMessageMax } = optionsOf(context).gm;
+      const times = { dayUs, lateUs: 2 * TRIM_EVERY_US, calmUs: 8 * TRIM_EVERY_US };
+      const cluster = new TurnoverMonitor({ ...times, contact: CONTACT, recordsPerMessageMax });
+      const published = new PublishedMonitor();
+      const fault = (): Violation | null =>
+        cluster.pending(context.nodes, control.nowUs) ?? published.pending(control.nowUs);
+      const pending = (): string | null => fault()?.message ?? null;
       return {
-        monitors: watchMonitors(control, context.nodes, options, [monitor]).monitors,
-        silently: [{ name: "members-converge", withinUs: HEAL_US, pending }],
+        monitors: watchMonitors(control, context.nodes, options, [cluster, published]).monitors,
+        silently: [{ name: "members-converge", withinUs: HEAL_US, pending, mismatch: () => fault() ?? {} }],
       };
     },
     checks: [],
@@ -103,20 +109,23 @@ function turnover(hasDirectory: boolean): Scenario {
 function optionsOf({ settings }: Context): MembershipOptions {
   const { overlay, gm, probe, kv, ...rest } = productionOptions([CONTACT]);
   const activeViewMax = settings.hasTinyViews ? 2 : settings.hasSmallViews ? 3 : 7;
+  const messages = settings.hasSmallMessages && { recordsPerMessageMax: settings.hasSmallViews ? 1 : 2 };
   const day = settings.hasShortDay && { trimAfterUs: SHORT_DAY_US, trimEveryUs: TRIM_EVERY_US, refreshUs: 1_000_000 };
   const swim = { ...SWIM_DEFAULTS, startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 500_000 };
   return {
     ...rest,
     overlay: { ...overlay, activeViewMax, joinUs: 200_000, saveUs: 300_000 },
     detector: { kind: "swim", swim },
-    gm: { ...gm, ...day, resyncUs: 500_000, digestUs: 200_000 },
+    gm: { ...gm, ...day, ...messages, resyncUs: 500_000, digestUs: 200_000 },
     probe: { ...probe, probeUsMin: 200_000, sweepUs: 2_000_000 },
     kv: { ...kv, entropyEveryUs: 1_000_000, purgeUs: 1_000_000 },
   };
 }
 
 function operations(random: Random, { nodes, clients }: Context): PlannedOperation[] {
-  const functions = Object.entries(WEIGHTS).flatMap(([f, weight]) => Array<string>(weight).fill(f));
+  const functions = Object.entries(WEIGHTS).flatMap(([f, weight]) =>
+    Array<string>(weight).fill(random.chance(650_000) ? f : "list"),
+  );
   const leaves = new Map<string, number>();
   return Array.from({ length: 160 }, (_, i) => {
     const afterUs = random.logarithmic(1_000, 600_000);

@@ -265,7 +265,7 @@ export const BUGS: readonly Bug[] = [
     mechanism: "A late record from before the removal is taken as a sign of life, and replaces the removal.",
     invariant: "a left name stays so until it restarts or expires",
     scenario: "membership",
-    checks: ["membership-turnover", "members-converge"],
+    checks: ["membership-turnover", "membership-published", "members-converge"],
     difficulty: "medium",
   },
   {
@@ -275,7 +275,7 @@ export const BUGS: readonly Bug[] = [
     mechanism: "The tags of a record that arrives late are shown, although its version is older.",
     invariant: "the tags of a member only advance",
     scenario: "membership",
-    checks: ["membership-turnover", "members-converge"],
+    checks: ["membership-turnover", "membership-published", "members-converge"],
     difficulty: "medium",
   },
   {
@@ -285,7 +285,7 @@ export const BUGS: readonly Bug[] = [
     mechanism: "Each node that joins counts the age of a dead node's record from zero, and passes it on to the next.",
     invariant: "a dead name expires a day after its last record",
     scenario: "membership",
-    checks: ["membership-turnover", "members-converge"],
+    checks: ["membership-turnover", "membership-published", "members-converge"],
     difficulty: "medium",
   },
 ];

@@ -44,6 +44,8 @@ export class LeaveProtocol {
     const hasOwn = hasLeft(own) && records.some((it) => it.node === own.node && compareVersions(it, own) === 0);
     // If a message holds only one record, the peer's own record arrives separately, so look it up in the table.
     const peer = options.recordsPerMessageMax === 1 ? table.get(from) : records.find(({ node }) => node === from);
-    this.#isConfirmed ||= hasOwn && peer !== undefined && !hasLeft(peer);
+    if (this.#isConfirmed || !hasOwn || peer === undefined || hasLeft(peer)) return;
+    this.#isConfirmed = true;
+    host.observe("membership.confirmed", () => ({ call: "leave", peer: from }));
   }
 }

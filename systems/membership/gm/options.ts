@@ -28,7 +28,7 @@ export type GmOptions = {
    * the next round.
    */
   readonly floodUs: number;
-  /** Maximum number of records in one message. */
+  /** Maximum number of records in one message. With 1, a node that is itself leaving can confirm a leave. */
   readonly recordsPerMessageMax: number;
   /** Maximum number of record versions in one synchronization message. */
   readonly versionsPerMessageMax: number;

@@ -216,7 +216,10 @@ export class Entropy {
     else if (message.type === "page") this.#receivePage(message, from);
     else if (message.walk !== this.#receipt?.walk) this.#receiveAnswer(message, from);
     else if (message.wanted.length > 0) this.#sendEntries(from, message.wanted);
-    else this.#receipt.isConfirmed = true;
+    else {
+      this.#receipt.isConfirmed = true;
+      this.#parts.host.observe("membership.confirmed", () => ({ call: "withdraw", peer: from }));
+    }
   }
 
   #receivePage(message: EntropyMessage & { readonly type: "page" }, from: string): void {
