@@ -25,6 +25,13 @@ export const CONTACT: string = `n1:${PEER_PORT}`;
  * confirmed.
  */
 const PATIENT_US = 600_000_000;
+/**
+ * Maximum number of leaves per node, because a campaign would report more exits as a crash loop. The `stop` fault causes
+ * further leaves.
+ */
+export const LEAVES_MAX = 2;
+/** The machine that leaves in the event in which it starts, instead of on request. */
+export const EARLY_LEAVER = "n2";
 const DEFAULT_LIMIT_US = 5_000_000;
 /** The interval between comparisons with the model. Delays are measured in polls, which a pause does not advance. */
 const POLL_US = 100_000;
@@ -82,8 +89,8 @@ class Operator {
       this.#directory = startDirectory(host, { membership, own: () => this.#own(), pollUs });
     }
     if (random.chance(800_000)) this.#listen();
-    // Leave at the start only in the first boots, because a campaign would report more exits as a crash loop.
-    while (random.chance(250_000)) this.#perform(random.pick([...OWN_ACTIONS, boot.incarnation < 3 ? "leave" : "tag"]));
+    while (random.chance(250_000)) this.#perform(random.pick(OWN_ACTIONS));
+    if (real.name === EARLY_LEAVER && boot.incarnation <= LEAVES_MAX && random.chance(400_000)) this.#perform("leave");
     this.#poll();
     const socket: DatagramSocket<Request> = real.net.open<Request>({
       port: CLIENT_PORT,

@@ -21,7 +21,7 @@ import { SWIM_DEFAULTS } from "../../systems/membership/detector/options.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { CORE_DISK_POINTS, feature, withOtherProgram } from "../features.ts";
-import { CLIENT_PORT, CONTACT, type Request, startNode } from "./turnover-node.ts";
+import { CLIENT_PORT, CONTACT, EARLY_LEAVER, LEAVES_MAX, type Request, startNode } from "./turnover-node.ts";
 
 const SETTINGS = {
   hasTinyViews: feature(333_000, "a node has at most two neighbours"),
@@ -46,12 +46,6 @@ const MARKS = ["turnover.leaving", "gm.epoch-lost"];
  * node responds. Frequent changes would otherwise repair what a bug has left undone.
  */
 const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 5, listen: 2, register: 4 };
-
-/**
- * Maximum number of leave operations per node, because a campaign would report more exits as a crash loop. The `stop`
- * fault causes further leaves.
- */
-const LEAVES_MAX = 2;
 
 /** Returns `main` with the feature `hasTurnover`, whose runs execute the turnover scenario instead. */
 export function withTurnover(main: Scenario, { hasDirectory }: { readonly hasDirectory: boolean }): Scenario {
@@ -126,7 +120,7 @@ function operations(random: Random, { nodes, clients }: Context): PlannedOperati
   const functions = Object.entries(WEIGHTS).flatMap(([f, weight]) =>
     Array<string>(weight).fill(random.chance(650_000) ? f : "list"),
   );
-  const leaves = new Map<string, number>();
+  const leaves = new Map([[EARLY_LEAVER, LEAVES_MAX]]);
   return Array.from({ length: 160 }, (_, i) => {
     const afterUs = random.logarithmic(1_000, 600_000);
     const drawn = random.pick(functions);
