@@ -30,6 +30,7 @@ import { importedPackages, ownModules } from "../runtime/guest-bridge/guest-scri
 import { forgettable, forgetUserFiles, hasGrown } from "../runtime/user-code/reload.ts";
 import { hasHung } from "../run/stuck/hangs.ts";
 import { runsEpisodes } from "../run/episodes/episodes.ts";
+import { recordVariableReads, variablesOf } from "./variable-reads.ts";
 
 startWatchdog();
 // Install the determinism guards permanently. Installing them per run costs milliseconds, and they are inert between
@@ -42,6 +43,11 @@ const loaded = forgettable(new Map<string, Scenario>());
 const profiled = forgettable(new Set<Scenario>());
 /** The scenarios of which this process has completed a run, so that their code is already compiled. */
 const warmed = forgettable(new Set<Scenario>());
+/**
+ * The environment variables that users' code has read in this process, or null before it loads a user's file. Reads of
+ * earlier runs count too, because a module may keep a value.
+ */
+let variableNames: Set<string> | null = null;
 let isCold = false;
 let reportedMs = 0;
 let isRunning = false;
@@ -162,7 +168,7 @@ async function runJob(job: Job): Promise<void> {
       wallMs,
       cpuMs: (user + system) / 1000,
       spentMs: spentMs(),
-      details: isWanted ? details(outcome) : null,
+      details: isWanted ? details(job, outcome) : null,
     });
   } catch (error) {
     const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
@@ -190,15 +196,18 @@ async function scenarioOf(job: Job): Promise<Scenario> {
   const key = `${job.scenario.file ?? ""}#${job.scenario.name}`;
   let scenario = loaded.get(key);
   if (scenario === undefined) {
+    if (job.scenario.file !== null && variableNames === null) recordVariableReads((variableNames = new Set()));
     scenario = await loadScenario(job.scenario);
     loaded.set(key, scenario);
   }
   return scenario;
 }
 
-function details(outcome: RunOutcome): FailureDetails {
+function details({ scenario }: Job, outcome: RunOutcome): FailureDetails {
   const { result, history, verdicts, faultWindows, fates, packages } = outcome;
-  return { result, history, verdicts, faultWindows, fates, packages, trace: outcome.trace.map(formatTraceRecord) };
+  const trace = outcome.trace.map(formatTraceRecord);
+  const variables = scenario.file !== null && variableNames?.size ? variablesOf(variableNames) : undefined;
+  return { result, history, verdicts, faultWindows, fates, packages, variables, trace };
 }
 
 send({ type: "ready" });

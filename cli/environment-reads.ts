@@ -1,41 +1,42 @@
-/** Finds the environment variables that a user's own code reads, for a replay that differs without a known reason. */
-import { loadScenario } from "../campaign/catalog.ts";
-import { isCalledByUser } from "../run/place.ts";
-import { runAs } from "../runtime/guards/guards.ts";
-import { guestUse } from "../runtime/guest-bridge/guest-use.ts";
+/** Compares the environment variables of a replay with those that the recorded run read. */
+import { loadScenario, type ScenarioRef } from "../campaign/catalog.ts";
+import type { Repro } from "../campaign/failures/repro.ts";
+import { recordVariableReads, variablesOf } from "../campaign/variable-reads.ts";
+import { escapeControls } from "../runtime/text/printable.ts";
 import { forgetUserFiles } from "../runtime/user-code/reload.ts";
-import { type OpenedRepro, recordedOptions } from "./open-repro.ts";
+import type { Scenario } from "../run/scenario.ts";
+
+/** Returns a sentence for each variable that was set at the recording and is not set now, or the reverse. */
+export function changedVariables({ variables = {} }: Repro): string[] {
+  return Object.entries(variablesOf(Object.keys(variables))).flatMap(([name, isSet]) => {
+    if (isSet === variables[name]) return [];
+    const change = isSet
+      ? "was not set at the recording, and is set now"
+      : "was set at the recording, and is not set now";
+    return `the environment variable ${escapeControls(name)} ${change}`;
+  });
+}
+
+/** Returns the names of the variables that were set at the recording. Their values may have changed since then. */
+export function setVariables({ variables = {} }: Repro): string[] {
+  return Object.keys(variables).filter((name) => variables[name]);
+}
 
 /**
- * Returns the names of the environment variables that the user's code reads. It reloads the scenario and repeats the
- * run, so that the instrumentation cannot affect the actual replay.
+ * Returns the names of the environment variables that the user's code reads, for a repro that does not record them. It
+ * reloads the scenario and repeats the run with `run`.
  */
-export async function variablesReadBy(opened: OpenedRepro): Promise<string[]> {
+export async function variablesReadBy(
+  ref: ScenarioRef,
+  run: (scenario: Scenario) => Promise<unknown>,
+): Promise<string[]> {
   const names = new Set<string>();
-  const real = process.env;
-  // The variable whose property descriptor was just read. `{ ...process.env }` reads each descriptor before the value,
-  // and such copies do not count as uses.
-  let described: string | symbol | undefined;
-  const get = (target: NodeJS.ProcessEnv, name: string | symbol): unknown => {
-    if (typeof name === "string" && name !== described && runAs(null, () => isCalledByUser(get))) names.add(name);
-    described = undefined;
-    return Reflect.get(target, name);
-  };
-  process.env = new Proxy(real, {
-    get,
-    set: (target, name, value) => Reflect.set(target, name, value),
-    getOwnPropertyDescriptor: (target, name) => {
-      described = name;
-      return Reflect.getOwnPropertyDescriptor(target, name);
-    },
-  });
-  guestUse.onVariable = (name) => names.add(name);
+  const stop = recordVariableReads(names);
   try {
     forgetUserFiles();
-    await opened.execute(await loadScenario(opened.entry.ref), opened.repro.input, recordedOptions(opened));
+    await run(await loadScenario(ref));
   } finally {
-    process.env = real;
-    guestUse.onVariable = null;
+    stop();
   }
   return [...names].sort();
 }

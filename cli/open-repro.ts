@@ -12,6 +12,7 @@ import { changedCode, locateScenario } from "../campaign/failures/locate.ts";
 import { editedParts, readRepro, type Repro, soleOf } from "../campaign/failures/repro.ts";
 import { exampleKindOf } from "../campaign/failures/numbered-failures.ts";
 import { describeKinds, describeSignature } from "../campaign/failures/signature.ts";
+import { changedVariables } from "./environment-reads.ts";
 import { leadingWith } from "./report/leading-kind.ts";
 import { demandInput, reproPlaces } from "../run/definition/demand-input.ts";
 import { execute } from "../run/execute.ts";
@@ -52,7 +53,7 @@ export type OpenedRepro = {
 
 /**
  * Reads a repro and loads its scenario. The callback receives the changes since the recording twice: those known before
- * the scenario is loaded, and then those of its specification. Throws UsageError.
+ * the scenario is loaded, and then those of its specification and variables. Throws UsageError.
  */
 export async function openRepro(
   target: string,
@@ -80,7 +81,8 @@ export async function openRepro(
   const { id, title } = bug?.bug ?? {};
   const applied = title === undefined ? `the correct change ${id}` : `bug ${id} of the bug catalogue (${title})`;
   const notices = bug === null ? [] : [`applied: ${applied}`];
-  const later = differencesOfSpecification(target, repro, scenario);
+  // Compare the variables only now, because the scenario's file may set some itself, as from a .env file.
+  const later = [...differencesOfSpecification(target, repro, scenario), ...changedVariables(repro)];
   onDifferences(later);
   return {
     repro,

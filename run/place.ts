@@ -122,9 +122,14 @@ export function isFromUserCode(error: unknown): error is Error {
 
 /** True if the running function `callee` was called directly by the user's code. */
 export function isCalledByUser(callee: (...args: never[]) => unknown): boolean {
+  const { prepareStackTrace, stackTraceLimit } = Error;
+  // Take only the file's name. A formatted stack would load source maps, or call the user's own formatter.
+  Error.prepareStackTrace = (_error, [site]) => `at ${site?.getFileName()}:1:1`;
+  Error.stackTraceLimit = 1;
   const holder = { stack: "" };
   Error.captureStackTrace(holder, callee);
-  const frame = frameAt(holder.stack.split("\n")[1] ?? "");
+  const frame = frameAt(holder.stack);
+  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   return frame !== null && isOfUser(frame);
 }
 

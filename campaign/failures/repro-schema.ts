@@ -20,6 +20,7 @@ const size = z.strictObject({
   faults: count,
   messages: count.optional(),
   operations: count,
+  closingCalls: count.optional(),
   clients: count,
   nodes: count,
   chaosUs: count,
@@ -37,6 +38,7 @@ const input = z.strictObject({
   // The tape is validated separately, by `demandTape`.
   tape: z.unknown().optional(),
   hasMonitors: z.literal(false).optional(),
+  hasClosingCalls: z.literal(false).optional(),
   designRules: z.enum(["current", "warn", "off"]).optional(),
 });
 
@@ -69,6 +71,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   /** The guest programs that ran, each with a hash of its files. */
   programs: z.record(z.string(), z.string()).optional(),
   packages: z.record(z.string(), z.looseObject({ version: z.string(), files: count, hash: z.string() })).optional(),
+  variables: z.record(z.string(), z.boolean()).optional(),
   /** Present in a shrunk repro: the record of its shrinking (docs/campaigns/shrinking.md). */
   shrunk: z
     .strictObject({

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import * as path from "node:path";
 import type { ScenarioRef } from "../catalog.ts";
+import type { Variables } from "../variable-reads.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { REVISION } from "../../runtime/engine/undecided.ts";
 import { readTextFile } from "../store/document.ts";
@@ -60,6 +61,8 @@ export type Repro = {
   readonly programs?: { readonly [name: string]: string };
   /** The version, file count and hash of each package that the run's guests loaded. Absent before 0.10.0. */
   readonly packages?: RunOutcome["packages"];
+  /** For each environment variable that the user's code read, whether it was set. Absent if none, and before 0.11.0. */
+  readonly variables?: Variables | undefined;
   readonly shrunk?: ShrinkRecord;
   readonly bug?: { readonly id: string; readonly patch: string };
   readonly kept?: Kept;
@@ -91,6 +94,8 @@ export type InputSize = {
   /** The number of individual messages that the input's `choices` drop or delay. Absent if zero. */
   readonly messages?: number;
   readonly operations: number;
+  /** The number of calls between the chaos phase and the violation, if the violation names one of them. */
+  readonly closingCalls?: number;
   readonly clients: number;
   readonly nodes: number;
   readonly chaosUs: number;
@@ -171,10 +176,10 @@ export function makeRepro(
   return { ...repro, recorded: hashParts(repro) };
 }
 
-/** Creates the repro of a run like `makeRepro`, and adds its kinds of failure, its packages and its time limit. */
+/** Creates the repro of a run like `makeRepro`, and adds its kinds of failure, packages, variables and time limit. */
 export function failureRepro(
   { scenario: ref, runMsMax }: { readonly scenario: ScenarioRef; readonly runMsMax?: number | undefined },
-  run: JudgedRun & { readonly result: RunResult; readonly packages?: RunOutcome["packages"] },
+  run: JudgedRun & { readonly result: RunResult } & Pick<Repro, "packages" | "variables">,
   from: Provenance,
   bug?: Repro["bug"],
 ): Repro {
@@ -183,6 +188,7 @@ export function failureRepro(
     ...makeRepro(ref, run.result, from, bug),
     ...(kinds.length === 0 ? {} : { kinds }),
     ...(run.packages && { packages: run.packages }),
+    ...(run.variables && { variables: run.variables }),
     ...(Number.isFinite(runMsMax) && runMsMax && { runMsMax }),
   };
 }
@@ -219,8 +225,9 @@ function sortedKeys(value: Record<string, unknown>): [string, unknown][] {
 export function editedParts(repro: Repro): string[] {
   if (repro.recorded === undefined) return [];
   const now = hashParts(repro);
-  return Object.keys(now)
-    .filter((part) => now[part] !== repro.recorded![part])
+  // A removed part counts as edited. A part that was undefined at the recording has the hash of null.
+  return Object.keys({ ...now, ...repro.recorded })
+    .filter((part) => (now[part] ?? hashJson(null)) !== repro.recorded![part])
     .map((part) => (part === "scenario" || part === "digest" ? part : `input.${part}`));
 }
 

@@ -6,6 +6,7 @@ import type { ScenarioRef } from "../catalog.ts";
 import type { FailedOperation } from "../corpus/operations.ts";
 import type { ScriptCounts } from "../coverage/script.ts";
 import type { Selection } from "../coverage/selection.ts";
+import type { Variables } from "../variable-reads.ts";
 import type { FaultWindow, RunInput, RunOutcome, RunResult } from "../../run/result.ts";
 import type { RunSettings, ProgressSignal } from "../../runtime/processes/progress.ts";
 
@@ -62,6 +63,8 @@ export type FailureDetails = {
   readonly faultWindows: readonly FaultWindow[];
   readonly fates?: RunOutcome["fates"];
   readonly packages?: RunOutcome["packages"];
+  /** For each environment variable that the user's code read, whether it was set. */
+  readonly variables?: Variables | undefined;
   readonly trace: readonly string[];
 };
 

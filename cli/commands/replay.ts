@@ -3,15 +3,16 @@
  * the recording.
  */
 import { interruptible } from "../interruptible.ts";
-import { changedPrograms, firstInvalid, hasEditedCode } from "../../campaign/failures/repro.ts";
-import { variablesReadBy } from "../environment-reads.ts";
-import { divergenceText, printReplay, variablesText } from "../report/replay.ts";
+import { changedPrograms, editedParts, firstInvalid, hasEditedCode } from "../../campaign/failures/repro.ts";
+import { Executor } from "../../campaign/workers/executor.ts";
+import { changedVariables, setVariables, variablesReadBy } from "../environment-reads.ts";
+import { divergenceText, printReplay, repetitionText, variablesText } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time/real-time.ts";
 import type { RunOptions } from "../../run/run-options.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import type { RunOutcome } from "../../run/result.ts";
+import type { RunOutcome, RunResult } from "../../run/result.ts";
 import { isValidated } from "../../run/specification/validation.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/command/errors.ts";
 import { unhashed } from "../../runtime/sources/sources.ts";
@@ -155,6 +156,13 @@ async function conclude(
   const isUnexplained =
     !isSame && repro.digest !== null && before.length === 0 && !hasEditedCode(repro, outcome.packages);
   if (isUnexplained && entry.ref.file !== null && !isInspected(args)) await printVariables(terminal, opened);
+  // With other variables or another tape, the recorded digest is no reference, so compare the run with a repetition.
+  const mayHaveOtherInput =
+    changedVariables(repro).length > 0 ||
+    editedParts(repro).includes("input.tape") ||
+    (differences.length === 0 && setVariables(repro).length > 0);
+  if (!isSame && mayHaveOtherInput && result.digest !== null && !isInspected(args))
+    return compareWithRepetition(terminal, opened, result);
   // A digest mismatch suggests nondeterminism only if no known difference explains it. A repro has no digest if its run
   // hit a limit of the machine, as an endless loop does.
   if (isSame || differences.length > 0 || repro.digest === null) return exitOfVerdict(result.verdict);
@@ -168,7 +176,29 @@ async function conclude(
   return unsure.length > 0 || !recordsEdits ? exitOfVerdict(result.verdict) : EXIT.nondeterminism;
 }
 
+/**
+ * Repeats a replay in a worker, and returns the exit code. The worker executes the run twice, because state that a
+ * module keeps affects only its second run.
+ */
+async function compareWithRepetition(terminal: Terminal, opened: OpenedRepro, result: RunResult): Promise<number> {
+  const { repro, entry, runnerEntry } = opened;
+  const as = { ...recordedOptions(opened), scenario: entry.ref, isValidating: result.specification !== undefined };
+  const batchRunner = new Executor({ entry: runnerEntry }).batchRunner({ workers: 1 });
+  const results = await batchRunner.run(as, [repro.input, repro.input]).finally(() => batchRunner.close());
+  const digests = results.flatMap((each) => (each?.type === "done" ? each.summary.digest : []));
+  if (digests.length < results.length) {
+    terminal.err("A repetition of the run did not end, so Seedbed could not check that the run is deterministic.\n");
+    return exitOfVerdict(result.verdict);
+  }
+  const [repeated = result.digest] = digests.filter((digest) => digest !== result.digest);
+  terminal.err(`${repetitionText(result.digest, repeated)}\n`);
+  return repeated === result.digest ? exitOfVerdict(result.verdict) : EXIT.nondeterminism;
+}
+
 async function printVariables(terminal: Terminal, opened: OpenedRepro): Promise<void> {
-  const variables = await interruptible(() => variablesReadBy(opened));
+  const { repro, entry } = opened;
+  const run = (scenario: Scenario): Promise<RunOutcome> =>
+    opened.execute(scenario, repro.input, recordedOptions(opened));
+  const variables = repro.variables ? setVariables(repro) : await interruptible(() => variablesReadBy(entry.ref, run));
   if (variables.length > 0) terminal.err(`${terminal.style.yellow("may differ:")} ${variablesText(variables)}\n`);
 }

@@ -44,6 +44,13 @@ export function variablesText(names: readonly string[]): string {
   return `the test read the environment variable${names.length === 1 ? "" : "s"} ${shown}, and a repro stores no values`;
 }
 
+/** Returns the message for a replay whose input may differ from the recorded one, and which was therefore repeated. */
+export function repetitionText(digest: string | null, repeated: string | null): string {
+  return digest === repeated
+    ? "The run was repeated in another process, with the same digest."
+    : `The run was repeated in another process, with the digest ${repeated ?? "none"}: this run is not deterministic. Use --verify-determinism to find the first difference.`;
+}
+
 /**
  * Returns the message for a replay whose digest differs although no change is known. `unhashed` names code whose
  * changes cannot be detected, and `recordsEdits` is true if the repro's format records manual edits.

@@ -36,6 +36,9 @@ import { refusePlugAndPlay } from "../packages/plug-and-play.ts";
 export { bindContext, usesContexts } from "./contexts.ts";
 export { GuardError, runAs, setCurrent } from "./kit.ts";
 
+/** The key under which a proxy that records the reads of `process.env` returns the real object. */
+export const UNWATCHED: unique symbol = Symbol("unwatched");
+
 let installed: (() => void) | null = null;
 let depth = 0;
 
@@ -91,11 +94,13 @@ function install(): () => void {
  * Returns a function that restores `process.env`, which also undoes the changes that programs made.
  */
 function takeEnvironment(): () => void {
-  const before = { ...process.env };
-  if (process.env["TZ"] !== "UTC") process.env["TZ"] = "UTC";
+  const environment = (): NodeJS.ProcessEnv => Reflect.get(process.env, UNWATCHED) ?? process.env;
+  const before = { ...environment() };
+  if (before["TZ"] !== "UTC") process.env["TZ"] = "UTC";
   return () => {
-    for (const name of Object.keys(process.env)) if (!(name in before)) delete process.env[name];
-    for (const [name, value] of Object.entries(before)) if (process.env[name] !== value) process.env[name] = value;
+    const env = environment();
+    for (const name of Object.keys(env)) if (!(name in before)) delete env[name];
+    for (const [name, value] of Object.entries(before)) if (env[name] !== value) env[name] = value;
   };
 }
 

@@ -18,7 +18,8 @@ export const guestUse = {
   /** The packages that guests have loaded in the current run, by name. */
   packages: new Map() as Map<string, LoadedPackage>,
   /**
-   * Called with the name of each real environment variable that a guest's own code reads. A replay sets this listener.
+   * Called with the name of each real environment variable that a guest reads. `isOwn` reports whether the guest's
+   * own code made that read, and not a package.
    */
-  onVariable: null as ((name: string) => void) | null,
+  onVariable: null as ((name: string | symbol, isOwn: () => boolean) => void) | null,
 };

@@ -221,8 +221,7 @@ function makeEnvironment(variables: object): NodeJS.ProcessEnv {
     {
       get: (target, name) => {
         // Report reads only if the guest was given the whole real environment, which the presence of PATH indicates.
-        if (guestUse.onVariable && "PATH" in variables && typeof name === "string" && isCalledByOwnCode())
-          guestUse.onVariable(name);
+        if ("PATH" in variables) guestUse.onVariable?.(name, isCalledByOwnCode);
         return Reflect.get(target, name);
       },
       set: (target, name, value) => {

@@ -30,3 +30,35 @@ test("a replay names the variable that the test read, or the package that has ch
   expect(stderr).toContain("the package store 1.0.0 has been edited");
   expect(stderr).not.toContain("p.cjs");
 }, 120_000);
+
+const SWITCHED = `import { uniqueIds } from "seedbed/workloads";
+structuredClone(process.env);
+let runs = 0;
+export default uniqueIds({
+  edition: "0.10", participants: 1, calls: 4,
+  participant: (host) => {
+    if (process.env.LEAKS) host.timers.after(++runs, () => {});
+    let count = 0;
+    return { generate: () => (process.env.BUG === "a-secret" ? 1 : ++count) };
+  },
+});`;
+
+test("with other variables, a replay is nondeterministic only if a repetition differs", async () => {
+  const cwd = temporaryFolder();
+  fs.writeFileSync(path.join(cwd, "s.mjs"), SWITCHED);
+  const tool = (line, env) => seedbed(line.split(" "), { cwd, env });
+  const campaign = "campaign s.mjs --seed 1 --set hasFaults=false --shrink-attempts 3 -j 1 --out out";
+  expect((await tool(campaign, { BUG: "a-secret" })).code).toBe(1);
+  const file = `out/failures/${fs.readdirSync(path.join(cwd, "out/failures"))[0]}/shrunk.json`;
+  const text = fs.readFileSync(path.join(cwd, file), "utf8");
+  const { variables, ...older } = JSON.parse(text);
+  expect(variables).toEqual({ BUG: true, LEAKS: false });
+  expect(text).not.toContain("a-secret");
+  const expectReplay = async (name, env, code, message) =>
+    expect(await tool(`replay ${name}`, env)).toMatchObject({ code, stderr: expect.stringMatching(message) });
+  await expectReplay(file, {}, 0, /BUG was set at the recording, and is not set now.*same digest/s);
+  await expectReplay(file, { BUG: "another" }, 0, /may differ: .* variable BUG.*same digest/s);
+  await expectReplay(file, { BUG: "a-secret", LEAKS: "1" }, 3, /LEAKS was not set.*is not deterministic/s);
+  fs.writeFileSync(path.join(cwd, "older.json"), JSON.stringify(older));
+  await expectReplay("older.json", {}, 3, /variables BUG, LEAKS.*is not deterministic/s);
+}, 120_000);

@@ -109,6 +109,12 @@ test("a damaged tape is refused with its place", async () => {
   expect(await seedbed("replay newer.json", 64)).toContain("newer.json: input.tape.format: expected 1, found 2");
 });
 
+test("a removed tape counts as an edit, and not as nondeterminism", async () => {
+  const repro = JSON.parse(read(shrunk));
+  write("untaped.json", JSON.stringify({ ...repro, input: { ...repro.input, tape: undefined } }));
+  expect(await seedbed("replay untaped.json", 0)).toMatch(/input\.tape was edited.*with the same digest/s);
+});
+
 test("the corpus keeps the tape, fails with it, and holds after the fix", async () => {
   await seedbed(`keep ${shrunk}`, 0);
   expect(read("corpus/impatient.jsonl")).toContain('"tape":{"format":1');
