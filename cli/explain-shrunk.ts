@@ -6,11 +6,10 @@ import { type ExplainableRun, failingIn } from "../explain/explain-run.ts";
 import { runsEpisodes } from "../run/episodes/episodes.ts";
 import { shellPath } from "../runtime/text/shell.ts";
 import { isReproFile } from "./input.ts";
-import type { Notice } from "./library/options.ts";
+import { type Notice, openReproFile } from "./library/options.ts";
 import { type CommandOptions, explainAs, type ExplainResult } from "./library/explain.ts";
-import { shrinkRepro } from "./library/shrink.ts";
+import { shrinkOpened } from "./library/shrink.ts";
 import { shrunkLines } from "./report/shrunk.ts";
-import { BUDGET_MS } from "./shrink-flags.ts";
 import { isReproOfEpisodes } from "./open-repro.ts";
 
 const FOLDER = path.join(".seedbed", "shrunk");
@@ -51,7 +50,8 @@ export async function explainShrunk(
     writesStory: __,
     ...common
   } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
-  const shrunk = await shrinkRepro(isFile ? given : out!, { ...common, timeLimitMs: BUDGET_MS });
+  const target = isFile ? given : out!;
+  const shrunk = await shrinkOpened(target, await openReproFile(target, common), { ...common, hasDefaultBudget: true });
   if (shrunk.kind !== "shrunk") return shrunk.kind === "held" ? null : giveUp(shrunk.reason);
   for (const notice of notices) options.onNotice?.(notice);
   const result = await explainAs(number || shellPath(shrunk.file), shrunk.file, options);

@@ -16,7 +16,7 @@ export const BUDGET_MS = 30_000;
  * Unless the user sets a limit, the real time within which each failure gets its first shrinking step. All shrinking
  * stops after this time.
  */
-const FIRST_STEPS_MS = 300_000;
+export const FIRST_STEPS_MS = 300_000;
 
 /**
  * Returns a campaign's limits for shrinking, or undefined with `--no-shrink`. `--shrink-attempts` removes the default

@@ -67,7 +67,7 @@ async function chaos(run: Run): Promise<readonly PlannedOperation[]> {
   });
   if (firstEntry === undefined) return [];
   await phase(run, "chaos", async () => void (await run.runUntil(chaosEndUs(run.input.settings))));
-  if (scenario.floors?.catchUpUsMax === undefined) return [];
+  if (scenario.floors?.catchUpUsMax === undefined || input.hasClosingCalls === false) return [];
   const planned = remainingOperations(input.workload, workload.history.slice(firstEntry), context.clients.length);
   return [...workload.backlog, ...planned];
 }
@@ -100,6 +100,7 @@ async function silence(run: Run): Promise<void> {
 /** The liveness phase: every client must complete the scenario's `livenessOperations` before a deadline. */
 async function liveness(run: Run): Promise<void> {
   const { scenario, context, control, workload, limits, silentUs } = run;
+  if (run.input.hasClosingCalls === false) return endOperations(run);
   const operations = context.clients.flatMap((_, process) => scenario.livenessOperations?.(process, context) ?? []);
   if (operations.length === 0) {
     workload.assign([], { mustSucceed: false });
@@ -114,7 +115,9 @@ async function liveness(run: Run): Promise<void> {
   if (run.liveness?.kind !== "invalid") run.recoveryUs.set("liveness", control.nowUs - startUs);
 }
 
-function finalOperationsOf({ scenario, context, extensions }: Run): readonly PlannedOperation[] {
+function finalOperationsOf({ scenario, input, context, extensions }: Run): readonly PlannedOperation[] {
+  const areNeeded = scenario.checks.some(({ needsFinal }) => needsFinal ?? scenario.checksNeedFinal ?? true);
+  if (input.hasClosingCalls === false && !areNeeded) return [];
   const own = scenario.finalOperations?.(context) ?? [];
   return extensions.reduce((reads, extension) => extension.finalOperations?.(reads) ?? reads, own);
 }

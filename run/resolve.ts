@@ -35,7 +35,7 @@ import { drawPatterns } from "../nemesis/draw/generate.ts";
 import { PATTERNS, type Pattern } from "../nemesis/draw/patterns.ts";
 
 /** An input that has its settings, its plan and its workload. */
-export type WholeInput = Required<Omit<ResolvedInput, "tape">> & Pick<RunInput, "tape"> & Switches;
+export type WholeInput = Required<Omit<ResolvedInput, "tape">> & Pick<RunInput, "tape" | "hasClosingCalls"> & Switches;
 
 /**
  * The fields of an input that select which checks apply. A variant of a failing input, such as a shrunk one, must keep
@@ -108,6 +108,7 @@ export function resolveParts(scenario: Scenario, input: RunInput): Parts {
   const context = contextOf(settings, scenario);
   let parts: ResolvedInput = { seed: input.seed, settings, choices: input.choices ?? [], reseeds: input.reseeds ?? [] };
   Object.assign(parts, switchesOf(input), input.tape && { tape: input.tape });
+  if (input.hasClosingCalls === false) Object.assign(parts, { hasClosingCalls: false });
   try {
     parts = { ...parts, plan: planOf(scenario, input, context) };
     parts = { ...parts, workload: workloadOf(scenario, input, context) };

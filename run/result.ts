@@ -47,6 +47,11 @@ export type RunInput = {
    */
   readonly hasMonitors?: false;
   /**
+   * Omits the calls that follow the chaos phase. The final reads remain if a check needs them. Shrinking sets this after
+   * it has moved those calls into `workload`.
+   */
+  readonly hasClosingCalls?: false;
+  /**
    * What happens if a built-in system breaks a design rule, which checks how it works today rather than its
    * correctness: the run fails ("current"), warns ("warn"), or ignores it ("off"). Default: "warn", but an older repro
    * keeps the rules of its release.

@@ -8,7 +8,9 @@
  * 5. Single faults and operations, also under other schedules, because a removal can hide a failure by shifting it.
  * 6. Pairs of operations.
  * 7. If the run is still large: operations, faults and time on a tape (taped.ts), and then hosts and settings again.
- * 8. The durations and rates of the remaining faults, the tape, and single messages.
+ * 8. The closing calls, if the violation lies among them (closing.ts).
+ * 9. The durations and rates of the remaining faults, the tape, and single messages.
+ * 10. Faults that only shift the timing (needless-faults.ts).
  *
  * Each round removes faults before operations, because a needless fault misleads a reader more.
  */
@@ -26,6 +28,7 @@ import {
   withRetries,
   untilNothingChanges,
 } from "./attempts.ts";
+import { adoptingClosingCalls, closingCallsInProof } from "./closing.ts";
 import { singleFault } from "./single-fault.ts";
 import { ownEpisodes } from "./episodes.ts";
 import { byEvidence, noFaults, ownKey } from "./evidence.ts";
@@ -33,6 +36,7 @@ import { calledIn, type Failing, isReadable, withFaults, withSettings, workloadO
 import { clients, fewerNodes, mergedClients } from "./hosts.ts";
 import { type LeastSettings, leastSettings } from "./least.ts";
 import { singleMessages } from "./messages.ts";
+import { needlessFaults } from "./needless-faults.ts";
 import { anchoredFaults, milderFaults } from "./plans.ts";
 import { stage } from "./stages.ts";
 import { smallerStorm } from "./storms.ts";
@@ -59,6 +63,15 @@ const uncalled = trying("operations", (failing) => {
   if (called.length === failing.input.workload.length) return [];
   return [{ ...failing.input, workload: workloadOf(called, called) }];
 });
+
+/**
+ * Returns a pass that removes the operations that the chaos phase did not invoke. If the failure needs some, because the
+ * catch-up phase invoked them, it moves the closing calls into the chaos phase instead.
+ */
+function withoutUncalled(scenario: Scenario): Pass {
+  const hasUncalled = (failing: Failing): boolean => calledIn(failing).length < failing.input.workload.length;
+  return inTurn([uncalled, adoptingClosingCalls(scenario, hasUncalled, byEvidence)]);
+}
 
 /** Returns a pass that removes ranges of operations. It stops splitting once there are more than `piecesMax` ranges. */
 function fewerOperations(piecesMax?: number): Pass {
@@ -226,12 +239,19 @@ export function everyPass(scenario: Scenario): Pass {
     stage("usual", afterTape(scenario)),
     stage("thorough", usual),
   ]);
+  const fewerCalls = untilNothingChanges(inTurn([faults, fewerOperations(), clients, mergedClients, chaos]));
   const ofLarge = pinning(onTape, stage("usual", usual));
   const ofFaults = inTurn([
     stage("first", usual),
     (failing, then) => (isReadable(failing) ? then(failing) : ofLarge(failing, then)),
+    // A single closing call in the proof only observes what the operations did, so it is left in place.
+    stage(
+      "usual",
+      adoptingClosingCalls(scenario, (failing) => closingCallsInProof(failing) > 1, fewerCalls),
+    ),
     stage("usual", inTurn([simplerFaults("harm", milderFaults), schedules])),
     stage("last", inTurn([lessTape, singleMessages])),
+    stage("usual", needlessFaults(fewerCalls)),
   ]);
   const ofEpisodes = inTurn([ownEpisodes, fewerOperations()]);
   return (failing, then) => (failing.details.result.episodes === undefined ? ofFaults : ofEpisodes)(failing, then);
@@ -259,7 +279,9 @@ function usualPasses(scenario: Scenario): Pass {
   const endings = [ownKey, lastMoments, lastHalf].map((pass) => withRetries(pass, () => FEW));
   const shorter = inTurn([...endings.map((pass) => where(isLong, pass)), smallerStorm]);
   const firstStep = marked(inTurn([where(isLong, untilFailure), byEvidence]), { isFirstStep: true });
-  const ofGuests = inTurn([firstStep, shorter, halves, ofFaults]);
+  const caughtUp: Pass = (failing, then) =>
+    closingCallsInProof(failing) > 0 ? withoutUncalled(scenario)(failing, then) : then(failing);
+  const ofGuests = inTurn([firstStep, caughtUp, shorter, halves, ofFaults]);
   const thinner = where(isLong, inTurn([allPlain, fewerOperations(1)]));
   const firstCuts = where(isLong, inTurn([untilFailure, noFaults]));
   const ofLong = inTurn([firstCuts, shorter, thinner, halvesIfSlow, ofFaults]);
@@ -278,7 +300,7 @@ function passesOfFaults(scenario: Scenario): Pass {
   const fine = [faults, fewerOperations(PIECES_MAX), ...hosts];
   return inTurn([
     lateFaults,
-    uncalled,
+    withoutUncalled(scenario),
     chaos,
     withRetries(plainSettings),
     inTurn([faults, fewerOperations(1)]),

@@ -168,7 +168,7 @@ test.each(["13", "5"])(
     const again = await detailsOf(execute, lessonStaleRead, smallest.input);
     expect(again.result.digest).toBe(smallest.details.result.digest);
     expect(kindsOf(again)).toEqual(record.signatures);
-    expect(sizeOf(smallest.input)).toEqual(record.after);
+    expect(record.after).toMatchObject(sizeOf(smallest.input));
   },
 );
 

@@ -11,7 +11,8 @@ import type { InputSize, ShrinkRecord } from "../failures/repro.ts";
 import type { Signature } from "../failures/signature.ts";
 import { type Attempt, keyOf, lookAhead, type Pass, skipped } from "./attempts.ts";
 import { Candidates } from "./candidates.ts";
-import { type Failing, isReadable, partsOf, sizeOf, withoutScript } from "./failing.ts";
+import { closingCallCount } from "./closing.ts";
+import { type Failing, isReadable, partsOf, sizeOf, withoutScript, withSettings } from "./failing.ts";
 import type { BatchRunner, RunsAs } from "./batch-runner.ts";
 import { StageProgress } from "./stages.ts";
 
@@ -64,6 +65,8 @@ class Search {
   readonly #nowMs: () => number;
   readonly #lastStageMs: number;
   readonly #refused: Set<string> = new Set();
+  /** The keys of the rejected attempts that kept the length of the chaos phase, computed without that length. */
+  readonly #refusedAtSomeLength: Set<string> = new Set();
   readonly #tried: Record<string, { attempts: number; smaller: number }> = {};
   /** The last run whose failure was fully verified, followed by the smaller, unverified runs accepted since. */
   #sinceProof: readonly Failing[];
@@ -118,13 +121,14 @@ class Search {
     const untaped = tape === undefined || hasEnded ? null : await this.#candidates.prove({ ...proved, input });
     const smallest = untaped ?? withStoredTape(proved);
     const isCut = this.#cuts.has("time") || (this.#cuts.has("idle") && !isReadable(smallest));
+    const closingCalls = closingCallCount(smallest);
     const record = {
       signatures: kept,
       reason: reasonOf(smallest, kept[0]!), // `kept` is never empty
       attempts: this.#attempts,
       isComplete: hasEnded && isLast && !isCut,
       before: sizeOf(this.#first.input),
-      after: sizeOf(smallest.input),
+      after: { ...sizeOf(smallest.input), ...(closingCalls > 0 && { closingCalls }) },
       tried: this.#tried,
     };
     return { smallest, record };
@@ -134,9 +138,18 @@ class Search {
     return this.#sinceProof.at(-1)!; // `#sinceProof` is never empty
   }
 
-  readonly #isSkipped = ({ input, isRetry }: Attempt): boolean =>
-    (isRetry === true && this.#limits.isBrief === true && isReadable(this.#smallest)) ||
-    this.#refused.has(keyOf(input));
+  readonly #isSkipped = (attempt: Attempt): boolean =>
+    (this.#limits.isBrief === true && isReadable(this.#smallest) && this.#isRetry(attempt)) ||
+    this.#refused.has(keyOf(attempt.input));
+
+  /** True if the attempt repeats a rejected one under another schedule, or with another length of the chaos phase. */
+  #isRetry({ input, isRetry }: Attempt): boolean {
+    return isRetry === true || (this.#keepsLength(input) && this.#refusedAtSomeLength.has(keyWithoutLength(input)));
+  }
+
+  #keepsLength({ settings }: WholeInput): boolean {
+    return settings["chaosUs"] === this.#smallest.input.settings["chaosUs"];
+  }
 
   #hasTime({ isFirstStep }: Attempt): boolean {
     const { untilMs = Infinity, firstUntilMs = untilMs, proofMs = 0 } = this.#limits;
@@ -178,8 +191,10 @@ class Search {
       this.#misses = found === null ? this.#misses + 1 : 0;
       const tried = (this.#tried[attempt.part] ??= { attempts: 0, smaller: 0 });
       tried.attempts++;
-      if (found === null) this.#refused.add(keyOf(attempt.input));
-      else if (attempt.isDetour !== true) {
+      if (found === null) {
+        this.#refused.add(keyOf(attempt.input));
+        if (this.#keepsLength(attempt.input)) this.#refusedAtSomeLength.add(keyWithoutLength(attempt.input));
+      } else if (attempt.isDetour !== true) {
         tried.smaller++;
         if (isProvisional) this.#unconfirmed ??= { attempt, sinceProof: this.#sinceProof };
         this.#sinceProof = found.isUnproved ? [...this.#sinceProof, found] : [found];
@@ -254,6 +269,10 @@ async function smallestProved(
     if (proved !== null) return { proved, isLast: back === 1 };
   }
   return { proved: runs[0]!, isLast: runs.length === 1 };
+}
+
+function keyWithoutLength(input: WholeInput): string {
+  return keyOf(withSettings(input, { chaosUs: 0 }));
 }
 
 function reasonOf({ details }: Failing, { property }: Signature): string {

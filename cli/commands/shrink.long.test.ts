@@ -150,6 +150,20 @@ test("a truncated repro, an unknown scenario and a file that is not a repro are 
   await expect(shrinkOf("gone.json")).rejects.toMatchObject({ name: "UsageError" });
 });
 
+test("explain limits its shrinking by processor time, so a busy machine shrinks as far", async () => {
+  const now = performance.now.bind(performance);
+  let waitedMs = 0;
+  const clock = vi.spyOn(performance, "now").mockImplementation(() => now() + waitedMs);
+  // A minute of real time passes as soon as shrinking has set its limit.
+  const timeout = vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {
+    waitedMs = 60_000;
+    return ms <= waitedMs ? AbortSignal.abort() : new AbortController().signal;
+  });
+  const explained = captured(() => explainCommand({ target: "repro.json", workers: "1", shrink: true, ...looks }));
+  const { out } = await explained.finally(() => [clock, timeout].map((spy) => spy.mockRestore()));
+  expect(out).toMatch(/to 0 faults, 2 operations.* attempts\n/);
+});
+
 test("explain shrinks first and drops needless faults, except with --no-shrink or --json", async () => {
   const explain = async (more) => {
     // The time limit must not decide.

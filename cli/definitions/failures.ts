@@ -51,7 +51,9 @@ export const DEBUGGING: CommandGroup = {
         scenario: SCENARIO_FILE,
         ...RUN_INPUT,
         all: toggle("list every step of every layer, instead of a selection"),
-        shrink: enabled("first shrink an unshrunk failure for up to 30 s (--no-shrink, --json: do not)"),
+        shrink: enabled(
+          "first shrink an unshrunk failure for up to 30 processor seconds (--no-shrink, --json: do not)",
+        ),
         workers: WORKERS,
         json: JSON_OUTPUT,
         quiet: QUIET,

@@ -15,9 +15,10 @@ import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSimulated } from "../../run/real-time/real-time.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { unhashed } from "../../runtime/sources/sources.ts";
+import { setVariables } from "../environment-reads.ts";
 import { differencesOfNode, type OpenedRepro } from "../open-repro.ts";
 import { shrinkingText } from "../report/shrunk.ts";
-import { TIMER_MS_MAX } from "../shrink-flags.ts";
+import { BUDGET_MS, FIRST_STEPS_MS, TIMER_MS_MAX } from "../shrink-flags.ts";
 import {
   demandOptions,
   demandPath,
@@ -79,8 +80,14 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
   return shrinkOpened(target, await openReproFile(target, options), options);
 }
 
-export async function shrinkOpened(target: string, opened: OpenedRepro, options: ShrinkOptions): Promise<ShrinkResult> {
-  const { attemptsMax = Number.POSITIVE_INFINITY, timeLimitMs } = options;
+/** Shrinks an opened repro. With `hasDefaultBudget`, it has the processor time of a campaign, and not `timeLimitMs`. */
+export async function shrinkOpened(
+  target: string,
+  opened: OpenedRepro,
+  options: ShrinkOptions & { readonly hasDefaultBudget?: true },
+): Promise<ShrinkResult> {
+  const { attemptsMax = Number.POSITIVE_INFINITY, hasDefaultBudget } = options;
+  const timeLimitMs = hasDefaultBudget ? FIRST_STEPS_MS : options.timeLimitMs;
   options.onProgress?.("shrinking: running the failure");
   const { entry, repro: recorded } = opened;
   demandSimulated(entry.scenario, { Shrinking: true });
@@ -99,6 +106,8 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
     workers: workersOf(options),
     loop,
   });
+  const nowMs = batchRunner.processorMs;
+  const budget = hasDefaultBudget && { nowMs, untilMs: nowMs() + BUDGET_MS, firstUntilMs: nowMs() + FIRST_STEPS_MS };
   try {
     const { found, as } = await reproduced(batchRunner, opened);
     if (found.kind !== "failing") {
@@ -106,7 +115,7 @@ export async function shrinkOpened(target: string, opened: OpenedRepro, options:
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
     }
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
-    const limits = { attemptsMax, untilMs, pass: everyPass(entry.scenario), onProgress };
+    const limits = { attemptsMax, untilMs, ...budget, pass: everyPass(entry.scenario), onProgress };
     const { smallest, record } = await shrink(
       batchRunner,
       as,
@@ -132,6 +141,7 @@ async function reproduced(
   const isAsRecorded =
     [...differences, ...differencesOfNode(repro)].length === 0 &&
     repro.recorded !== undefined &&
+    setVariables(repro).length === 0 &&
     unhashed(repro.sources).length === 0;
   if (repro.bug === undefined || repro.shrunk !== undefined)
     return { found: await reproduce(batchRunner, as, repro, isAsRecorded), as };

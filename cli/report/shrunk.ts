@@ -20,11 +20,12 @@ export function shrinkingText({ attempts, size }: ShrinkProgress, kind?: Failure
 }
 
 /** Describes the size of a run's input, such as "1 fault, 2 message faults, 3 operations". */
-function describeParts({ faults, messages, operations }: InputSize): string {
+function describeParts({ faults, messages, operations, closingCalls }: InputSize): string {
   return [
     ...(faults === 0 && messages !== undefined ? [] : [counted(faults, "fault")]),
     ...(messages === undefined ? [] : [counted(messages, "message fault")]),
     counted(operations, "operation"),
+    ...(closingCalls === undefined ? [] : [counted(closingCalls, "closing call")]),
   ].join(", ");
 }
 

@@ -1,0 +1,73 @@
+/**
+ * Shrinks the closing calls of a run: the calls that follow its chaos phase, to check liveness, to catch up and to read
+ * the final state. They are not among the input's operations, so they are first moved into a longer chaos phase, where
+ * the other passes can remove them.
+ */
+import type { HistoryEvent } from "../../checkers/history.ts";
+import type { WholeInput } from "../../run/resolve.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
+import { type Pass, trying } from "./attempts.ts";
+import { calledIn, type Failing, failedUs, proofOf, withFaults, withSettings, workloadOf } from "./failing.ts";
+
+function closingCallsIn({ input, details }: Failing): HistoryEvent[] {
+  const endUs = chaosEndUs(input.settings);
+  return details.history.filter(
+    ({ type, timeUs, arrival }) => type === "invoke" && timeUs > endUs && arrival !== "forwarded",
+  );
+}
+
+/** Returns how many of the calls in the violation's proof are closing calls. */
+export function closingCallsInProof({ input, details }: Failing): number {
+  return proofOf(details).filter(({ callUs }) => callUs > chaosEndUs(input.settings)).length;
+}
+
+/** Returns the number of closing calls up to the violation, or 0 if the violation names none of them. */
+export function closingCallCount(failing: Failing): number {
+  const untilUs = closingCallsInProof(failing) === 0 ? 0 : failedUs(failing);
+  return closingCallsIn(failing).filter(({ timeUs }) => timeUs <= untilUs).length;
+}
+
+/**
+ * Returns a pass that turns the closing calls into operations of the input if `isNeeded`, and then runs `afterwards`.
+ * It applies only to the history checks of ready workloads, which declare their `writes`. Their calls are valid at any
+ * time, whereas the final operations of another scenario may rely on a quiet system.
+ */
+export function adoptingClosingCalls(
+  { floors, checks }: Scenario,
+  isNeeded: (failing: Failing) => boolean,
+  afterwards: Pass,
+): Pass {
+  const isOfCheck = ({ details }: Failing): boolean =>
+    details.verdicts.every(({ name, verdict }) => verdict.kind !== "invalid" || checks.some((it) => it.name === name));
+  const adopt = trying("closing calls", (failing) => {
+    const applies = floors?.writes !== undefined && failing.input.hasClosingCalls !== false && isOfCheck(failing);
+    if (!applies || closingCallsInProof(failing) === 0 || !isNeeded(failing)) return [];
+    const all = closingCallsIn(failing);
+    // If a check keeps the final reads, their copies can change the kind of failure. So also try without any reads.
+    return [all, all.filter(({ f }) => floors.writes!.includes(f))].map((calls) => adopted(failing, calls));
+  });
+  return (failing, then) => adopt(failing, (left) => (left === failing ? then(left) : afterwards(left, then)));
+}
+
+/** Returns the input with every call and fault at its recorded time, and a chaos phase that includes `calls`. */
+function adopted(failing: Failing, calls: readonly HistoryEvent[]): WholeInput {
+  const { input } = failing;
+  const endUs = chaosEndUs(input.settings);
+  const called = calledIn(failing);
+  const closing = calls.map(({ process, timeUs, f, key, value }) => ({
+    process: process % Number(input.settings["clients"]),
+    afterUs: 0,
+    atUs: timeUs,
+    f,
+    ...(key !== undefined && { key }),
+    value,
+  }));
+  // Healing ended the faults, so they must now end at that time by themselves.
+  const faults = input.plan.faults.flatMap((fault) =>
+    fault.struck ? { ...fault, forUs: Math.min(fault.forUs, Math.max(1, endUs - fault.struck.timeUs)) } : [],
+  );
+  const chaosUs = Number(input.settings["chaosUs"]) + (calls.at(-1)?.timeUs ?? endUs) + 1 - endUs;
+  const workload = [...workloadOf(called, called), ...closing];
+  return { ...withSettings(withFaults(input, faults), { chaosUs }), workload, hasClosingCalls: false };
+}
