@@ -42,6 +42,8 @@ export type Edition = CallChecks & {
   readonly hasCleanCloses: boolean;
   /** If true, most plans get additional faults of the kinds that the definition names. */
   readonly favoursNamedKinds: boolean;
+  /** If true, some small runs have only a very unreliable network. */
+  readonly hasUnreliableRuns: boolean;
   /** If true, every host is a machine with processes, as with a scenario's `machines`. */
   readonly hasProcesses: boolean;
 };
@@ -66,6 +68,7 @@ const NO_EDITION: Edition = {
   hasStrictServers: false,
   hasCleanCloses: false,
   favoursNamedKinds: false,
+  hasUnreliableRuns: false,
   hasProcesses: false,
 };
 
@@ -104,6 +107,7 @@ const EDITION_011: Edition = {
   hasStrictServers: true,
   hasCleanCloses: true,
   favoursNamedKinds: true,
+  hasUnreliableRuns: true,
   hasProcesses: true,
 };
 

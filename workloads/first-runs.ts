@@ -7,6 +7,7 @@ import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } f
 import type { Definition } from "./definition.ts";
 import { editionOf, NEWEST_EDITION } from "./editions.ts";
 import type { RunSizes } from "./load.ts";
+import { withUnreliableRuns } from "./unreliable-runs.ts";
 import type { LeftOut } from "./stress.ts";
 import { PER_MILLION_IN_PERCENT, SHARES } from "../run/fitted/shares.ts";
 
@@ -26,11 +27,12 @@ const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
   isOpenLoop: { 2: false, 12: true },
   hasVolleys: { 2: true },
   hasBulk: { ...Array<boolean>(10).fill(false), 12: false },
+  hasUnreliableNetwork: { ...Array<boolean>(10).fill(false), 12: false, 14: true, 17: false },
   hasOneWriter: { 7: false },
   startsOnDemand: { 0: false, 1: true, 2: false, 7: true, 17: true },
 });
 
-/** Returns the workload's settings, with the edition's fixed values for the first runs of a campaign. */
+/** Returns the workload's settings, with the edition's classes of runs and fixed values for a campaign's first runs. */
 export function withFirstRuns(
   definition: Pick<Definition<never>, "edition">,
   sizes: RunSizes,
@@ -38,7 +40,8 @@ export function withFirstRuns(
 ): SettingsSpec {
   if (!editionOf(definition).hasRunClasses) return settings;
   const truePerMillion = (100 - SHARES.withoutFaults) * PER_MILLION_IN_PERCENT;
-  const all = Object.entries<Setting>({ hasFaults: { ...COMMON_SETTINGS.hasFaults, truePerMillion }, ...settings });
+  const hasFaults = { ...COMMON_SETTINGS.hasFaults, truePerMillion };
+  const all = Object.entries<Setting>({ hasFaults, ...withUnreliableRuns(definition, sizes, settings) });
   const values = firstRuns(sizes);
   const fixed = all.map(([name, it]) => [name, name in values ? { ...it, inRuns: values[name] } : it]);
   return Object.fromEntries(fixed);

@@ -120,7 +120,8 @@ export function allowingBacklog(context: ScenarioContext, conditions: readonly E
 export function spread(usualCount: number, draw: Draw): Scenario["operations"] {
   return (random, context) => {
     const { settings, clients } = context;
-    const isQuiet = usualCount >= QUIET.countMin && random.fork("quiet").chance(QUIET.runsPerMillion);
+    const mayBeQuiet = usualCount >= QUIET.countMin && settings["hasUnreliableNetwork"] !== true;
+    const isQuiet = mayBeQuiet && random.fork("quiet").chance(QUIET.runsPerMillion);
     const count = sized(context, usualCount) * loadOf(context);
     if (hasVolleys(context) && !isQuiet) return volleys(random, context, count * clients.length, draw);
     const gapUs = Math.max(2, Math.ceil(settings.chaosUs / count));
@@ -177,7 +178,8 @@ function volleys(
 export function spreadWithReserve(usualCount: number, draw: Draw): Scenario["operations"] {
   return (random, context) => {
     const planned = spread(usualCount, draw)(random, context);
-    const mayAllFail = (context.settings["storm"] ?? "none") !== "none" || sized(context, usualCount) < usualCount;
+    const { storm = "none", hasUnreliableNetwork } = context.settings;
+    const mayAllFail = storm !== "none" || hasUnreliableNetwork === true || sized(context, usualCount) < usualCount;
     if (!mayAllFail || context.settings["hasBulk"] === true) return planned;
     return withReserve(planned, context, (id) => draw(random, id));
   };

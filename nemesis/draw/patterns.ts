@@ -39,6 +39,7 @@ import { jointCrashes } from "./storms/joint-crashes.ts";
 import type { Layer } from "./storms/rounds.ts";
 import { lateRequests, lostReplies, noise } from "./storms/silences.ts";
 import { drawLayer, isReplacedByStorm, isStorageTested, THEMES, type Theme } from "./storms/storm.ts";
+import { unreliableNetwork } from "./storms/unreliable-network.ts";
 import { STRANDED_BULK } from "./stranded-bulk.ts";
 import { drawSwarm } from "./swarm.ts";
 import { interruptedWork, longOutage } from "./timing.ts";
@@ -157,6 +158,12 @@ export const PATTERNS: readonly Pattern[] = [
   { ...condition("minority-failover", minorityFailover), displaces: breaksCalm },
   // A run whose length or workload was chosen for one purpose gets only the faults for that purpose.
   { name: "extended", needs: (it) => it.isExtended, draw: drawExtended, displaces: () => true, stream: "conditions" },
+  {
+    name: "unreliable-network",
+    needs: (it) => it.hasUnreliableNetwork,
+    draw: drawLayer("unreliable-network", unreliableNetwork),
+    displaces: () => true,
+  },
   { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
@@ -229,5 +236,6 @@ function condition(name: Condition, draw: Pattern["draw"] = CONDITION_DRAWS[name
 }
 
 function soleCondition(name: Condition): Pattern {
-  return { ...condition(name), needs: ({ conditions }) => conditions?.includes(name), displaces: () => true };
+  const needs: Pattern["needs"] = (it) => it.conditions?.includes(name) && !it.hasUnreliableNetwork;
+  return { ...condition(name), needs, displaces: () => true };
 }

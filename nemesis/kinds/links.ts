@@ -25,6 +25,8 @@ export type LinkFaults = {
      * If true, only datagrams are delayed, each together with its identical retries, and at most until the fault ends.
      */
     readonly includesRetries?: boolean;
+    /** If true, no message is delayed beyond the end of the fault. */
+    readonly endsWithFault?: boolean;
   } & Partial<Rate>;
   duplicate: OnLinks &
     Rate & {
@@ -63,7 +65,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
 
   delay: {
     ...ofLinks,
-    does: "Delays all messages, or only those of a `type`, a share of them, or the first `messagesMax`. With `includesRetries`, only datagrams are delayed, each with its identical retries, and at most until the fault ends.",
+    does: "Delays all messages, or only those of a `type`, a share of them, or the first `messagesMax`. With `includesRetries`, only datagrams are delayed, each with its identical retries, and at most until the fault ends. `endsWithFault` alone sets that limit.",
     effective: "a message arrived late",
     fields: () => ({
       ...onLinks,
@@ -73,6 +75,7 @@ export const linkKinds: RecordsOf<LinkFaults> = {
       type: z.string().min(1).exactOptional(),
       messagesMax: count.exactOptional(),
       includesRetries: z.boolean().exactOptional(),
+      endsWithFault: z.boolean().exactOptional(),
       perMillion: rate.exactOptional(),
       correlationPerMillion: rates.correlationPerMillion,
     }),
@@ -94,7 +97,8 @@ export const linkKinds: RecordsOf<LinkFaults> = {
     inject: byRule((fault, nowUs) => {
       const { shape, meanUs, minUs, type, messagesMax, perMillion, correlationPerMillion } = fault;
       const retries = fault.includesRetries && { withRetriesUntilUs: nowUs + fault.forUs };
-      const only = { ...(type && { type }), ...(messagesMax && { messagesMax }) };
+      const until = fault.endsWithFault && { untilUs: nowUs + fault.forUs };
+      const only = { ...(type && { type }), ...(messagesMax && { messagesMax }), ...until };
       const latency = { shape, meanUs, minUs: minUs ?? (shape === "constant" ? meanUs : 0), ...only, ...retries };
       if (perMillion === undefined) return { delay: latency };
       const burst = correlationPerMillion === undefined ? {} : { correlationPerMillion };

@@ -43,7 +43,8 @@ function hasShares({ faults }: Scenario, settings: RunInput["settings"] = {}): b
 export function longerChaos(scenario: Scenario, seed: string, settings: Settings): ReturnType<typeof drawLongerChaos> {
   const { profile } = scenario.faults;
   if (profile === undefined || !hasShares(scenario, settings)) return drawLongerChaos(scenario, seed, CHANCES);
-  return isOn(settings, "hasBulk") ? {} : drawLongerChaos(scenario, seed, withShares(scenario, profile).longChances);
+  if (isOn(settings, "hasBulk") || isOn(settings, "hasUnreliableNetwork")) return {};
+  return drawLongerChaos(scenario, seed, withShares(scenario, profile).longChances);
 }
 
 function weighted(scenario: Scenario, profile: Profile, input: RunInput): Scenario {
@@ -140,6 +141,7 @@ export function fittingOf(
   const ofWorkload = {
     hasJobKills: isOn(settings, "hasJobKills"),
     hasJointCrashes: isOn(settings, "hasJointCrashes"),
+    hasUnreliableNetwork: isOn(settings, "hasUnreliableNetwork"),
     bulksUs: bulksUs(workload, WORKLOAD_START_US),
     quiet: quietPeriodOf(workload, WORKLOAD_START_US, settings.chaosUs),
   };

@@ -20,6 +20,8 @@ export const SHARES = {
   full: 20,
   long: 15,
   bulk: 10,
+  // Runs with a very unreliable network take their share from the four classes above, in proportion.
+  unreliable: 10,
   // The next two classes are drawn independently of a run's size, so their shares are also their probabilities.
   withoutFaults: 5,
   lateMessagesAlone: 10,
@@ -47,9 +49,14 @@ export type Shared = {
 
 /**
  * The relative numbers of runs in each class. In `sizes`, the largest size includes the long runs, and runs with a bulk
- * are not counted.
+ * are not counted. `shares` is the sum of the shares of the classes that the test can have.
  */
-type Weights = { readonly sizes: Map<number, number>; readonly full: number; readonly bulk: number } & LongChances;
+type Weights = LongChances & {
+  readonly sizes: Map<number, number>;
+  readonly full: number;
+  readonly bulk: number;
+  readonly shares: number;
+};
 
 export function withShares(scenario: Scenario, profile: Profile): Shared {
   const settings: { [name: string]: Setting } = { ...scenario.settings };
@@ -71,6 +78,14 @@ export function withShares(scenario: Scenario, profile: Profile): Shared {
         inRuns: { ...bulk.inRuns, [BULK_RUN]: true },
         truePerMillion: chanceOf(weights.bulk, total),
       };
+    const unreliableName = name.replace(/runSize$/, "hasUnreliableNetwork");
+    const unreliable = settings[unreliableName];
+    const [size] = (unreliable?.kind === "boolean" && unreliable.requires?.[name]) || [];
+    if (unreliable?.kind === "boolean" && size !== undefined) {
+      const share = (weights.shares * SHARES.unreliable) / (100 - SHARES.unreliable);
+      const truePerMillion = chanceOf(share / costOf(profile, Number(size), 1), total);
+      settings[unreliableName] = { ...unreliable, truePerMillion };
+    }
     longChances = {
       extendedRun: chanceOf(weights.extendedRun, weights.full + weights.longRun),
       longRun: chanceOf(weights.longRun, weights.full),
@@ -94,7 +109,9 @@ function weightsOf(scenario: Scenario, profile: Profile, sizes: number[], bulkSi
   const bulk = bulkSize === undefined ? 0 : SHARES.bulk / costOf(profile, largest, bulkSize / largest);
   const ofSizes = new Map(smaller.map((size) => [size, SHARES.small / smaller.length / costOf(profile, size, 1)]));
   ofSizes.set(largest, full + extendedRun + longRun);
-  return { sizes: ofSizes, full, extendedRun, longRun, bulk };
+  const shares =
+    SHARES.small + SHARES.full + (extendedRun + longRun > 0 ? SHARES.long : 0) + (bulk > 0 ? SHARES.bulk : 0);
+  return { sizes: ofSizes, full, extendedRun, longRun, bulk, shares };
 }
 
 function chanceOf(weight: number, others: number): number {

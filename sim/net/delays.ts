@@ -11,7 +11,8 @@ const ONE_BYTE_EACH = new TextDecoder("latin1");
 export function delayUsBy(kernel: Kernel, rule: Rule, packet: Packet): number {
   const { delay } = rule.props;
   if (delay === undefined || !hasType(packet, delay.type)) return 0;
-  if (delay.withRetriesUntilUs === undefined) return drawDelayUs(kernel, rule, packet);
+  const leftUs = Math.max(0, (delay.untilUs ?? Infinity) - kernel.nowUs);
+  if (delay.withRetriesUntilUs === undefined) return Math.min(leftUs, drawDelayUs(kernel, rule, packet));
   const { flow, sender, snapshot, payload } = packet;
   if (sender === null) return 0;
   // Delay identical datagrams until the same time, because a retry would otherwise overtake the late message and make
@@ -21,7 +22,7 @@ export function delayUsBy(kernel: Kernel, rule: Rule, packet: Packet): number {
   rule.releasesUs ??= new Map();
   const drawnUs = rule.releasesUs.has(key) ? 0 : drawDelayUs(kernel, rule, packet);
   if (drawnUs > 0) rule.releasesUs.set(key, Math.min(kernel.nowUs + drawnUs, delay.withRetriesUntilUs));
-  return Math.max(0, (rule.releasesUs.get(key) ?? 0) - kernel.nowUs);
+  return Math.min(leftUs, Math.max(0, (rule.releasesUs.get(key) ?? 0) - kernel.nowUs));
 }
 
 function drawDelayUs(kernel: Kernel, rule: Rule, { flow, ordinal }: Packet): number {

@@ -103,6 +103,8 @@ export type RuleProperties = {
     readonly messagesMax?: number;
     /** If set, only datagrams are delayed, each together with its identical retries, and at most until this time. */
     readonly withRetriesUntilUs?: number;
+    /** If set, no packet is delayed beyond this time. */
+    readonly untilUs?: number;
   };
   readonly slow?: SlowLink;
 };
@@ -148,6 +150,7 @@ export function checkRuleProperties(props: RuleProperties, where: string): void 
   if (props.delay !== undefined) checkLatency(props.delay, `${where}.delay`);
   if (props.delay?.odds !== undefined) checkOdds(props.delay.odds, `${where}.delay.odds`);
   assertInteger(props.delay?.withRetriesUntilUs ?? 0, 0, Number.MAX_SAFE_INTEGER, `${where}.delay.withRetriesUntilUs`);
+  assertInteger(props.delay?.untilUs ?? 0, 0, Number.MAX_SAFE_INTEGER, `${where}.delay.untilUs`);
   assertInteger(props.delay?.messagesMax ?? 1, 1, Number.MAX_SAFE_INTEGER, `${where}.delay.messagesMax`);
   const slow = props.slow;
   if (slow?.bytesPerSecond !== undefined) assertInteger(slow.bytesPerSecond, 1, 2e12, `${where}.slow.bytesPerSecond`);

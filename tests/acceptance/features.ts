@@ -164,6 +164,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(await project.expect(campaign, 1)).toContain("double() never returned");
     expect(await project.expect("seedbed explain 1", 1)).toMatch(/the kill-child on n1\.\d+ at /);
   },
+  unreliableNetwork: async (project) => {
+    const { text } = blocksOf(readPage("README.md")).find(({ info }) => info === "ts example.ts")!;
+    project.write({ "unreliable.scenario.mts": text.replace(/edition: ".*?"/, 'edition: "0.11"') });
+    const campaign =
+      "seedbed campaign unreliable.scenario.mts --seeds 1..6 --set hasUnreliableNetwork=true --workers 1";
+    expect(await project.expect(campaign)).toMatch(/faults: \d+ delay, \d+ loss/);
+  },
   machines: async (project) => {
     await project.expect("cp -rL node_modules/seedbed/examples/settings settings");
     const campaign =

@@ -196,6 +196,8 @@ test("serve gateway names the packages that it lacks", async () => {
 
 test("a document erases an item, and undoes a register's first write", () => FEATURES.erasing(project));
 
+test("the README's store holds on an unreliable network", () => FEATURES.unreliableNetwork(project));
+
 test("examples/settings fails with a race between processes, and its fix holds", () => FEATURES.machines(project));
 
 test("a pool that forgets the task of a killed child fails, and the kill is explained", () =>

@@ -72,11 +72,12 @@ export function copySystems(folder: string, edition: string | undefined): void {
     fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace("stress: true", `edition: "${edition}"`));
 }
 
-/** A temporary project with an installed package. Its scenarios have the edition that the package's README shows. */
-export function projectWith(installed: string): Project {
+/** A temporary project with an installed package. Its scenarios have `edition`, or else the one in the package's README. */
+export function projectWith(installed: string, edition?: string): Project {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
-  copySystems(folder, /edition: "(.*?)"/.exec(fs.readFileSync(path.join(installed, "README.md"), "utf8"))?.[1]);
+  const readme = fs.readFileSync(path.join(installed, "README.md"), "utf8");
+  copySystems(folder, edition ?? /edition: "(.*?)"/.exec(readme)?.[1]);
   fs.mkdirSync(path.join(folder, "node_modules"));
   fs.symlinkSync(path.resolve(installed), path.join(folder, "node_modules/seedbed"));
   return { folder, main: path.resolve(installed, "dist/cli/main.js") };

@@ -39,6 +39,8 @@ export type Conditioning = {
   readonly hasJobKills?: boolean;
   /** Whether participants report their acknowledged edits, so that all hosts can crash together at that moment. */
   readonly hasJointCrashes?: boolean;
+  /** Whether the run has a very unreliable network in place of its other faults. */
+  readonly hasUnreliableNetwork?: boolean;
   /** A long period in which the workload invokes no operation. */
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };

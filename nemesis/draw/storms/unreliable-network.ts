@@ -1,0 +1,61 @@
+/**
+ * Draws a very unreliable network: each message is late or lost independently, at the scale of the program's own
+ * timeouts. A recovery is then disturbed in each of its steps, and a competing recovery begins while it is under way.
+ */
+import type { Random } from "../../../sim/random.ts";
+import type { Fault } from "../../plan.ts";
+import { profileOf } from "../fitted/hosts.ts";
+import { HALF, hostsFor, type Layer, type StormStage, THIRD, throughout } from "./rounds.ts";
+
+/**
+ * The percentages of late and of lost messages from which a run draws. TCP backs off after each lost or late packet,
+ * and would stall at the rates for datagrams.
+ */
+const PERCENTS = {
+  datagrams: { delay: [15, 35, 60, 60], loss: [0, 10, 25, 40] },
+  tcp: { delay: [3, 7, 12], loss: [0] },
+} as const;
+/** The mean delay of a late message, in percent of a timeout. */
+const DELAY_PERCENTS = [30, 100, 250];
+/** The limit of the mean delay, so that a late message does not use up the time that the system has to recover. */
+const MEAN_DELAY_US_MAX = 700_000;
+/** A shorter timer is assumed to batch or to poll, and not to be a timeout. */
+const TIMEOUT_US_MIN = 10_000;
+
+export const unreliableNetwork: Layer = (random, stage) => {
+  const { nodes, clients } = stage;
+  const havePeers = nodes.some((node) => profileOf(stage, node).peers.some((peer) => nodes.includes(peer)));
+  // If the servers exchange no messages with each other, the clients run the protocol.
+  const others = [...(havePeers ? nodes : []), ...(!havePeers || random.chance(THIRD) ? clients : [])];
+  const percents = nodes.some((node) => profileOf(stage, node).hasDatagrams) ? PERCENTS.datagrams : PERCENTS.tcp;
+  const on = <Kind extends "delay" | "loss">(kind: Kind) => ({
+    kind,
+    links: linksBetween(stage, kind, others),
+    perMillion: random.pick<number>(percents[kind]) * 10_000,
+    ...throughout(stage),
+  });
+  const timeoutUs = drawTimeoutUs(random, stage, havePeers ? nodes : clients);
+  const meanUs = Math.min(MEAN_DELAY_US_MAX, Math.ceil((timeoutUs * random.pick(DELAY_PERCENTS)) / 100));
+  return [{ ...on("delay"), shape: "exponential" as const, meanUs, endsWithFault: true }, on("loss")].filter(
+    ({ links, perMillion }) => links.length > 0 && perMillion > 0,
+  );
+};
+
+/** Returns the links between a node and one of `others`, in both directions, on which the test allows this kind. */
+function linksBetween(stage: StormStage, kind: Fault["kind"], others: readonly string[]): string[] {
+  const links = stage.nodes.flatMap((node) =>
+    others.flatMap((other) => {
+      const isAllowed = other !== node && hostsFor(stage, kind, [node, other]).length > 0;
+      return isAllowed ? [`${node}>${other}`, `${other}>${node}`] : [];
+    }),
+  );
+  return [...new Set(links)];
+}
+
+/** Picks a timeout of these hosts. Half of the runs use the storm's time scale, because the profile may lack one. */
+function drawTimeoutUs(random: Random, stage: StormStage, hosts: readonly string[]): number {
+  const timeoutsUs = [...new Set(hosts.flatMap((host) => profileOf(stage, host).timeoutsUs))].filter(
+    (us) => us >= TIMEOUT_US_MIN && 4 * us <= throughout(stage).forUs,
+  );
+  return timeoutsUs.length > 0 && random.chance(HALF) ? random.pick(timeoutsUs) : stage.timeScaleUs;
+}
