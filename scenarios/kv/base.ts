@@ -26,6 +26,7 @@ import { type Strays, sendStrays } from "../raft/strays.ts";
 import { replicaClient, replicaNode, watchReplicas } from "./replica.ts";
 import { kvResources } from "./resources.ts";
 import { has, KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
+import { withSoleCandidates } from "./sole-candidates.ts";
 import { withStoreMonitor } from "./store-watch.ts";
 import { asKv, kvKeys, kvOperations } from "./workload.ts";
 import { drillStorage } from "./storage.ts";
@@ -194,7 +195,8 @@ export function kvScenario(variant: KvVariant): Scenario {
       if (variant.countsWork) countRaftWork(control);
       const watchGroup = isReplica ? watchReplicas : (variant.watch ?? watchFeatures);
       const group = watchGroup(control, context, watchOptions, featuresOf(context.settings));
-      const watch = variant.hasLastingChains ? withLongCuts(group, control, context, watchOptions) : group;
+      const cut = variant.hasLastingChains ? withLongCuts(group, control, context, watchOptions) : group;
+      const watch = withSoleCandidates(cut, control, context);
       return isReplica ? watch : withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
     },
     checks: [linearizableAs(KV), durableWrites(), ...(variant.checks ?? [])],

@@ -55,18 +55,30 @@ const REPLICA = {
   ...{ sessions: [], sessionTtlUs: [], hasFollowerReads: [], hasLoyalClients: [], readsMax: [], batchBytesMax: [] },
 };
 
-type DataFeature = "hasUntidyData" | "changesReplicas" | "isReplica" | "hasOldLog";
-
-/** Further feature settings, which only the scenario `kv` draws. */
-export const DATA_FEATURES: { readonly [name in DataFeature]: Feature } = {
-  hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
+/**
+ * The features that run the store on `startReplica`, which only the scenario `kv` draws. They precede the features that
+ * conflict with them, so that the library's public layer gets about a third of the runs.
+ */
+export const REPLICA_FEATURES: { readonly [name in "changesReplicas" | "isReplica"]: Feature } = {
   changesReplicas: feature(250_000, "isReplica with hasMembershipChanges: every member is asked to change the group", {
     ...REPLICA,
     ...{ isReplica: [true], hasMembershipChanges: [true] },
     ...{ nodes: [5, 4, 6, 7], hasPreVote: [true], hasCheckQuorum: [true] },
   }),
   isReplica: feature(200_000, "the nodes are a store on startReplica, without sessions", REPLICA),
+};
+
+/** Further feature settings, which only the scenario `kv` draws. */
+export const DATA_FEATURES: { readonly [name in "hasUntidyData" | "hasOldLog" | "hasSoleCandidates"]: Feature } = {
+  hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
   hasOldLog: feature(350_000, "terms and indexes start near 2^31 or 2^32", { ...FIXED_GROUP, isReplica: [false] }),
+  // Only on datagrams can the network tell the kinds of messages apart.
+  hasSoleCandidates: feature(150_000, "after the faults, each voter in turn is the only one that can win an election", {
+    transport: ["datagrams"],
+    hasPreVote: [true],
+    hasCheckQuorum: [true],
+    healing: ["all"],
+  }),
 };
 
 const FOUNDERS = 3;

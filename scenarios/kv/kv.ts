@@ -4,7 +4,7 @@ import { withOutsiders, withStorms } from "../features.ts";
 import { lossesInModes, lossFeatures } from "../last-losses.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
-import { DATA_FEATURES, KV_FEATURES } from "./features.ts";
+import { DATA_FEATURES, KV_FEATURES, REPLICA_FEATURES } from "./features.ts";
 import { losesLeader } from "./lost-leader.ts";
 import { FREQUENT_INPUT_CHECKS, KV_SETTINGS } from "./settings.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -19,6 +19,7 @@ const underAllFaults = kvScenario({
       hasMembershipChanges: [true],
       storm: ["none"],
     }),
+    ...REPLICA_FEATURES,
     ...KV_FEATURES,
     ...DATA_FEATURES,
     // There is no feature for wiped disks: a wiped member stays out of the group, so there is no recovery to test.

@@ -1,16 +1,15 @@
 /**
  * Makes the callbacks of one replica call that replica while faults are injected: `apply`, the state codec and a
- * listener of `onApplied`. It checks that no callback runs inside `apply`, and that a listener misses no command.
+ * listener of `onApplied`. It checks that no callback runs inside `apply`. Its operator draws further calls here.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
-import type { AppliedEvent, Replica } from "../../systems/raft/index.ts";
+import type { CallOptions } from "../../systems/raft/index.ts";
 import { jsonState } from "../../systems/raft/replica-json.ts";
 import type { Definition } from "./replica-deploys.ts";
 import { ignoreReplicaError, type Ledger } from "./replica-ledger.ts";
-
-/** A call of `apply`: its command as JSON, and the state object that it changed. A snapshot replaces that object. */
-type Applied = { readonly command: string; readonly state: unknown };
+import type { CheckedReplica } from "./replica-model.ts";
+import { drawLimits } from "./replica-retries.ts";
 
 /** A command that changes no key of the workload. */
 const NO_OP = { f: "delete", key: "callback", value: null };
@@ -18,17 +17,19 @@ const NO_OP = { f: "delete", key: "callback", value: null };
 const CALL_PER_MILLION = 30_000;
 const CODEC_PER_MILLION = 300_000;
 const STALL_US_MAX = 300_000;
+const CALLS_MAX = 3;
+/**
+ * The client ids and sequence numbers that all hosts share, so that commands are repeated concurrently, out of order,
+ * and long after their first attempt.
+ */
+const CLIENTS = ["__proto__", "é".repeat(128)];
+const SEQUENCES = [0, 1, 2, 3, 0x1_0000_0000, Number.MAX_SAFE_INTEGER];
 
 export class Callbacks<State, Command, Result> {
   readonly #host: Host;
   readonly #ledger: Ledger;
   readonly #random: Random;
-  #replica: Replica<State, Command, Result> | null = null;
-  /** The calls of `apply` that the listener of `onApplied` has not yet seen. */
-  readonly #unseen: Applied[] = [];
-  /** The state object that the listener has followed since its last snapshot notice, or null if that is unknown. */
-  #followed: unknown = null;
-  #index = 0;
+  #replica: CheckedReplica<State, Command, Result> | null = null;
   #isInApply = false;
 
   constructor(host: Host, ledger: Ledger, random: Random) {
@@ -40,9 +41,7 @@ export class Callbacks<State, Command, Result> {
   /** Returns the options of `startReplica` with an `apply`, and sometimes a state codec, that call the replica. */
   wrap<Options extends Definition<State, Command, Result>>(options: Options): Options {
     const apply: Definition<State, Command, Result>["apply"] = (...given) => {
-      const [state, command] = given;
       this.#checkOutsideApply("apply");
-      if (this.#replica !== null) this.#unseen.push({ command: JSON.stringify(command), state });
       this.#isInApply = true;
       try {
         return options.apply(...given);
@@ -63,37 +62,34 @@ export class Callbacks<State, Command, Result> {
   }
 
   /** Starts to watch and to call the replica that was started with the result of `wrap`. */
-  attach(replica: Replica<State, Command, Result>): void {
+  attach(replica: CheckedReplica<State, Command, Result>): void {
     this.#replica = replica;
-    replica.onApplied((event) => {
+    replica.onApplied(() => {
       this.#checkOutsideApply("a listener of onApplied");
-      this.#checkEvent(replica, event);
       this.#callBack(CALL_PER_MILLION);
       const stalls = this.#ledger.isUnderFaults() && this.#random.chance(CALL_PER_MILLION);
       return stalls ? this.#host.timers.sleep(this.#random.between(1, STALL_US_MAX)) : undefined;
     });
   }
 
-  #checkOutsideApply(what: string): void {
-    this.#host.always(!this.#isInApply, "replica-applies-once", () => `${what} ran inside apply`);
+  /** Makes a few calls in this event, which share their timeout or signal. Resolves when all have settled. */
+  makeCalls(): Promise<unknown> {
+    const random = this.#random;
+    const replica = this.#replica!;
+    if (random.chance(200_000)) {
+      const cancel = replica.onApplied(() => void (random.chance(200_000) && cancel()));
+    }
+    const limits = random.chance(300_000) ? drawLimits(this.#host, random) : {};
+    const calls = Array.from({ length: random.between(1, CALLS_MAX) }, () => this.#call(replica, limits));
+    if (random.chance(150_000))
+      calls.push(
+        replica.backup().catch((error) => (error instanceof TypeError ? undefined : ignoreReplicaError(error))),
+      );
+    return Promise.all(calls);
   }
 
-  #checkEvent(replica: Replica<State, Command, Result>, event: AppliedEvent<Command, Result>): void {
-    const check = (holds: boolean, problem: string): void =>
-      this.#host.always(holds, "replica-watches", () => `the event of onApplied at index ${event.index} ${problem}`);
-    if (event.isSnapshot) {
-      this.#host.mark("kv.watcher-skipped");
-      check(event.index === replica.status().applied, "does not match the local state");
-      this.#unseen.length = 0;
-      this.#followed = null;
-    } else {
-      const next = this.#unseen.shift();
-      this.#followed ??= next?.state;
-      check(event.index > this.#index, `follows the index ${this.#index}`);
-      check(next?.command === JSON.stringify(event.command), `is not the next applied command, ${next?.command}`);
-      check(next?.state === this.#followed, "follows a snapshot without a notice");
-    }
-    this.#index = event.index;
+  #checkOutsideApply(what: string): void {
+    this.#host.always(!this.#isInApply, "replica-applies-once", () => `${what} ran inside apply`);
   }
 
   #callBack(perMillion: number): void {
@@ -101,13 +97,25 @@ export class Callbacks<State, Command, Result> {
     const random = this.#random;
     if (replica === null || !this.#ledger.isUnderFaults() || !random.chance(perMillion)) return;
     this.#host.mark("kv.called-back");
-    const kind = random.below(100);
-    if (kind < 45) replica.read(() => this.#checkOutsideApply("a query")).catch(ignoreReplicaError);
-    else if (kind < 75) replica.submit(NO_OP as Command).catch(ignoreReplicaError);
-    else if (kind < 85) replica.removeMember("no-such-host").catch(ignoreReplicaError);
-    else if (kind < 90) replica.transferLeadership(random.pick(this.#ledger.nodes));
     // The operator erases the disk of a replica that was stopped in term 0.
-    else if (kind < 91 && replica.status().term > 0) void replica.stop();
-    else if (replica.status().problem === null) replica.readLocal(() => null);
+    if (random.chance(10_000) && replica.status().term > 0) void replica.stop();
+    else void this.#call(replica, {});
+  }
+
+  /** Makes one call that changes neither the group nor a key of the workload. */
+  #call(replica: CheckedReplica<State, Command, Result>, limits: CallOptions): Promise<unknown> | undefined {
+    const random = this.#random;
+    const kind = random.below(100);
+    const id = kind < 15 ? { client: random.pick(CLIENTS), sequence: random.pick(SEQUENCES) } : {};
+    if (kind < 45) return replica.submit(NO_OP as Command, { ...limits, ...id }).catch(ignoreReplicaError);
+    if (kind < 75) return replica.read(() => this.#checkOutsideApply("a query"), limits).catch(ignoreReplicaError);
+    if (kind < 85) return replica.change({ kind: "remove", name: "no-such-host" }, limits).catch(ignoreReplicaError);
+    try {
+      if (kind < 90) replica.transferLeadership(random.pick(this.#ledger.nodes));
+      else replica.readLocal((state) => (state as { values?: object }).values);
+    } catch (error) {
+      ignoreReplicaError(error);
+    }
+    return undefined;
   }
 }

@@ -10,9 +10,9 @@ import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import {
   type ApplyContext,
-  type Replica,
   ReplicaError,
   type ReplicaOptions,
+  type ReplicaStatus,
   type VersionOptions,
 } from "../../systems/raft/index.ts";
 import type { Ledger } from "./replica-ledger.ts";
@@ -126,7 +126,7 @@ export class Releases {
    */
   takeTurn(
     host: Host,
-    replica: Pick<Replica<unknown, unknown, unknown>, "status" | "submit">,
+    replica: { status(): ReplicaStatus; submit(command: never): Promise<unknown> },
     random: Random,
   ): boolean {
     const { role, version, divergence } = replica.status();
@@ -144,7 +144,7 @@ export class Releases {
     }
     if (!this.#ledger.isUnderFaults()) return false;
     if (this.#hasProbes && random.chance(PROBE_PER_MILLION))
-      replica.submit({ probe: ++this.#probeCount }).catch((error: unknown) => {
+      replica.submit({ probe: ++this.#probeCount } as never).catch((error: unknown) => {
         if (!(error instanceof ReplicaError || error instanceof RangeError)) throw error;
       });
     this.#drawRelease(host, random);

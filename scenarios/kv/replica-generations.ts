@@ -52,18 +52,10 @@ const PAUSE_US_MAX = 150_000;
 const PREFIX = "counter-";
 
 const histories: WeakMap<KvContext, History> = new WeakMap();
-const firstStates: WeakMap<KvContext, string | undefined> = new WeakMap();
 
 /** Returns a text for the store's `initial` that differs on each host and in each boot. */
 export function founderOf(host: Host): string {
   return `${host.name}/${host.boot.incarnation}`;
-}
-
-/** Asserts that all reads of the store see the first state of the same founder. */
-export function checkFirstState(host: Host, context: KvContext, founder: string | undefined): void {
-  if (!firstStates.has(context)) firstStates.set(context, founder);
-  const expected = firstStates.get(context);
-  host.always(founder === expected, "replica-first-state", () => `reads see the states of ${expected} and ${founder}`);
 }
 
 /** Starts this host's part in the counter's group, in the runs that have one. It ends with the faults. */

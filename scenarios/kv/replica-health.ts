@@ -11,6 +11,7 @@ import type { MemberHealth, Replica } from "../../systems/raft/index.ts";
 import type { Entry, Message } from "../../systems/raft/message.ts";
 import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
 import { HEADER_BYTES, snapshotName } from "../../systems/raft/snapshot-file.ts";
+import { expectEqual } from "./replica-history.ts";
 import type { Ledger, RosterRecords } from "./replica-ledger.ts";
 
 /** The simulator's knowledge of the Raft node that a host has started last. */
@@ -43,15 +44,20 @@ export function watchHealth(control: Control, ledger: Ledger): void {
 export function checkHealth(
   ledger: Ledger,
   host: Host,
-  replica: Pick<Replica<never, never, unknown>, "status" | "health">,
+  replica: Pick<Replica<never, never, unknown>, "status" | "health" | "leader" | "members">,
 ): void {
-  const { role, problem, applied } = replica.status();
+  const { role, problem, applied, term, leader } = replica.status();
   const details = (): string => `the role is ${role}, and the problem is ${problem}`;
   host.always(SERVING_ROLES.includes(role) === (problem === null), "replica-health", details);
-  if (problem !== null) return;
-  const actual = replica.health();
-  const expected = { ...actual, applied, ...checks.get(ledger)!.expected(host, actual.members) };
-  host.always(JSON.stringify(actual) === JSON.stringify(expected), "replica-health", () => ({ actual, expected }));
+  const { members, ...figures } = replica.health();
+  if (problem !== null) return void expectEqual(host, "replica-health", "health().members", members, []);
+  const check = checks.get(ledger)!;
+  const expected = { ...figures, members, applied, ...check.expected(host, members) };
+  expectEqual(host, "replica-health", "health()", { ...figures, members }, expected);
+  const listed = members.map(({ name, isVoter }) => ({ name, isVoter }));
+  expectEqual(host, "replica-health", "members()", replica.members(), listed);
+  const view = { term, isLeader: role === "leader", leaders: [leader, replica.leader()] };
+  expectEqual(host, "replica-health", "status()", view, check.expectedStatus(host.name, leader));
 }
 
 class HealthCheck {
@@ -98,6 +104,14 @@ class HealthCheck {
     if (change.kind !== "suffix") known.firstIndex = change.baseIndex + 1;
     known.checksums.length = change.kind === "suffix" ? change.from - known.firstIndex : 0;
     for (const { hash } of change.entries) known.checksums.push(hash);
+  }
+
+  /** Returns the node's view of the leadership. The reported leader is kept if the node's roster lacks the leader. */
+  expectedStatus(host: string, reported: string | null): object {
+    const { turn, seats } = this.#nodes.get(host)!;
+    const { term, role, leader } = turn.after;
+    const name = leader === 0 ? null : (seats.find(({ id }) => id === leader)?.name ?? reported);
+    return { term, isLeader: role === "leader", leaders: [name, name] };
   }
 
   /** Returns the figures that the simulator knows. A reported time of silence is kept if it is possible. */

@@ -13,20 +13,17 @@ import type { Request } from "../../systems/raft/replica/decision.ts";
 import type { RosterRecord } from "../../systems/raft/replica/group.ts";
 import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
 import { foundersOf, type KvFeatures } from "./features.ts";
+import { Changes } from "./replica-changes.ts";
 import { Releases } from "./replica-deploys.ts";
+import { History } from "./replica-history.ts";
 import type { KvContext } from "./settings.ts";
 
 export type RosterRecords = { readonly "raft.roster": RosterRecord };
 
-/**
- * A call that requests a membership change. `versionMax` is the highest roster version that the call may change:
- * Infinity while it is pending, the current version if its outcome is unknown, and otherwise -1.
- */
-export type Attempt = Request & { readonly host: string; versionMax: number };
-
 export type Running = {
   readonly incarnation: number;
   readonly replica: Pick<Replica<unknown, never, unknown>, "status" | "members" | "readLocal">;
+  readonly checked: { missingEvent(): string | null };
   /** The statuses that each of the replica's two recording listeners has received, in order. */
   readonly notices: readonly (readonly ReplicaStatus[])[];
 };
@@ -51,7 +48,8 @@ export class Ledger {
   readonly founders: readonly string[];
   readonly canChange: boolean;
   readonly releases: Releases;
-  readonly attempts: Attempt[] = [];
+  readonly history: History = new History();
+  readonly changes: Changes = new Changes(this);
   readonly running: Map<string, Running> = new Map();
   /**
    * The member id under which each host last ran. A host has no entry if it was never a member, or if its disk was
@@ -60,8 +58,6 @@ export class Ledger {
   readonly ids: Map<string, number> = new Map();
   /** The member ids whose disks an operator has erased. */
   readonly erasedIds: Set<number> = new Set();
-  /** The roster of the record that preceded `newest`. */
-  previous: RosterRecord["roster"];
   newest: RosterRecord;
   /**
    * The phase of the test. After the faults, the leader's operator repairs the group, and then stops the leader once to
@@ -91,22 +87,22 @@ export class Ledger {
     this.founders = nodes.slice(0, count ?? nodes.length);
     this.canChange = count !== null;
     this.releases = new Releases(this, String(settings.transferDraw));
-    this.previous = firstRoster(this.founders);
     const configuration = configurationOf(this.founders.map((_, i) => i + 1));
-    this.newest = { roster: this.previous, configuration, index: 0 };
+    this.newest = { roster: firstRoster(this.founders), configuration, index: 0 };
     for (const [i, name] of this.founders.entries()) this.ids.set(name, i + 1);
     const listeners: Parameters<typeof listenTo<RaftRecords & RosterRecords>>[1] = {
       "raft.state": ({ node }, { host }) => void this.ids.set(host, node),
       "raft.roster": (record, { isQuarantined }) => {
         if (isQuarantined || record.index <= this.newest.index || record.configuration.voters.length === 0) return;
         if (record.roster.version < this.version) return;
-        this.previous = this.newest.roster;
+        if (record.roster.version > this.version) this.changes.noteRoster(this.newest.roster, record.roster);
         this.newest = record;
         for (const { id, name } of record.roster.seats)
           if (record.configuration.voters.includes(id)) this.#votingIds.set(name, id);
       },
       "host.down": (host) => {
-        for (const it of this.attempts) if (it.host === host) it.versionMax = Math.min(it.versionMax, this.version);
+        for (const it of this.changes.attempts)
+          if (it.host === host) it.versionMax = Math.min(it.versionMax, this.version);
         if (this.phase === "handover") this.#noteDeathInHandover(host);
       },
     };
@@ -186,7 +182,9 @@ export class Ledger {
   }
 
   #countKept(without: string): number {
-    const doubtful = this.attempts.filter(({ kind, versionMax }) => kind === "remove" && versionMax >= this.version);
+    const doubtful = this.changes.attempts.filter(
+      ({ kind, versionMax }) => kind === "remove" && versionMax >= this.version,
+    );
     const isKept = ({ id, name }: Seat): boolean =>
       name !== without && id !== this.#discardedId && !doubtful.some((it) => it.name === name);
     return this.staying.filter((seat) => this.voters.includes(seat.name) && isKept(seat)).length;

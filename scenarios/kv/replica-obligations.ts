@@ -1,6 +1,6 @@
 /**
  * Checks the guarantees that `startReplica` adds to Raft, concerning membership changes and status notifications.
- * replica-operator.ts checks the results of single calls.
+ * replica-model.ts checks the results of single calls.
  */
 import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
@@ -88,7 +88,6 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
   readonly #disks: Map<number, { readonly host: string; readonly term: number }> = new Map();
   /** The terms in which each replica has led since its listeners subscribed. */
   readonly #ledTerms: Map<Running, Set<number>> = new Map();
-  #checkedVersion = 0;
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger;
@@ -110,23 +109,11 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
     if (disk?.term !== durableTerm) this.#disks.set(node, { host, term: durableTerm });
   }
 
-  /**
-   * Checks that each change of the roster was requested by a call that is still pending, or whose outcome is unknown.
-   */
   #observeRoster(host: string): void {
-    const { previous, newest, attempts, version } = this.#ledger;
-    if (version === this.#checkedVersion) return;
-    this.#checkedVersion = version;
-    for (const { id, name, isLeaving } of newest.roster.seats) {
-      const before = previous.seats.find((seat) => seat.id === id && seat.name === name);
-      if (before?.isLeaving === isLeaving) continue;
-      const isRemoval = !this.#ledger.staying.some((seat) => seat.name === name);
-      const isCause = (it: (typeof attempts)[number]): boolean =>
-        it.name === name && (it.kind === "remove") === isRemoval && it.versionMax >= previous.version;
-      if (attempts.some(isCause)) continue;
-      const message = `Version ${version} of the roster changes ${name}, but no call that may take effect asks for that.`;
-      this.violations.push({ property: "replica.requested-changes", host, message });
-    }
+    const change = this.#ledger.changes.unrequested();
+    if (change === undefined) return;
+    const message = `No call that may take effect asks for this change: ${change}.`;
+    this.violations.push({ property: "replica.requested-changes", host, message });
   }
 
   /**
@@ -136,7 +123,10 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
   missingNotice(): string | null {
     for (const [host, running] of this.#ledger.running) {
       const status = this.#ledger.statusOf(host);
-      for (const notices of status === undefined ? [] : running.notices) {
+      if (status === undefined) continue;
+      const missingEvent = running.checked.missingEvent();
+      if (missingEvent !== null) return missingEvent;
+      for (const notices of running.notices) {
         const last = JSON.stringify(notices.at(-1));
         const present = JSON.stringify(status);
         if (last !== present)

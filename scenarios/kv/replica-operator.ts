@@ -5,27 +5,19 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
-import {
-  type RaftOptions,
-  type Replica,
-  ReplicaError,
-  type ReplicaOptions,
-  type ReplicaStatus,
-  startReplica,
-} from "../../systems/raft/index.ts";
+import type { ReplicaOptions, ReplicaStatus } from "../../systems/raft/index.ts";
 import type { Request } from "../../systems/raft/replica/decision.ts";
 import { discardStorage } from "../../systems/raft/storage.ts";
 import { orExit } from "../../systems/kit/files.ts";
 import { Callbacks } from "./replica-callbacks.ts";
 import { checkHealth } from "./replica-health.ts";
-import { type Attempt, type Ledger, ledgerOf } from "./replica-ledger.ts";
+import { ignoreReplicaError, type Ledger, ledgerOf } from "./replica-ledger.ts";
+import { CheckedReplica, type Timing } from "./replica-model.ts";
+import { drawLimits } from "./replica-retries.ts";
 import { withoutSizeLimit } from "./replica-snapshots.ts";
 import type { KvContext } from "./settings.ts";
 
-type Options<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & {
-  readonly raft: RaftOptions;
-  readonly timeoutUs: number;
-};
+type Options<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & Timing;
 
 const PAUSE_US_MAX = 500_000;
 const SHORT_PAUSE_US_MAX = 50_000;
@@ -43,10 +35,11 @@ const CHANGE_US = 400_000;
  * of the group adds a few.
  */
 const IDS_MAX = 10;
-/** Number of election timeouts by which a call may exceed its own timeout. `stop` needs this allowance. */
-const LATE_TIMEOUTS = 4;
-const WATCH_STEPS = 20;
-const METHODS = { add: "addMember", remove: "removeMember", replace: "replaceMember" } as const;
+/** Probability of calls in the same event as a start or a stop, and at an ordinary turn. */
+const CALLS_PER_MILLION = { restart: 700_000, turn: 100_000 };
+/** Probability that a replica is restarted as soon as the first calls after its start have settled. */
+const EARLY_RESTART_PER_MILLION = 200_000;
+const LIMIT_PER_MILLION = 300_000;
 
 export async function operateReplica<State, Command, Result>(
   host: Host,
@@ -61,14 +54,14 @@ export async function operateReplica<State, Command, Result>(
 
 class Operator<State, Command, Result> {
   /** The current replica. Each call of `start` replaces it. */
-  replica!: Replica<State, Command, Result>;
+  replica!: CheckedReplica<State, Command, Result>;
   readonly #host: Host;
   readonly #options: Options<State, Command, Result>;
   readonly #ledger: Ledger;
   readonly #random: Random;
-  /** The pending calls of the current replica. */
-  #open: Set<unknown> = new Set();
-  #isInCall = false;
+  #callbacks!: Callbacks<State, Command, Result>;
+  /** The calls that were made in the event in which the replica started, or null once the operator has seen them. */
+  #firstCalls: Promise<unknown> | null = null;
   #hasList = false;
   #hasSizeLimit = false;
 
@@ -77,14 +70,6 @@ class Operator<State, Command, Result> {
     this.#ledger = ledgerOf(context);
     this.#options = { ...options, timeoutUs: options.timeoutUs + (this.#ledger.canChange ? CHANGE_US : 0) };
     this.#random = new Random(String(context.settings.transferDraw), `${host.name}/${host.boot.incarnation}`);
-  }
-
-  track<T>(call: Promise<T>): Promise<T> {
-    // A callback may have stopped the replica already, and `stop` waits only for the calls that were made before it.
-    if (this.replica.status().role === "stopped") return call;
-    const open = this.#open;
-    open.add(call);
-    return call.finally(() => open.delete(call));
   }
 
   async start(): Promise<void> {
@@ -101,20 +86,29 @@ class Operator<State, Command, Result> {
     const callbacks = new Callbacks<State, Command, Result>(host, this.#ledger, this.#random);
     const release = this.#ledger.releases.definitionFor(host, this.#options, this.#random);
     const options = callbacks.wrap({ ...this.#options, ...release, ...group, raft });
-    // The run decides whether this release has a version, so the compiler cannot choose an overload.
-    const replica = await startReplica(host, options as ReplicaOptions<State, Command, Result>);
+    const replica = new CheckedReplica<State, Command, Result>(host, this.#ledger, this.#options);
+    await replica.start(options);
     callbacks.attach(replica);
     this.replica = replica;
-    this.#open = new Set();
+    this.#callbacks = callbacks;
     const notices: ReplicaStatus[][] = [[], []];
-    this.#ledger.running.set(host.name, { incarnation: host.boot.incarnation, replica, notices });
+    this.#ledger.running.set(host.name, {
+      incarnation: host.boot.incarnation,
+      replica: replica.unchecked,
+      checked: replica,
+      notices,
+    });
     replica.subscribe((status) => notices[0]!.push(status));
     replica.subscribe((status) => this.#misbehave(replica, status));
     replica.subscribe((status) => notices[1]!.push(status));
+    this.#firstCalls = this.#maybeCall(CALLS_PER_MILLION.restart);
   }
 
-  #misbehave(replica: Replica<State, Command, Result>, { role, term }: ReplicaStatus): void {
-    this.#host.always(!this.#isInCall, "replica-notifies", () => "a listener ran inside a call of the replica");
+  #maybeCall(perMillion: number): Promise<unknown> | null {
+    return this.#ledger.isUnderFaults() && this.#random.chance(perMillion) ? this.#callbacks.makeCalls() : null;
+  }
+
+  #misbehave(replica: CheckedReplica<State, Command, Result>, { role, term }: ReplicaStatus): void {
     if (!this.#ledger.isUnderFaults()) return;
     if (role === "learner" && term === 0 && this.#random.chance(EARLY_STOP_PER_MILLION)) void replica.stop();
     if (!this.#random.chance(30_000)) return;
@@ -127,11 +121,12 @@ class Operator<State, Command, Result> {
     const ledger = this.#ledger;
     // A learner may find only after the repair that its code is too old, and must then still be upgraded.
     while (ledger.phase !== "done" || this.replica.status().role === "learner") {
+      if (await this.#restartEarly()) continue;
       // Poll more often while waiting to join, because the member will be a learner only briefly. Do the same during
       // the final repair.
       const isAlert = ledger.isUnderFaults() ? this.replica.status().role === "waiting" : ledger.phase !== "faults";
       await this.#host.timers.sleep(this.#random.between(1, isAlert ? SHORT_PAUSE_US_MAX : PAUSE_US_MAX));
-      checkHealth(ledger, this.#host, this.replica);
+      checkHealth(ledger, this.#host, this.replica.unchecked);
       const { role, term } = this.replica.status();
       // A listener has stopped the replica. If its term is 0, erase its disk too: such a learner has acknowledged
       // nothing, so it cannot have become a voter.
@@ -143,16 +138,34 @@ class Operator<State, Command, Result> {
     }
   }
 
+  /**
+   * Sometimes restarts a replica that has just started, at once or after its first calls. The next replica then replays
+   * those calls from the log while it makes its own. Returns true after a restart.
+   */
+  async #restartEarly(): Promise<boolean> {
+    const calls = this.#firstCalls;
+    this.#firstCalls = null;
+    if (calls === null || !this.#random.chance(EARLY_RESTART_PER_MILLION)) return false;
+    if (this.#random.chance(800_000)) await calls;
+    if (!this.#ledger.isUnderFaults() || this.replica.status().role === "stopped") return false;
+    this.#host.mark("kv.restarted-early");
+    await this.#restart(false);
+    return true;
+  }
+
   async #takeTurn(role: ReplicaStatus["role"]): Promise<void> {
     const ledger = this.#ledger;
     const random = this.#random;
+    void this.#maybeCall(CALLS_PER_MILLION.turn);
     if (role === "removed" && random.chance(500_000)) return this.#restart(random.chance(800_000));
     if (role === "waiting") return random.chance(STOP_PER_MILLION / 4) ? this.#restart(false) : undefined;
     const discards = ledger.canChange && random.chance(role === "learner" ? 700_000 : DISCARD_PER_MILLION);
     if (discards && ledger.tryToDiscard(this.#host.name)) return this.#restart(true);
     if (random.chance(STOP_PER_MILLION)) return this.#restart(false);
     const request = ledger.canChange ? this.#choose() : null;
-    if (request !== null) await this.#change(request);
+    if (request === null) return;
+    const limits = random.chance(LIMIT_PER_MILLION) ? drawLimits(this.#host, random) : {};
+    await this.replica.change(request, limits).catch(ignoreReplicaError);
   }
 
   async #finish(role: ReplicaStatus["role"]): Promise<void> {
@@ -163,7 +176,7 @@ class Operator<State, Command, Result> {
     const request = ledger.repair();
     if (request !== null) {
       ledger.noteRepairCall(request);
-      return this.#change(request);
+      return this.replica.change(request).catch(ignoreReplicaError);
     }
     ledger.beginHandover(this.#host.name);
     const { replica } = this;
@@ -190,36 +203,14 @@ class Operator<State, Command, Result> {
     return isAllowed ? { kind, name } : null;
   }
 
-  async #change(request: Request): Promise<void> {
-    const { kind, name } = request;
-    const { replica } = this;
-    const ledger = this.#ledger;
-    const attempt: Attempt = { ...request, host: this.#host.name, versionMax: Infinity };
-    const before = ledger.staying.find((seat) => seat.name === name && ledger.voters.includes(name));
-    ledger.attempts.push(attempt);
-    const code = await this.#settled(METHODS[kind], () => replica[METHODS[kind]](name)).catch((error: unknown) => {
-      if (error instanceof ReplicaError) return error.code;
-      throw error;
-    });
-    attempt.versionMax = code === "indeterminate" ? ledger.version : -1;
-    this.#host.mark(`kv.${kind}-${code ?? "done"}`);
-    if (code !== undefined) return;
-    this.#host.mark("kv.group-changed");
-    const { voters, outgoing } = ledger.newest.configuration;
-    const isOver = kind === "add" || before === undefined || ![...voters, ...outgoing].includes(before.id);
-    const hasVote = kind === "remove" || ledger.hasVoted(name, kind === "replace" && before ? before.id + 1 : 0);
-    const details = (): string => `${METHODS[kind]}("${name}") resolved, but the voters are ${voters.join(" ")}`;
-    this.#host.always(isOver && hasVote, "replica-changes", details);
-  }
-
   async #restart(erases: boolean): Promise<void> {
     const host = this.#host;
     const { replica } = this;
-    const open = [...this.#open];
-    await this.#settled("stop", () => Promise.all([replica.stop(), replica.stop()]).then(() => undefined));
+    void this.#maybeCall(CALLS_PER_MILLION.restart);
+    const stopped = Promise.all([replica.stop(), replica.stop()]);
+    void this.#maybeCall(CALLS_PER_MILLION.turn);
+    await stopped;
     host.mark("kv.replica-stopped");
-    const isSettled = !open.some((call) => this.#open.has(call));
-    host.always(isSettled, "replica-settles", () => "stop resolved before a call that was made earlier");
     const lasts = this.#ledger.running.get(host.name)!.notices.map((notices) => notices.at(-1)?.role);
     const details = (): string => `stop resolved, but the last notices have the roles ${lasts.join(" and ")}`;
     host.always(lasts.join() === "stopped,stopped", "replica-notifies", details);
@@ -230,26 +221,5 @@ class Operator<State, Command, Result> {
       this.#ledger.erasedIds.add(id);
     }
     await this.start();
-  }
-
-  /**
-   * Makes the call, and asserts that it settles in time. The watchdog counts timer ticks instead of elapsed time, so
-   * that a pause of the host does not use up the limit.
-   */
-  #settled<T>(what: string, call: () => Promise<T>): Promise<T> {
-    const { timers } = this.#host;
-    const limitUs = this.#options.timeoutUs + LATE_TIMEOUTS * this.#options.raft.electionTimeoutUsMax;
-    let step = 0;
-    const watch = (): void => {
-      // `stop` has no time limit while faults are injected, because it must wait for a disk that may be slow.
-      if (what !== "stop" || !this.#ledger.isUnderFaults()) step += 1;
-      this.#host.always(step <= WATCH_STEPS, "replica-settles", () => `${what} is still open after ${limitUs} µs`);
-      timer = timers.after(Math.ceil(limitUs / WATCH_STEPS), watch);
-    };
-    let timer = timers.after(0, watch);
-    this.#isInCall = true;
-    const result = call();
-    this.#isInCall = false;
-    return result.finally(() => timer.cancel());
   }
 }

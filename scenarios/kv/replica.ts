@@ -8,21 +8,22 @@ import type { Host, Program } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { refuseOperation } from "../../systems/kv/operation.ts";
-import { type Replica, ReplicaError } from "../../systems/raft/index.ts";
+import { ReplicaError } from "../../systems/raft/index.ts";
 import { type KvFeatures, watchFeatures } from "./features.ts";
 import { watchHealth } from "./replica-health.ts";
 import { ledgerOf, openLedger } from "./replica-ledger.ts";
-import { checkFirstState, founderOf, operateGenerations } from "./replica-generations.ts";
+import { founderOf, operateGenerations } from "./replica-generations.ts";
+import type { CheckedReplica } from "./replica-model.ts";
 import { withObligations } from "./replica-obligations.ts";
 import { operateReplica } from "./replica-operator.ts";
-import { callOptions, type RecentWrites, type Request, recordWrite, withRetries } from "./replica-retries.ts";
+import { callOptions, type Request, withRetries } from "./replica-retries.ts";
 import { replicaRaftOptions } from "./replica-snapshots.ts";
 import type { KvContext } from "./settings.ts";
 import { asKv } from "./workload.ts";
 
 type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: Request | Outcome };
 type Command = Request & { readonly throws?: true };
-type State = { values?: { [key: string]: string | null }; overhead?: number; recent?: RecentWrites; founder?: string };
+type State = { values?: { [key: string]: string | null }; overhead?: number; founder?: string };
 
 const PORT = 7001;
 const codec = jsonCodec<Message>();
@@ -65,11 +66,7 @@ export function replicaNode(context: KvContext, port: number): Program {
   const seen = new Set<string>();
   return async (host) => {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
-    const apply = (state: State, command: Command): Outcome => {
-      // A command that a callback has submitted has no client.
-      if (command.client !== undefined) recordWrite(host, (state.recent ??= {}), command);
-      return deliver(write(state, command), command);
-    };
+    const apply = (state: State, command: Command): Outcome => deliver(write(state, command), command);
     const options = {
       port,
       raft: replicaRaftOptions(settings),
@@ -88,23 +85,13 @@ export function replicaNode(context: KvContext, port: number): Program {
       const isAwkward = (): boolean => random.chance(100_000);
       const op: Command = { ...(body as Request), ...(isAwkward() && { throws: true }) };
       const settled = (call: Promise<Outcome>): Promise<Outcome> =>
-        call.then(
-          (outcome) => {
-            if (op.throws) host.always(false, "replica-rejects", () => `${op.f} resolved, but its callback threw`);
-            return outcome;
-          },
-          (error): Outcome => {
-            // The error of a repeated command is a copy, which has lost its class.
-            if (op.throws && (op.hasId ? error.outcome : error instanceof ThrownOutcome)) return error.outcome;
-            if (!(error instanceof ReplicaError)) throw error;
-            const reason = error.message.includes("applied earlier") ? "expired" : error.code;
-            return { type: error.code === "indeterminate" ? "info" : "fail", error: reason };
-          },
-        );
-      const query = ({ values, founder }: State): Outcome => {
-        checkFirstState(host, context, founder);
-        return deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
-      };
+        call.catch((error): Outcome => {
+          // The error of a repeated command is a copy, which has lost its class.
+          if (op.throws && (op.hasId ? error.outcome : error instanceof ThrownOutcome)) return error.outcome;
+          if (!(error instanceof ReplicaError)) throw error;
+          return { type: error.code === "indeterminate" ? "info" : "fail", error: error.code };
+        });
+      const query = ({ values }: State): Outcome => deliver({ type: "ok", value: values?.[op.key!] ?? null }, op);
       const { replica } = node;
       // Sometimes read through `readLocal`. Directly after a linearizable read, the local state is at least as recent
       // as that read.
@@ -112,7 +99,7 @@ export function replicaNode(context: KvContext, port: number): Program {
       const limits = callOptions(host, op, random, ledgerOf(context).isUnderFaults());
       const read = (): Promise<Outcome> =>
         isLocal ? replica.read(() => null).then(() => replica.readLocal(query)) : replica.read(query, limits);
-      const call = (): Promise<Outcome> => node.track(op.f === "get" ? read() : replica.submit(op, limits));
+      const call = (): Promise<Outcome> => (op.f === "get" ? read() : replica.submit(op, limits));
       const outcome = await settled(isAwkward() ? insideQuery(replica, call) : call());
       socket.send(from, { type: "reply", id, body: outcome });
     };
@@ -121,7 +108,10 @@ export function replicaNode(context: KvContext, port: number): Program {
 }
 
 /** Makes `call` from inside the query callback of a read, to test re-entrancy. Returns the result of `call`. */
-async function insideQuery(replica: Replica<State, Command, Outcome>, call: () => Promise<Outcome>): Promise<Outcome> {
+async function insideQuery(
+  replica: CheckedReplica<State, Command, Outcome>,
+  call: () => Promise<Outcome>,
+): Promise<Outcome> {
   let nested: Promise<Outcome> | undefined;
   // Attach a handler at once, because the nested call may reject before the read resolves.
   await replica.read(() => void (nested = call()).catch(() => {}));

@@ -48,6 +48,7 @@ export function kvSentences(): Sentences {
   return {
     ...raft,
     ...own,
+    "replica.call": (sentence: Sentence) => sentence,
     "kv.session-expired": () => ({ text: "expires idle sessions", about: ["sessions"] }),
     "kv.write-retried": () => "sends its write again",
     "kv.retry-joined": () => "lets a retry wait for the entry of its first attempt",

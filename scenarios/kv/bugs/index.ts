@@ -452,7 +452,7 @@ export const BUGS: readonly Bug[] = [
       "An entry counts as applied only after `apply` has returned. A `read` or `submit` inside `apply` makes the node process its outputs at once, which applies that entry a second time.",
     invariant: "each command is applied exactly once",
     scenario: "kv",
-    checks: ["replica-applies-once", "raft", "no-uncaught-error"],
+    checks: ["replica-applies-once", "replica-one-history", "raft", "no-uncaught-error"],
     difficulty: "easy",
   },
   {
@@ -474,7 +474,7 @@ export const BUGS: readonly Bug[] = [
       "A member ignores the group's first state. If its own `initial` returns something else, it applies the same commands to another state.",
     invariant: "all members start from the same state",
     scenario: "kv",
-    checks: ["replica-first-state", "replica-one-group", "replica-keeps-state", "replica-versions"],
+    checks: ["replica-one-history", "replica-watches", "replica-one-group", "replica-keeps-state", "replica-versions"],
     difficulty: "easy",
   },
   {

@@ -1,0 +1,70 @@
+/**
+ * The model of a group on `startReplica`: one sequence of commands, which all members apply, and the calls that have
+ * asked for them. replica-model.ts compares each replica with it. The model learns the order from the first member that
+ * applies a command, so it allows any order, batching and timing.
+ */
+import type { Host, PlainData } from "../../sim/host.ts";
+import type { ReplicaErrorCode } from "../../systems/raft/index.ts";
+
+/** A place in the group's history: the number of applied commands, the state's version, and its first state. */
+export type Position = { readonly count: number; readonly schema: number; readonly founder: string };
+
+export type Call = {
+  /** The call's name in steps and violations, such as "call 7". */
+  readonly name: string;
+  /** The same text for all calls that submit one command: its client id and sequence number, or else `name`. */
+  readonly identity: string;
+  /** The code with which the call has failed, or null if it has not. */
+  code: ReplicaErrorCode | null;
+  /** The results and errors of the call's command or query on all members, as texts. */
+  readonly outcomes: Set<string>;
+};
+
+/** A command in the group's history. Its log index is known once a listener has received it. */
+type Applied = { readonly call: Call; readonly before: Position; index?: number };
+
+export class History {
+  readonly commands: Applied[] = [];
+  readonly calls: Map<string, Call> = new Map();
+  /** The applied commands by the `identity` of their calls. */
+  readonly applied: Map<string, Applied> = new Map();
+  /** The number of commands that some settled call has seen. Every later read must see them too. */
+  acknowledged = 0;
+
+  begin(identity?: string): Call {
+    const name = `call ${this.calls.size + 1}`;
+    return this.calls.set(name, { name, identity: identity ?? name, code: null, outcomes: new Set() }).get(name)!;
+  }
+
+  /** Checks that a member may apply the command of this call at this position. */
+  apply(host: Host, call: Call, before: Position): void {
+    const applied = (this.commands[before.count] ??= { call, before });
+    const first = this.applied.get(call.identity) ?? applied;
+    this.applied.set(call.identity, first);
+    expectEqual(host, "replica-applies-once", call.name, { position: before.count }, { position: first.before.count });
+    const expected = { call: applied.call.name, ...applied.before };
+    expectEqual(host, "replica-one-history", call.name, { call: call.name, ...before }, expected);
+    this.checkEffect(host, call);
+  }
+
+  /** Checks that a call whose error promises no effect has had none. Call it when the call fails or takes effect. */
+  checkEffect(host: Host, call: Call): void {
+    const actual = { code: call.code, isApplied: this.applied.get(call.identity)?.call === call };
+    if (deniesEffect(call)) expectEqual(host, "replica-no-effect", call.name, actual, { ...actual, isApplied: false });
+  }
+}
+
+export function deniesEffect({ code }: Call): boolean {
+  return code !== null && code !== "indeterminate";
+}
+
+export function positionOf(state: unknown): Position {
+  const { count = 0, schema = 0, founder = "" } = state as Partial<Position>;
+  return { count, schema, founder };
+}
+
+/** Asserts that two values have the same JSON. A violation shows the fields that differ. */
+export function expectEqual(host: Host, property: string, about: string, actual: unknown, expected: unknown): void {
+  const isEqual = JSON.stringify(actual) === JSON.stringify(expected);
+  host.always(isEqual, property, () => ({ about, actual, expected }) as PlainData);
+}
