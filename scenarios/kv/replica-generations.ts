@@ -10,6 +10,7 @@ import { Random } from "../../sim/random.ts";
 import { orExit } from "../../systems/kit/files.ts";
 import { backUpFolder, type Replica, startReplica } from "../../systems/raft/index.ts";
 import { raftOptions } from "../raft/options.ts";
+import { checkProblem } from "./replica-health.ts";
 import { ignoreReplicaError, ledgerOf } from "./replica-ledger.ts";
 import type { KvContext } from "./settings.ts";
 
@@ -135,6 +136,7 @@ class CounterOperator {
     generation.started.add(name);
     const isCurrent = (): boolean => ledgerOf(this.#context).isUnderFaults() && this.#generationToRun() === generation;
     for (; isCurrent() && this.#random.chance(970_000); await this.#pause()) {
+      checkProblem(host, replica.status());
       if (replica.status().group !== null) generation.founded.add(name);
       await this.#use(generation, replica).catch(ignoreReplicaError);
     }

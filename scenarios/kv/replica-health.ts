@@ -7,7 +7,7 @@ import { listenTo } from "../../run/monitors.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { membersOf } from "../../systems/raft/configuration.ts";
-import type { MemberHealth, Replica } from "../../systems/raft/index.ts";
+import type { MemberHealth, Replica, ReplicaStatus } from "../../systems/raft/index.ts";
 import type { Entry, Message } from "../../systems/raft/message.ts";
 import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
 import { HEADER_BYTES, snapshotName } from "../../systems/raft/snapshot-file.ts";
@@ -47,8 +47,7 @@ export function checkHealth(
   replica: Pick<Replica<never, never, unknown>, "status" | "health" | "leader" | "members">,
 ): void {
   const { role, problem, applied, term, leader } = replica.status();
-  const details = (): string => `the role is ${role}, and the problem is ${problem}`;
-  host.always(SERVING_ROLES.includes(role) === (problem === null), "replica-health", details);
+  checkProblem(host, replica.status());
   const { members, ...figures } = replica.health();
   if (problem !== null) return void expectEqual(host, "replica-health", "health().members", members, []);
   const check = checks.get(ledger)!;
@@ -58,6 +57,12 @@ export function checkHealth(
   expectEqual(host, "replica-health", "members()", replica.members(), listed);
   const view = { term, isLeader: role === "leader", leaders: [leader, replica.leader()] };
   expectEqual(host, "replica-health", "status()", view, check.expectedStatus(host.name, leader));
+}
+
+/** Asserts that a member gives a reason exactly if its role is one that serves no calls. */
+export function checkProblem(host: Host, { role, problem }: ReplicaStatus): void {
+  const expected = SERVING_ROLES.includes(role) ? null : problem || "the reason and the remedy";
+  expectEqual(host, "replica-health", "status()", { role, problem }, { role, problem: expected });
 }
 
 class HealthCheck {
