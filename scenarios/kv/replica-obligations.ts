@@ -81,6 +81,10 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
   readonly violations: Violation[] = [];
   readonly listens: Listeners<RaftRecords & RosterRecords> = {
     "raft.state": (record, { isQuarantined }) => void (isQuarantined || this.#observeState(record)),
+    "raft.turn": ({ node, input }, { host, incarnation }) =>
+      void (
+        input.kind === "read" && this.#observeRead(host, `${input.context} of node ${node} in boot ${incarnation}`)
+      ),
     "raft.roster": (_, { host }) => this.#observeRoster(host),
   };
   readonly #ledger: Ledger;
@@ -88,6 +92,7 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
   readonly #disks: Map<number, { readonly host: string; readonly term: number }> = new Map();
   /** The terms in which each replica has led since its listeners subscribed. */
   readonly #ledTerms: Map<Running, Set<number>> = new Map();
+  readonly #reads: Set<string> = new Set();
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger;
@@ -107,6 +112,13 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
       this.violations.push({ property: "replica.one-disk-per-id", host, message });
     }
     if (disk?.term !== durableTerm) this.#disks.set(node, { host, term: durableTerm });
+  }
+
+  /** Checks that a restarted replica reuses no id of a read, because a late confirmation would then fit the new read. */
+  #observeRead(host: string, id: string): void {
+    const message = `${host} begins a second read with the id ${id}.`;
+    if (this.#reads.has(id)) this.violations.push({ property: "replica.unique-reads", host, message });
+    this.#reads.add(id);
   }
 
   #observeRoster(host: string): void {

@@ -39,7 +39,7 @@ const IDS_MAX = 10;
 const CALLS_PER_MILLION = { restart: 700_000, turn: 100_000 };
 /** Probability that a replica is restarted as soon as the first calls after its start have settled. */
 const EARLY_RESTART_PER_MILLION = 200_000;
-const LIMIT_PER_MILLION = 300_000;
+const LIMIT_PER_MILLION = 500_000;
 
 export async function operateReplica<State, Command, Result>(
   host: Host,
@@ -164,7 +164,9 @@ class Operator<State, Command, Result> {
     if (random.chance(STOP_PER_MILLION)) return this.#restart(false);
     const request = ledger.canChange ? this.#choose() : null;
     if (request === null) return;
-    const limits = random.chance(LIMIT_PER_MILLION) ? drawLimits(this.#host, random) : {};
+    // A change is usually proposed after one heartbeat interval, so many limits end just before or after that moment.
+    const fromUs = random.pick([0, 1, 1, 1, 2]) * this.#options.raft.heartbeatUs;
+    const limits = random.chance(LIMIT_PER_MILLION) ? drawLimits(this.#host, random, fromUs) : {};
     await this.replica.change(request, limits).catch(ignoreReplicaError);
   }
 

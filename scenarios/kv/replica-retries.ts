@@ -12,11 +12,11 @@ export type Request = PlannedOperation & { readonly client: string; readonly num
 
 const ATTEMPTS_MAX = 3;
 const REPEAT_PER_MILLION = 150_000;
-const LIMIT_PER_MILLION = 40_000;
-/** The timeouts of single calls, and the delays of aborts. The longest exceeds the timeout of the replica. */
-const LIMITS_US = [1, 1_000, 10_000, 30_000, 100_000, 1_500_000];
-/** Maximum delay of an abort, whose timer must have fired before the check for leaks. */
-const ABORT_US_MAX = 100_000;
+const LIMIT_PER_MILLION = 80_000;
+/** The range of short timeouts and of the delays of aborts. It spans the round trips of all runs. */
+const SHORT_US = { min: 100, max: 60_000 };
+/** A timeout that exceeds the replica's own. */
+const LONG_TIMEOUT_US = 2_000_000;
 
 /**
  * Sends a request, and repeats it if it has a client id.
@@ -45,14 +45,14 @@ export function callOptions(host: Host, request: Request, random: Random, mayEnd
   return mayEndEarly && host.random.chance(LIMIT_PER_MILLION) ? { ...id, ...drawLimits(host, random) } : id;
 }
 
-/** Draws a timeout, or a signal that is aborted already or later. */
-export function drawLimits(host: Host, random: Random): CallOptions {
-  const delayUs = random.pick(LIMITS_US);
+/** Draws a timeout, or a signal that is aborted already or later. Short limits end soon after `fromUs`. */
+export function drawLimits(host: Host, random: Random, fromUs = 0): CallOptions {
+  const delayUs = random.chance(100_000) ? 1 : fromUs + random.logarithmic(SHORT_US.min, SHORT_US.max);
   host.mark("kv.call-limited");
-  if (random.chance(400_000)) return { timeoutUs: delayUs };
+  if (random.chance(550_000)) return { timeoutUs: random.pick([delayUs, LONG_TIMEOUT_US]) };
   const controller = new AbortController();
   const reason = random.pick([null, "cancelled"]);
-  if (random.chance(200_000)) controller.abort(reason);
-  else host.timers.after(Math.min(delayUs, ABORT_US_MAX), () => controller.abort(reason));
+  if (random.chance(150_000)) controller.abort(reason);
+  else host.timers.after(delayUs, () => controller.abort(reason));
   return { signal: controller.signal };
 }
