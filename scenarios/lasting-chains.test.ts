@@ -42,6 +42,8 @@ test.each([
     hasInputChecks: true,
     storm: "none",
     transferEveryUs: 0,
+    isReplica: false,
+    hasSoleCandidates: false,
     healing: "all",
   };
   for (const input of inputsOf(kv, settings, (fault) => isDeafening(fault) && fault.when?.name === state, 90)) {

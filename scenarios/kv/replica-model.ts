@@ -220,7 +220,8 @@ export class CheckedReplica<State, Command, Result> {
   #invoke<T>(invocation: Invocation, start: () => Promise<T>, check: (outcome: Outcome) => void): Promise<T> {
     const { call, method, argument, signal, ...options } = invocation;
     const text = (): string => `${method}(${argument === undefined ? "" : showCompactly(argument)})`;
-    this.#step(call, () => `calls ${text()} with ${showCompactly({ ...options, isAborted: signal?.aborted })}`);
+    const given = (): string => showCompactly({ ...options, isAborted: signal?.aborted });
+    this.#step(call, () => `calls ${text()}${given() === "{}" ? "" : ` with ${given()}`}`);
     const checkCode = method === "stop" ? null : this.#codeCheck(invocation);
     const cancel = this.#watchTime(invocation);
     const end = (outcome: Outcome): void => {
@@ -243,7 +244,7 @@ export class CheckedReplica<State, Command, Result> {
   #end(call: Call, text: () => string, outcome: Outcome): void {
     this.#open.delete(call.name);
     if ("error" in outcome && outcome.error instanceof raft.ReplicaError) call.code = outcome.error.code;
-    this.#step(call, () => `gets ${call.code ?? "the outcome"} ${showCompactly(outcome)} from ${text()}`);
+    this.#step(call, () => `gets ${showCompactly({ ...outcome, code: call.code ?? undefined })} from ${text()}`);
   }
 
   /** Returns the check of the error code of a call that begins now. */
