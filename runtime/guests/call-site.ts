@@ -33,6 +33,7 @@ const HOPS_MAX = 4;
 const PARENTS_MAX = 32;
 /**
  * Maximum source lines shown for a call site. The innermost line is often only a wrapper, so its caller is shown too.
+ * If both are in one file, such as a transport, the first caller in another file is added.
  */
 const PLACES_MAX = 2;
 const CALLS_MAX = 3;
@@ -149,15 +150,22 @@ export function followCallSites(process: Internal, globals: Internal, isFollowin
   };
   eventHooks().callSite = () => {
     const places = new Set<string>();
+    let outer: string | undefined;
     const follow = (from: Origin | null): void => {
-      for (let origin = from; origin !== null && places.size < PLACES_MAX; origin = origin.earlier)
-        for (const [, awaiting, file, line] of (origin.stack ?? "").matchAll(FRAME))
-          if (!FOREIGN.test(file!) && (awaiting === undefined || places.size === 0)) places.add(`${file}:${line}`);
+      for (let origin = from; origin !== null && places.size < PLACES_MAX; origin = origin.earlier) {
+        const frames = [...(origin.stack ?? "").matchAll(FRAME)].filter(([, , file]) => !FOREIGN.test(file!));
+        for (const [, awaiting, file, line] of frames)
+          if (awaiting === undefined || places.size === 0) places.add(`${file}:${line}`);
+        const [, , file, line] = frames.find(([, , each]) => each !== frames[0]![2]) ?? [];
+        if (file !== undefined) outer ??= `${file}:${line}`;
+      }
     };
     const origin = here();
     follow(origin);
     if (places.size === 0) follow(origin.promised);
-    return places.size === 0 ? undefined : [...places].slice(0, PLACES_MAX).join(" < ");
+    const shown = [...places].slice(0, PLACES_MAX);
+    if (outer !== undefined && new Set(shown.map((place) => place.split(":")[0])).size === 1) shown.push(outer);
+    return shown.length === 0 ? undefined : [...new Set(shown)].join(" < ");
   };
 }
 

@@ -1,5 +1,6 @@
 /** Decodes HTTP/1.1 messages into short texts, such as "POST /orders {…}" and "201 {…}". */
 import { signedService } from "../aws/names.ts";
+import { AWS_READ, type Described, describeAws } from "../aws/sentences.ts";
 import type { Advice } from "../kit/advice.ts";
 import { ALL, EMPTY, type Statement } from "../kit/statement.ts";
 import { bodyOf, headOf } from "./message.ts";
@@ -18,8 +19,8 @@ export function isHttp(bytes: Buffer): boolean {
 }
 
 export function http(): Protocol {
-  /** The methods of the requests that have no response yet. */
-  const methods: string[] = [];
+  /** The requests that have no response yet. A request to S3 or SQS gets its `description` only if it is traced. */
+  const open: { readonly method: string; description?: Described | undefined }[] = [];
   let isUpgraded = false;
   const parser =
     (isRequest: boolean): Parser<Request> =>
@@ -32,12 +33,12 @@ export function http(): Protocol {
       const header = (name: RegExp): string | undefined => headers.find(([given]) => name.test(given))?.[1];
       if (!isRequest && !first.startsWith("HTTP/1.")) throw new RangeError("no status line");
       if (!isRequest && target === "100") return { length: end };
-      const isEmpty = !isRequest && (methods[0] === "HEAD" || ["101", "204", "304"].includes(target));
+      const isEmpty = !isRequest && (open[0]?.method === "HEAD" || ["101", "204", "304"].includes(target));
       const isChunked = /chunked/i.test(header(/^transfer-encoding$/) ?? "");
       const body = bodyOf(bytes, end, isEmpty ? 0 : isChunked ? null : Number(header(/^content-length$/) ?? 0));
       if (body === undefined) return undefined;
-      if (isRequest) methods.push(method);
-      else methods.shift();
+      if (isRequest) open.push({ method });
+      const request = isRequest ? open.at(-1) : open.shift();
       isUpgraded = !isRequest && target === "101";
       // Show only the idempotency key. The other headers are similar in all requests, and may contain credentials.
       const key = isRequest ? header(/^(?:x-)?idempotency-key$/) : undefined;
@@ -49,10 +50,17 @@ export function http(): Protocol {
       const start = isRequest
         ? `${method} ${service}${target}${action}${key === undefined ? "" : ` (key ${key})`}`
         : target;
+      const text = `${start} ${readable(body.bytes)}`;
+      const traced = (): string => {
+        if (!isRequest) return request?.description ? `${target} ${request.description.reply(body.bytes)}` : text;
+        request!.description = describeAws({ method, target, headers: Object.fromEntries(headers), body: body.bytes });
+        return request!.description?.text ?? text;
+      };
       return {
         length: body.end,
         value: {
-          text: `${start} ${readable(body.bytes)}`,
+          text,
+          traced,
           statement: () => httpStatement(method, service),
           ...(!isRequest && CONTENDED.includes(target) && { isContended: true }),
         },
@@ -71,5 +79,5 @@ export const DECODER: Decoder = {
     if (!isHttp(sent)) return null;
     return signedService(sent.toString("latin1", 0, 4096)) === "s3" ? { ...http(), advice: S3_ADVICE } : http();
   },
-  shown: { statement: (text) => httpStatement(text.split(" ", 1)[0]!) },
+  shown: { statement: (text) => httpStatement(AWS_READ.test(text) ? "GET" : text.split(" ", 1)[0]!) },
 };

@@ -104,6 +104,8 @@ export type Shown = {
   readonly unchanged?: RegExp;
   /** Matches the requests that get no response. */
   readonly oneWay?: RegExp;
+  /** Describes what a restart of the server loses of the objects that `requests` declared. Empty if it loses none. */
+  readonly lostAtRestart?: (requests: readonly string[]) => string;
   /** Extracts the transaction from a request's text, in a protocol whose transactions are not tied to a connection. */
   readonly session?: (request: string) => { readonly id: string; readonly step: string } | undefined;
 };

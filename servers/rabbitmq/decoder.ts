@@ -8,7 +8,12 @@ import { FRAME, frameAt, PROTOCOL_HEADER } from "./frames.ts";
 import { decodeHeader, decodeMethod, type Method } from "./methods.ts";
 
 /** An AMQP method, with its channel and the beginning of its message body. */
-type Command = { readonly channel: ChannelState; readonly method: Method; readonly body: string };
+type Command = {
+  readonly channel: ChannelState;
+  readonly method: Method;
+  readonly body: string;
+  readonly isPersistent: boolean;
+};
 
 type ChannelState = {
   readonly id: number;
@@ -22,6 +27,8 @@ type ChannelState = {
 };
 
 const BODY_BYTES_MAX = 1_000;
+/** The delivery mode of a message that a durable queue keeps over a restart. */
+const PERSISTENT = 2;
 const WITH_CONTENT = /^basic\.(?:publish|deliver|return|get-ok)$/;
 const ONE_WAY = /^(?:publish|ack|nack|reject|recover-async|\S+(?:tune|close|cancel)-ok)\b| \((?:no-wait|ignored)\)$/;
 const DRIVER_COMMANDS = /^(?:AMQP|connection\.|channel\.|confirm\.|qos|\w+\.declare)/;
@@ -72,7 +79,10 @@ function amqp(): Protocol {
  * different channels may interleave.
  */
 function parserOf<T>(channelOf: (id: number) => ChannelState, describe: (command: Command) => T): Parser<T> {
-  const partial = new Map<number, { readonly method: Method; body: string; missing: number }>();
+  const partial = new Map<
+    number,
+    { readonly method: Method; body: string; missing: number; mode?: number | undefined }
+  >();
   return (bytes) => {
     const frame = frameAt(bytes);
     if (frame === undefined || frame.type === FRAME.heartbeat) return frame;
@@ -80,7 +90,10 @@ function parserOf<T>(channelOf: (id: number) => ChannelState, describe: (command
     if (type === FRAME.method) partial.set(channel, { method: decodeMethod(payload), body: "", missing: 0 });
     const part = partial.get(channel);
     if (part === undefined) throw new RangeError("content follows no method");
-    if (type === FRAME.header) part.missing = decodeHeader(payload).size;
+    if (type === FRAME.header) {
+      const { size, properties } = decodeHeader(payload);
+      Object.assign(part, { missing: size, mode: properties.deliveryMode });
+    }
     if (type === FRAME.body) {
       part.body += payload.slice(0, BODY_BYTES_MAX - part.body.length);
       part.missing -= payload.length;
@@ -89,22 +102,32 @@ function parserOf<T>(channelOf: (id: number) => ChannelState, describe: (command
       return { length, value: "part" };
     partial.delete(channel);
     const body = messageText(Buffer.from(part.body, "latin1"));
-    return { length, value: describe({ channel: channelOf(channel), method: part.method, body }) };
+    return {
+      length,
+      value: describe({
+        channel: channelOf(channel),
+        method: part.method,
+        body,
+        isPersistent: part.mode === PERSISTENT,
+      }),
+    };
   };
 }
 
-function requestText({ channel, method, body }: Command): string {
+function requestText({ channel, method, body, isPersistent }: Command): string {
   const { name, deliveryTag, multiple, requeue } = method;
   const verb = name.replace(/^basic\.(?!cancel-ok)/, "");
   if (name === "confirm.select") channel.published ??= 0;
   if (name === "basic.publish")
-    return `publish ${channel.published === null ? "" : `${++channel.published} `}to ${routeOf(method)}: ${body}`;
+    return `publish ${channel.published === null ? "" : `${++channel.published} `}to ${routeOf(method)}${isPersistent ? "" : " (not persistent)"}: ${body}`;
   if (name === "basic.qos") return `qos ${method.prefetchCount}`;
   if (name === "basic.cancel")
     return `cancel the consumer of ${channel.consumers.get(method.consumerTag) ?? "no queue"}`;
   if (deliveryTag === undefined) {
     const to = [method.queue ?? method.destination, method.exchange].flatMap((each) => each || []).join(" to ");
-    return decoded([verb, to, method.routingKey && `with key ${method.routingKey}`].filter(Boolean).join(" "));
+    return decoded(
+      [verb, to, method.routingKey && `with key ${method.routingKey}`, flagsText(method)].filter(Boolean).join(" "),
+    );
   }
   const delivery = channel.deliveries.get(deliveryTag) ?? "(no such delivery is open on this channel)";
   for (const tag of multiple ? channel.deliveries.keys() : [deliveryTag])
@@ -112,6 +135,21 @@ function requestText({ channel, method, body }: Command): string {
   const tags =
     multiple && deliveryTag === 0 ? "all tags" : `${multiple ? "tags up to" : "tag"} ${deliveryTag} ${delivery}`;
   return `${verb} ${requeue ? "and requeue " : ""}${tags}`;
+}
+
+/** Returns the type and the flags of a declaration, such as "(direct, not durable)". Empty for other methods. */
+function flagsText({ name, type, passive, durable, exclusive, autoDelete }: Method): string {
+  if (!name.endsWith(".declare")) return "";
+  const flags = [type, durable ? "durable" : "not durable", exclusive && "exclusive", autoDelete && "auto-delete"];
+  return `(${passive ? "passive" : flags.filter(Boolean).join(", ")})`;
+}
+
+function lostAtRestart(requests: readonly string[]): string {
+  const declared = requests.map((text) => /^(exchange|queue)\.declare (\S+) \((?!passive)(.*)\)$/.exec(text) ?? []);
+  const latest = new Map(declared.map(([, kind, name, flags]) => [`the ${kind} ${name}`, flags]));
+  const lost = [...latest].flatMap(([object, flags]) => (flags?.includes("not durable") ? object : []));
+  if (lost.length === 0) return "";
+  return `${lost.join(", ")} and ${lost.length === 1 ? "its bindings, because it is" : "their bindings, because they are"} not durable`;
 }
 
 function responseText({ channel, method, body }: Command, request: Method | undefined): string {
@@ -146,5 +184,5 @@ function statementOf(request: string): Statement {
 
 export const DECODER: Decoder = {
   open: (sent) => (isAmqp(sent) ? amqp() : null),
-  shown: { statement: statementOf, values: /: .*/, oneWay: ONE_WAY },
+  shown: { statement: statementOf, values: /: .*/, oneWay: ONE_WAY, lostAtRestart },
 };

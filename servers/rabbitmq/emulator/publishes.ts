@@ -106,6 +106,11 @@ export class Publishes {
     const properties = this.#accepted(given);
     const message: Message = { exchange, routingKey, properties, body };
     const queues = vhost.queuesFor(message);
+    if (queues.length === 0)
+      vhost.broker.log(
+        `routes a message for ${exchange || "the default exchange"} with key "${routingKey}" to no queue`,
+        body,
+      );
     if (mandatory && queues.length === 0)
       this.#channel.send("basic.return", { code: 312, text: "NO_ROUTE", exchange, routingKey }, message);
     const isRejected = queues.map((queue) => queue.publish(message, this)).includes(false);
