@@ -72,6 +72,11 @@ export type Operation = {
   readonly callUs: number;
   /** The time of the completion, in microseconds; -1 if the operation is pending or the format has no times. */
   readonly returnUs: number;
+  /**
+   * The time at which the operation ended in `fail`. Only the proof of a violation has such an operation, which has no
+   * result and is therefore also marked as pending.
+   */
+  readonly failedUs?: number;
 };
 
 /** Thrown for a malformed history. It has the line, what was expected and what was found. */

@@ -5,9 +5,10 @@ import { hashJson } from "../campaign/failures/repro.ts";
 import { writeWhole } from "../campaign/store/store.ts";
 import { FAILURE_FILES, storyFileOf } from "../campaign/store/store-files.ts";
 import type { Recording } from "../explain/reruns/recording.ts";
-import { type Focus, focusOf } from "../explain/story/focus/focus.ts";
-import { failedIn, wrongRecord } from "../explain/story/focus/violation.ts";
+import { followWord } from "../explain/story/focus/follow-word.ts";
+import { failedIn } from "../explain/story/focus/violation.ts";
 import { COLUMNS, wholeStory } from "../explain/story/whole.ts";
+import { escapeControls } from "../runtime/text/printable.ts";
 import { shellPath, shellWord } from "../runtime/text/shell.ts";
 import { clientsOf, withClientNames } from "./report/client-names.ts";
 import { shortPath } from "./terminal.ts";
@@ -28,27 +29,17 @@ export function writeStory(recording: Recording, repro: string | undefined, show
     path.resolve(file).split(path.sep).includes(".seedbed");
   const file = storyFileOf(repro && isOwn(repro) ? repro : path.join(FOLDER, hashJson(result.input).slice(0, 8)));
   const heading = withClientNames(`${name} fails: ${evidence.lines.join("\n  ")}`, clientsOf(trace));
-  const value =
-    evidence.named?.values[0] ?? narrowestIn(focusOf(evidence, trace, wrongRecord(recording.outcome, null)));
-  const follow = `Follow a value, key or operation: ${show} --follow ${shellWord(value)}`;
+  const story = wholeStory(recording);
+  const word = followWord(recording, story);
+  const follow = word === undefined ? [] : [`Follow a value, key or operation: ${show} --follow ${shellWord(word)}`];
   try {
     fs.mkdirSync(path.dirname(file), { recursive: true });
-    writeWhole(
-      file,
-      `${[heading, `Digest ${result.digest}. Columns: ${COLUMNS}.`, ...wholeStory(recording)].join("\n")}\n`,
-    );
+    const lines = [heading, `Digest ${result.digest}. Columns: ${COLUMNS}.`, ...story];
+    writeWhole(file, escapeControls(`${lines.join("\n")}\n`));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    return [`The story of the whole run cannot be written to ${file}: ${code}.`, follow];
+    return [`The story of the whole run cannot be written to ${file}: ${code}.`, ...follow];
   }
-  return [`Every step with its contents, for grep: ${shellPath(shortPath(file))}`, follow];
-}
-
-/**
- * Chooses the word to suggest for `show --follow`. It prefers a value to a key, because most steps of a small run
- * mention the key.
- */
-function narrowestIn({ values, keys }: Focus): string {
-  return values.find((each) => !keys.includes(each)) ?? values[0] ?? "VALUE";
+  return [`Every step with its contents, for grep: ${shellPath(shortPath(file))}`, ...follow];
 }

@@ -6,15 +6,15 @@ const evidenceOf = (...h: string[]) =>
   checkHistory({ events: caseEvents({ name: "", w: "list-append", h, pair: true }) }, { model: "list-append" })
     .evidence;
 
-test("an acknowledged append that the final read lacks is called lost, and keeps its kind and signature", () => {
+test("an acknowledged append that the final read lacks is called missing, and keeps its kind and signature", () => {
   const { lines, kinds, signatureLine } = evidenceOf("ax1", "ax2ay3", "rx1ry3");
   expect(signatureLine).toMatch(/^Ruled out: /);
   expect(lines[0]).toBe(
-    `lost append: transaction 3 appended 2 to key "x" and was acknowledged, but the final read (transaction 5) lacks it. ${signatureLine}`,
+    `missing append: transaction 3 appended 2 to key "x" and was acknowledged, but the final read (transaction 5) lacks it. ${signatureLine}`,
   );
   expect(kinds).toEqual(["G-single-item"]);
 });
 
-test("an append that a later read has is not called lost", () => {
+test("an append that a later read has is not called missing", () => {
   expect(evidenceOf("ax1", "ax2ay3", "rx1ry3", "rx12").lines[0]).toMatch(/^G[\w-]+: .* Ruled out: /);
 });

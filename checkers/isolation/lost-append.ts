@@ -1,6 +1,6 @@
 /**
- * Detects a lost append behind an anomaly of a list-append history, to give a simpler explanation. It changes no
- * verdict, because many models allow a stale final read.
+ * Detects a missing append behind an anomaly of a list-append history, to give a simpler explanation. The append may be
+ * lost or only late. This changes no verdict, because many models allow a stale final read.
  */
 import { show } from "../history.ts";
 import { type Named, namedLoss } from "../verdict.ts";
@@ -25,7 +25,7 @@ import { OK } from "./types.ts";
 export function lostAppendIn(
   records: TransactionRecords,
   proof: readonly number[],
-): { readonly sentence: string; readonly named: Named } | null {
+): { readonly sentence: string; readonly named: Named; readonly rows: readonly number[] } | null {
   const { opKind, opKey, opRow, status, invokedAt, completedAt } = records;
   const keys = new Set(proof.flatMap((row) => [...opKey.subarray(records.opsStart[row], records.opsEnd[row])]));
   const byKey = new Map([...keys].map((key): [number, number[]] => [key, []]));
@@ -46,10 +46,12 @@ export function lostAppendIn(
       const element = scalarOf(records, op);
       if (kept.has(element) || !(isInProof(op) || seen.has(element))) continue;
       const append = `${title(records, opRow[op]!)} appended ${show(element)} to ${describeKey(records, op)}`;
-      const calls = [opRow[op]!, final].map((row) => operationOf(records, row).call);
+      const rows = [opRow[op]!, final];
+      const calls = rows.map((row) => operationOf(records, row).call);
       return {
-        sentence: `lost append: ${append} and was acknowledged, but the final read (${title(records, final)}) lacks it.`,
+        sentence: `missing append: ${append} and was acknowledged, but the final read (${title(records, final)}) lacks it.`,
         named: namedLoss(element, keyName(records, op), calls),
+        rows,
       };
     }
   }

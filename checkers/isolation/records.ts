@@ -157,6 +157,7 @@ export function operationOf(records: TransactionRecords, row: number): Operation
     return: isOk ? records.indexAt[done]! : Number.POSITIVE_INFINITY,
     callUs: records.timeUsAt[call]!,
     returnUs: isOk ? records.timeUsAt[done]! : -1,
+    ...(isAborted(records, row) && { failedUs: records.timeUsAt[done]! }),
   };
 }
 

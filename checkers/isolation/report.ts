@@ -1,7 +1,7 @@
 /** Converts an analysis of transactions to a verdict, with readable messages and the full results as JSON. */
 import { BudgetSpent } from "../budget.ts";
 import { HistoryError, type PlainJson } from "../history.ts";
-import { thin, type Verdict } from "../verdict.ts";
+import { type Named, namedLoss, thin, type Verdict } from "../verdict.ts";
 import type { Analysis } from "./analysis.ts";
 import { lostAppendIn } from "./lost-append.ts";
 import { type CycleWords, describeCycle, describeCycleBriefly } from "./sentences.ts";
@@ -23,11 +23,14 @@ export function toVerdict(checker: string, analysis: Analysis, words: CycleWords
   const property = `${types.slice(0, 4).join(", ")}${types.length > 4 ? ", ..." : ""}`;
   const lines = describeAnomalies(analysis, types, words);
   const rows = proofRows(analysis, types);
-  const proof = rows.map((row) => operationOf(analysis.records, row));
   const lost = lostAppendIn(analysis.records, rows);
+  const proof = [...new Set([...rows, ...(lost?.rows ?? [])])]
+    .sort((left, right) => left - right)
+    .map((row) => operationOf(analysis.records, row));
+  const named = lost?.named ?? namedIn(analysis, types);
   const heading = `${lost?.sentence ?? headingOf(analysis, types, words)} ${lines[0]}`;
   const rest = lines.slice(1).filter((line) => !heading.startsWith(line));
-  const described = { lines: [heading, ...rest], signatureLine: lines[0]!, ...(lost && { named: lost.named }) };
+  const described = { lines: [heading, ...rest], signatureLine: lines[0]!, ...(named && { named }) };
   return { kind: "invalid", checker, operations, evidence: { property, ...described, kinds: types, proof, details } };
 }
 
@@ -65,6 +68,15 @@ function headingOf(analysis: Analysis, types: readonly string[], words: CycleWor
     ? `${types[0]}: ${finding.sentence}`
     : cycle && describeCycleBriefly(analysis.records, cycle, words);
   return first ?? `${types[0]}: a cycle exists in a component of the graph.`;
+}
+
+/** Returns the element, the key and the transactions that the heading names, if its anomaly concerns one element. */
+function namedIn({ findings, records }: Analysis, types: readonly string[]): Named | undefined {
+  const finding = findings.get(types[0]!)?.cases[0];
+  if (finding === undefined) return undefined;
+  const { key, duplicates, value, element = Object(duplicates)[0]?.[0] ?? value } = finding.details;
+  const calls = finding.transactions.map((row) => operationOf(records, row).call);
+  return element === undefined || element === null ? undefined : { ...namedLoss(element, key, calls), isLost: false };
 }
 
 function describeAnomalies(analysis: Analysis, types: readonly string[], words: CycleWords): readonly string[] {

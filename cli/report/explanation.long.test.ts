@@ -169,7 +169,6 @@ test("a system that reports nothing is explained by its messages, with the step 
                            at systems/lessons/stale-read.ts:NN
        2093.774 ms  #21  c1 completes read "v70"
        2093.774 ms  #22  c2 completes read -> null  <- violation
-    The trace last shows v70 at n2 (#9), and never at n3, which answered.
     Timing matters at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
   `);
   const [file, line] = explanation.story!.findLast(({ step }) => step?.source)!.step!.source!.split(":");
@@ -194,7 +193,7 @@ test("no line is wider than 100 columns, whatever is in the run", async () => {
   const wrong = { entry: 0, evidence: { property: "p", lines: [`${long} ${"word ".repeat(200)}`], proof } };
   const story = [{ part: "step", text: `${long} ${long}`, step: { event: 1, timeUs: 1, mark: "violation" } }];
   const lines = explanationLines({ wrong, story } as unknown as Explanation, outcome);
-  expect(lines.join("\n")).toContain("Already at the marked step:");
+  expect(lines.join("\n")).toContain("In the history up to the marked step:");
   expect(lines.length).toBeLessThanOrEqual(15);
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(100);
   expect(lines.at(-1)).toContain("<- violation");

@@ -9,7 +9,7 @@ import { brief } from "../../explain/story/lines/brief.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { type ClientNames, clientsOf, withClientNames } from "./client-names.ts";
-import { noteLines, operationLines } from "./failure.ts";
+import { noResultText, noteLines, operationLines, timesText } from "./failure.ts";
 import { failedIn, shownProof } from "../../explain/story/focus/violation.ts";
 import { cut, ms } from "../../explain/story/lines/words.ts";
 import { FIRST_WRONG } from "../../explain/story/selection/required.ts";
@@ -40,7 +40,7 @@ export function explanationLines({ story = [], wrong }: Explanation, outcome: Ru
   const earlier =
     first === sentenceOf(evidence) || !isOther
       ? []
-      : [`Already at the marked step: ${withClientNames(first, clients)}`];
+      : [`In the history up to the marked step: ${withClientNames(first, clients)}`];
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
@@ -60,7 +60,7 @@ export function explanationLines({ story = [], wrong }: Explanation, outcome: Ru
 function operationParagraph(operation: Operation, clients: ClientNames, values: readonly string[]): readonly string[] {
   const line = `  ${withClientNames(operationLines([operation], 1)[0]!.trimStart(), clients)}`;
   if (line.length <= WIDTH_MAX) return [line];
-  const { process, f, key, input, output, isPending, callUs, returnUs } = operation;
+  const { process, f, key, input, output, isPending } = operation;
   const textOf = (value: unknown): string => brief(readable(value)!, WIDTH_MAX + WIDTH_MAX / 2, values);
   // Omit the input of a completed transaction, because its result repeats the same steps.
   const isRepeated = f === "txn" && !isPending;
@@ -68,9 +68,9 @@ function operationParagraph(operation: Operation, clients: ClientNames, values: 
     f,
     key,
     input !== null && !isRepeated && textOf(input),
-    isPending ? "(outcome unknown)" : `-> ${textOf(output)}`,
+    isPending ? noResultText(operation) : `-> ${textOf(output)}`,
   ];
-  const when = `${(callUs / 1000).toFixed(1)} - ${isPending ? "?" : (returnUs / 1000).toFixed(1)} ms`;
+  const when = timesText(operation);
   return paragraph("  ", withClientNames(`process ${process} ${what.filter(Boolean).join(" ")}, ${when}`, clients));
 }
 

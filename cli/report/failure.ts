@@ -158,16 +158,24 @@ export function operationLines(proof: readonly Operation[], linesMax: number): r
 }
 
 function describeOperation(operation: Operation): string {
-  const { process, f, key, input, output, isPending, callUs, returnUs } = operation;
+  const { process, f, key, input, output, isPending } = operation;
   const what = [f, key, input === null ? null : show(input)]
     .filter((word) => word !== null && word !== undefined)
     .join(" ");
   // Print "ok" for an operation with an input that returned nothing or that same input, as writes do. A read that
   // returned nothing shows null.
   const isDone = input !== null && (output === input || output === null);
-  const answer = isPending ? "(outcome unknown)" : isDone ? "ok" : `-> ${show(output)}`;
-  const when = `${(callUs / 1000).toFixed(1)} - ${isPending ? "?" : (returnUs / 1000).toFixed(1)} ms`;
-  return `process ${String(process).padEnd(3)} ${`${what} ${answer}`.padEnd(36)} ${when}`;
+  const answer = isPending ? noResultText(operation) : isDone ? "ok" : `-> ${show(output)}`;
+  return `process ${String(process).padEnd(3)} ${`${what} ${answer}`.padEnd(36)} ${timesText(operation)}`;
+}
+
+export function noResultText({ failedUs }: Operation): string {
+  return failedUs === undefined ? "(outcome unknown)" : "(failed)";
+}
+
+export function timesText({ isPending, callUs, returnUs, failedUs }: Operation): string {
+  const endUs = isPending ? failedUs : returnUs;
+  return `${(callUs / 1000).toFixed(1)} - ${endUs === undefined ? "?" : (endUs / 1000).toFixed(1)} ms`;
 }
 
 function cut(line: string): string {
@@ -213,7 +221,9 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
   const shown = mainFaults(before);
   const hidden = before.length - shown.length;
   const areEarlier = before[hidden] === shown[0];
-  const later = windows.filter(({ startUs, isKeptDown }) => startUs > violationUs && !isKeptDown).length;
+  const later = windows.filter(({ startUs, isKeptDown }) => startUs > violationUs && !isKeptDown);
+  // A proof may rest on a later read that it does not list. If no fault precedes the proof, name the later ones.
+  const kinds = before.length > 0 ? "" : ` (${listed(later.map(({ kind }) => kind))})`;
   const fates = describeFates(choices);
   const parts = [
     ...(hidden > 0 && areEarlier ? [`${hidden} earlier`] : []),
@@ -222,7 +232,7 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
         `${isKeptDown ? "kept down by healing=core" : kind}${placeText(targets)} ${spanText(startUs, endUs)}`,
     ),
     ...(areEarlier ? [] : [`${hidden} more`]),
-    ...(later > 0 ? [`${later} later`] : []),
+    ...(later.length > 0 ? [`${later.length} later${kinds}`] : []),
     ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
   ];
   const layers = new Set(plan?.faults.flatMap(({ layer, struck }) => (struck && layer) ?? []));

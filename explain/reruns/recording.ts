@@ -2,11 +2,13 @@
  * Executes a run with a trace, and also records what a trace omits: the nested fields of observations, repeated
  * observations, and marks. Recording only listens, so it changes no digest.
  */
+import { CALLS_RETURN, CALLS_SUCCEED, describeCall } from "../../run/calls/accounting.ts";
+import { type CallLog, callLogOf } from "../../run/calls/call-log.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
 import { libraryCalls } from "../../runtime/engine/event-hooks.ts";
-import { followLibraries, type LibraryCall, type Waiting } from "../../runtime/guest-bridge/library-calls.ts";
+import { followLibraries, type LibraryCall, OWN, type Waiting } from "../../runtime/guest-bridge/library-calls.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Tap } from "../../sim/world-options.ts";
@@ -48,9 +50,21 @@ export type Site = {
  */
 type JournalStep = Report & { readonly fields: Fields };
 
+export type Moment = { readonly event: number; readonly timeUs: number };
+
+/** The call of a participant's function that fails `calls-return`, or that fails `calls-succeed` and has an `end`. */
+export type BlamedCall = {
+  readonly host: string;
+  /** The function with its arguments, such as `add("e1")`. */
+  readonly text: string;
+  readonly start: Moment;
+  readonly end?: Moment & { readonly error: string; readonly isTimeout: boolean };
+};
+
 export type Recording = FileSteps & {
   readonly outcome: RunOutcome;
   readonly reports: readonly Report[];
+  readonly blamed?: BlamedCall | undefined;
   readonly sites?: readonly Site[];
   /** A guest's library call stacks, by position in the trace: a record's index, or a report's `at` minus 0.5. */
   readonly libraryCalls?: ReadonlyMap<number, readonly LibraryCall[]>;
@@ -104,18 +118,42 @@ export async function record(
   let waiting: Recording["waiting"];
   let files: FileSteps = {};
   let latencies: Recording["latencies"];
+  let callLog: CallLog | undefined;
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
     files = followFiles(control, storing);
     latencies = control.world.tape?.latencies;
+    callLog = callLogOf(control);
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
     return scenario.watch?.(control, context, options) ?? {};
   };
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
   if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
-  return { outcome, reports, sites, libraryCalls: calls, ...files, waiting, latencies, ...tapped };
+  const blamed = callLog && blamedIn(callLog, outcome);
+  return { outcome, reports, blamed, sites, libraryCalls: calls, ...files, waiting, latencies, ...tapped };
+}
+
+function blamedIn({ all, errors }: CallLog, { verdicts }: RunOutcome): BlamedCall | undefined {
+  const { name, verdict } = verdicts.find((each) => each.verdict.kind === "invalid") ?? {};
+  if (verdict?.kind !== "invalid" || (name !== CALLS_SUCCEED && name !== CALLS_RETURN)) return undefined;
+  const { lines, timeUs } = verdict.evidence;
+  const call = all.find(
+    (each) =>
+      each.end?.timeUs === (name === CALLS_SUCCEED ? timeUs : undefined) && lines[0]!.includes(describeCall(each)),
+  );
+  if (call === undefined) return undefined;
+  const { boot, startEvent, startUs, end, hasTimedOut = false } = call;
+  const error = errors.find((each) => each.call === call)?.text ?? "";
+  return {
+    host: boot.host,
+    text: describeCall(call).replace(/ of \S+ at [^()]*$/, ""),
+    start: { event: startEvent, timeUs: startUs },
+    ...(end && {
+      end: { event: end.event, timeUs: end.timeUs, error, isTimeout: hasTimedOut || end.how === "timed-out" },
+    }),
+  };
 }
 
 function listen(
@@ -139,6 +177,16 @@ function listen(
   });
 }
 
+/**
+ * Returns the library calls that lead to a write. If they do not reach the user's code, as when a driver writes from
+ * its own queue, the calls of further libraries are taken from the stacks that scheduled this one.
+ */
+function sendingCalls(): readonly LibraryCall[] {
+  const near = libraryCalls();
+  const known = new Set(near.map(({ library }) => library));
+  return known.has(OWN) ? near : [...near, ...libraryCalls(true).filter(({ library }) => !known.has(library))];
+}
+
 /** Starts collecting call sites and message contents. Returns a function that records the call site of a report. */
 function followSites(
   { world }: Control,
@@ -153,7 +201,7 @@ function followSites(
   const add = (report: Report | null, label: string, known?: unknown, stack?: readonly LibraryCall[]): void => {
     if (!hasSite()) return;
     const at = world.traceRecords.length - (report === null ? 0 : 0.5);
-    const found = stack ?? libraryCalls();
+    const found = stack ?? (label === "net.write" ? sendingCalls() : libraryCalls());
     if (found.length > 0 && !calls.has(at)) calls.set(at, found);
     const code = known ?? world.callSite();
     const callers = typeof code === "string" ? code.split(" < ") : [];

@@ -84,7 +84,7 @@ function neededSentence(suspect: Suspect, explanation: Explanation, outcome: Run
   if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part)}`;
   const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= part.with.failed);
   const evidence = `${rerunsText(part.with)} fail with all of them, ${redundant.without.failed} with none.`;
-  return `Needs ${isEnough ? "any one" : "more than one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
+  return `Needs ${isEnough ? "any one" : "at least one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
 }
 
 /**

@@ -64,7 +64,7 @@ export function storyOf(
   const ofFaults = part("fault", [
     ...neededSentences(suspects, explanation, outcome),
     otherFaultsSentence(suspects, explanation, outcome),
-    tapeSentence(recording, trace[end ?? -1]?.timeUs),
+    tapeSentence(recording),
   ]);
   if (hasAllSteps) return [...ofFaults, ...stepsTo({ ...failure, hasAllSteps })];
 
@@ -101,11 +101,11 @@ export function storyOf(
 const LATENCIES_MAX = 3;
 
 /**
- * Returns a sentence on the latencies that the run's tape (its recorded random choices) sets before the violation, or
- * null if there are none.
+ * Returns a sentence on the latencies that the run's tape (its recorded random choices) sets, or null if it has
+ * none.
  */
-function tapeSentence({ latencies = [] }: Recording, untilUs = Infinity): string | null {
-  const own = latencies.filter(({ timeUs }) => timeUs <= untilUs).sort((x, y) => y.us - x.us);
+function tapeSentence({ latencies = [] }: Recording): string | null {
+  const own = latencies.toSorted((x, y) => y.us - x.us);
   const texts = own.slice(0, LATENCIES_MAX).map(({ kind, timeUs, us }) => {
     const [, sort, hosts = "", name] = /^(\w+)\/(\S+) (.*)$/.exec(kind) ?? [];
     const what = sort === "disk" ? `a ${name} on the disk of ${hosts}` : `a packet from ${hosts.replace(">", " to ")}`;

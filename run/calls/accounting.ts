@@ -174,7 +174,7 @@ export function describeCalls(calls: readonly LoggedCall[]): string {
  * Describes a call, as in "take(3) of c1 at 12.5 ms". An object argument is shown as "…", because reading it could run
  * code of the program.
  */
-function describeCall({ f, args, boot, startUs }: LoggedCall): string {
+export function describeCall({ f, args, boot, startUs }: LoggedCall): string {
   const shown = args.map((each) => {
     const text = Object(each) === each ? "…" : typeof each === "string" ? JSON.stringify(each) : String(each);
     return text.length > ARGUMENT_LENGTH_MAX ? `${text.slice(0, ARGUMENT_LENGTH_MAX - 1)}…` : text;

@@ -125,7 +125,7 @@ test("queue kills a worker during a job, and says if it did not", async () => {
   expect((await outcomeOf(forgetful)).happened.leftOut.join()).toContain("killed during a job");
 });
 
-test("the note on a stranded call names a fault that broke the connection before the call", async () => {
+test("a stranded call is named, and no fault is blamed for it on a guess", async () => {
   const participant = project({
     "main.js": `const socket = require("net").connect(7000, "n1").on("error", () => {});
     exports.call = () => new Promise((resolve) => socket.once("data", () => resolve()).write("x"));`,
@@ -136,5 +136,6 @@ test("the note on a stranded call names a fault that broke the connection before
   const reset = { kind: "reset", hosts: ["c1"], atUs: SECOND, forUs: 1_000 };
   const calls = [0, 2 * SECOND].map((afterUs) => ({ process: 0, afterUs, f: "call", value: { $call: 1 } }));
   const { reason } = await outcomeOf(echo(never, { ...NEW, server, participant }), [reset], {}, calls);
-  expect(reason).toMatch(/the call began [\d.]+ ms after the reset at 1000 ms/);
+  expect(reason).toMatch(/call\(.*\) of c1 at [\d.]+ ms has not returned/);
+  expect(reason).not.toContain("the reset");
 });

@@ -65,6 +65,8 @@ export type LoggedCall = {
   readonly args: readonly unknown[];
   readonly boot: Boot;
   readonly startUs: number;
+  /** The number of the event in which the call began. */
+  readonly startEvent: number;
   /** True if every participant was serving (`Boot.isServing`) when the call began. */
   readonly isWarm: boolean;
   /** True if the function had not yet returned, or thrown an expected error, in this boot when the call began. */
@@ -76,7 +78,7 @@ export type LoggedCall = {
   /**
    * How and when the call ended; absent while it is open. `number` is its position among the run's ended calls, from 0.
    */
-  end?: { readonly how: Ending; readonly timeUs: number; readonly number: number };
+  end?: { readonly how: Ending; readonly timeUs: number; readonly event: number; readonly number: number };
 };
 
 /**
@@ -229,8 +231,17 @@ export class CallLog {
 
   begin(boot: Boot, f: string, args: readonly unknown[]): LoggedCall {
     const isWarm = boot.participants.every((host) => this.#boots.get(host)?.isServing === true);
-    const startUs = this.run.control.nowUs;
-    const call = { f, args, boot, startUs, isWarm, isEarly: !boot.started.has(f), endedBefore: this.endedCount };
+    const { nowUs: startUs, eventCount: startEvent } = this.run.control.world;
+    const call = {
+      f,
+      args,
+      boot,
+      startUs,
+      startEvent,
+      isWarm,
+      isEarly: !boot.started.has(f),
+      endedBefore: this.endedCount,
+    };
     this.activity.began(call);
     this.all.push(call);
     boot.open.add(call);
@@ -243,7 +254,7 @@ export class CallLog {
     // On a shared machine, a call ends at the time of its thread, which may be ahead of the world.
     const { incarnation } = control.host(boot.host);
     const timeUs = Math.max(control.nowUs, incarnation?.holds ? (incarnation.busyUntilUs ?? 0) : 0);
-    call.end = { how, timeUs, number: this.endedCount++ };
+    call.end = { how, timeUs, event: control.world.eventCount, number: this.endedCount++ };
     boot.open.delete(call);
     this.activity.ended(call);
     if (how === "timed-out" || (how === "threw" && boot.rules.errorIsNoResponse)) boot.failedUs = call.end.timeUs;

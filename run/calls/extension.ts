@@ -16,7 +16,6 @@ import { type DecidedError, decideErrors, hasDoubtfulErrors, unexcusedErrors } f
 import { writesAnswer } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
 import { collectRemarks } from "./remarks.ts";
-import { hangCauseNotes } from "./hang-causes.ts";
 
 /** Maximum wait for TCP retransmissions after healing. TCP backs off for at most 120 s between two retransmissions. */
 const RETRANSMISSION_US_MAX = 130_000_000;
@@ -53,7 +52,7 @@ export function loggedCalls(): Extension {
       const unexcused = unexcusedErrors(errors);
       return {
         verdicts: callsSucceed(calls, unexcused),
-        notes: [...failingStartNotes(run), ...hangCauseNotes(calls), ...declinedNotes(run)],
+        notes: [...failingStartNotes(run), ...declinedNotes(run)],
         covered: abandonsConnections(calls) ? [HALF_OPEN] : [],
         refusalsInBlamed: refusalsInBlamedCalls(calls, unexcused),
       };

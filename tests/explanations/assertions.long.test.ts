@@ -51,7 +51,7 @@ test("an assertion about earlier calls is blamed on the one with which it begins
     ["i70", "i71", "i70", "i72"].map((id) => call("add", id)),
   );
   expect(text).toMatch(/add\("i70"\).*add\("i70"\).*completes add "i70" -> null <- violation/s);
-  expect(text).not.toMatch(/i72|list/);
+  expect(text.replace(/.* <- afterwards/g, "")).not.toMatch(/i72|list/);
 });
 
 test("a lost item is not blamed on the call that added it", async () => {
@@ -88,5 +88,4 @@ test("what a call asks for and does not find is lost", async () => {
   const subject = workload({ ...list, participant, reads: { find: () => ["i70"] }, assert });
   const { text } = await explained(subject, [call("add", "i70"), call("find", "i70")]);
   expect(text).toMatch(/completes find "i70" -> null <- violation/);
-  expect(text).not.toContain("first shows");
 });

@@ -140,7 +140,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "member-announced-once": {
     subject: subjects.greeter,
-    cause: [/n2 .*member.*n2.* to n1/, /kill of n1.*<- fault/, /n2 last names itself .*never again/],
+    cause: [/n2 .*member.*n2.* to n1/, /kill of n1.*<- fault/, /n2 sent these before the fault, and never after/],
   },
   "toy-counter-repeats": {
     subject: faultyToy("counter", "repeats requests"),

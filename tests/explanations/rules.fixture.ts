@@ -3,6 +3,7 @@ import type { Evidence } from "../../checkers/verdict.ts";
 import type { StoryLine } from "../../explain/reruns/explain.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
+import { falseSentences } from "./sentences.fixture.ts";
 
 /** A step that a rule asks for. */
 export type Demand = { readonly rule: string; readonly event: number; readonly isMet: boolean };
@@ -13,7 +14,6 @@ type Step = NonNullable<StoryLine["step"]> & { readonly text: string; readonly u
 type Run = {
   readonly trace: readonly TraceRecord[];
   readonly steps: readonly Step[];
-  readonly notes: readonly string[];
 };
 
 const field = (record: TraceRecord, name: string): unknown => record.data?.[name];
@@ -34,7 +34,7 @@ export function demandsOn(story: readonly StoryLine[], outcome: RunOutcome): Dem
   });
   const violation = steps.find(({ mark }) => mark.includes("violation"));
   const trace = outcome.trace.filter(({ event }) => event <= (violation?.event ?? Infinity));
-  const run = { trace, steps, notes: story.flatMap(({ part, text }) => (part === "note" ? text : [])) };
+  const run = { trace, steps };
   const downs = trace
     .filter(({ action }) => action === "host.kill" || action === "host.power-loss")
     .map((each) =>
@@ -189,8 +189,8 @@ function answersOf(run: Run, result: TraceRecord): TraceRecord[] {
 }
 
 /**
- * If the value reached a host that the result came from, a step shows it at one, and then a step or a note what became of
- * it. Otherwise, a note says where it was last seen. The trace has only the beginning of a datagram, so a step may show an
+ * If the value reached a host that the result came from, a step shows it at one. Otherwise, a step shows it at any
+ * host. The trace has only the beginning of a datagram, so a step may show an
  * arrival that `arrivals` lacks.
  */
 function ofLostValue(run: Run, result: TraceRecord, value: unknown, arrivals: readonly TraceRecord[]): Demand[] {
@@ -199,14 +199,8 @@ function ofLostValue(run: Run, result: TraceRecord, value: unknown, arrivals: re
   const places = run.steps.filter(({ text }) => has(text, value) && /appends|writes| to /.test(text));
   const place = places.find(isOfSource);
   const reached = arrivals.findLast(({ host }) => host === sources[0]);
-  const isNoted = sources.length === 0 || run.notes.some((text) => text.includes(`last shows ${value} `));
-  if (place === undefined)
-    return arrivals.slice(-1).map((each) => demand("lost", each, !reached && places.length > 0 && isNoted));
-  const drops = (step: Step): boolean =>
-    step.event > place.event &&
-    isOfSource(step) &&
-    /restarts|loses|loads|appends|writes|renames|truncates|removes/.test(step.text);
-  return [demand("lost", reached ?? result, isNoted || run.steps.some(drops))];
+  const isShownThere = place !== undefined || (!reached && places.length > 0);
+  return arrivals.slice(-1).map((each) => demand("lost", reached ?? each, isShownThere));
 }
 
 /** Each write that the call began, at its client or with one of its messages. */
@@ -259,7 +253,8 @@ function ofStuckClients(run: Run): Demand[] {
   });
 }
 
-/** The unmet demands, such as "reply #41". */
+/** The unmet demands, such as "reply #41", and the sentences that the trace contradicts. */
 export function brokenRules(story: readonly StoryLine[], outcome: RunOutcome): string[] {
-  return demandsOn(story, outcome).flatMap(({ rule, event, isMet }) => (isMet ? [] : `${rule} #${event}`));
+  const unmet = demandsOn(story, outcome).flatMap(({ rule, event, isMet }) => (isMet ? [] : `${rule} #${event}`));
+  return [...unmet, ...falseSentences(story, outcome)];
 }

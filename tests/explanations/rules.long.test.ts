@@ -95,7 +95,9 @@ test("the violation is the result that the heading names, also if only a later o
     model: { initial: () => ({ takers: 0 }), take: (state) => state.takers++ === 0 },
   });
   const { text } = await explained(subject, [{ ...call("take", "slow"), process: 1 }, call("take", "quick", 50_000)]);
-  expect(text).toMatch(/c1 completes take "quick" -> false <- violation\nc2 completes take "slow" -> false\nLater, /);
+  expect(text).toMatch(
+    /c1 completes take "quick" -> false <- violation\nc2 completes take "slow" -> false <- afterwards\nLater, /,
+  );
 });
 
 test("each holder of a lock has the replies that it counted", async () => {
@@ -214,6 +216,5 @@ test("values are followed through a front end to the host that stores them", asy
   expect(text).toMatch(
     /n2 appends .*v70.*n2 appends .*v71.*n1 to n2: write\("k1","v70"\).*n2 appends .*v70.*<- violation/s,
   );
-  expect(text).not.toContain("last shows");
   expect(brokenWithout("n1 to n2")).toContain("chain");
 });

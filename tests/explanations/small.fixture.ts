@@ -2,6 +2,9 @@
 import { expect } from "vitest";
 import { localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
 import { explainIn } from "../../explain/explain-run.ts";
+import type { Recording } from "../../explain/reruns/recording.ts";
+import { followWord } from "../../explain/story/focus/follow-word.ts";
+import { wholeStory } from "../../explain/story/whole.ts";
 import { execute } from "../../run/execute.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -11,14 +14,22 @@ import { brokenRules } from "./rules.fixture.ts";
 export const api = rpc(7000, ["add", "list", "ping"]);
 export const call = (f: string, value: unknown, afterUs = 0) => ({ process: 0, afterUs, f, value });
 
-export async function explained(scenario: Scenario, calls: unknown[], faults: unknown[] = []) {
+export function explained(scenario: Scenario, calls: unknown[], faults: unknown[] = []) {
   const settings = { chaosUs: 1_000_000, latencyUs: 1000, isSteady: true, healing: "all" };
-  const input = { seed: "1", settings, workload: calls, plan: { format: 1, faults } };
+  return explainedInput(scenario, { seed: "1", settings, workload: calls, plan: { format: 1, faults } });
+}
+
+export async function explainedInput(scenario: Scenario, input) {
   const outcome = await execute(scenario, input, { isTracing: true });
   expect(outcome.result.verdict, JSON.stringify(outcome.result.properties)).toBe("failed");
   const run = { outcome, scenario, execute, as: { scenario: { name: scenario.name, file: null } } };
   const traced: RunOutcome[] = [];
-  const options = { signal: new AbortController().signal, onTraced: (each: RunOutcome) => traced.push(each) };
+  let recording!: Recording;
+  const options = {
+    signal: new AbortController().signal,
+    onTraced: (each: RunOutcome) => traced.push(each),
+    onRecorded: (each) => (recording = each),
+  };
   const { story, effort } = (await explainIn(localBatchRunner(execute, scenario), run, options))!;
   const text = story.map(({ text, step }) => (step?.mark ? `${text} <- ${step.mark}` : text)).join("\n");
   expect(traced[0]!.result.digest).toBe(outcome.result.digest);
@@ -28,7 +39,8 @@ export async function explained(scenario: Scenario, calls: unknown[], faults: un
       story.filter(({ text }) => !text.includes(part)),
       traced[0]!,
     )}`;
-  return { text, story, effort, brokenWithout, events: outcome.result.events };
+  const follow = followWord(recording, wholeStory(recording));
+  return { text, story, recording, follow, effort, brokenWithout, events: outcome.result.events };
 }
 
 export function store(host): void {

@@ -51,7 +51,7 @@ test.each<[MaelstromWorkload, string]>([
   ["pn-counter", "is not the sum of the additions"],
   ["kafka", "holds several values"],
   ["lin-kv", "linearizable: "],
-  ["txn-list-append", "list-append: lost append: .* Ruled out"],
+  ["txn-list-append", "list-append: missing append: .* Ruled out"],
   ["txn-rw-register", "rw-register: G-single.* Ruled out"],
 ])("%s holds on one node that shares nothing, and fails on two", async (workload, failure) => {
   const definition = { workload, node: { file: STORE, argv: [workload] }, concurrency: "2n" } as const;

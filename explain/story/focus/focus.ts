@@ -5,7 +5,7 @@ import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, recordsOf, type Trace, typed } from "../../../sim/trace-records.ts";
 import { wordsIn } from "./carriers.ts";
 import { isNumber } from "../state/schemas.ts";
-import { keyFieldIn, numberKeyOf } from "./key-field.ts";
+import { keyFieldIn, keysOf, numberKeyOf } from "./key-field.ts";
 import { hasName } from "../lines/line.ts";
 
 export type Focus = {
@@ -19,9 +19,9 @@ export type Focus = {
   readonly expected: readonly string[];
   /** The keys of unrelated calls. Lists only keys that are not ids such as "k1", which a pattern can recognize. */
   readonly otherKeys: readonly string[];
+  /** The ids and numbers that operations wrote, each with the trace index of the first such invocation and its keys. */
+  readonly written: ReadonlyMap<string, { readonly call: number; readonly keys: readonly string[] }>;
   readonly hosts: ReadonlySet<string>;
-  /** The hosts that the expected value names but the actual value lacks, such as the members missing from a view. */
-  readonly missing: readonly string[];
   /** The hosts of the violation if its two compared values differ only in the order of their parts. Otherwise empty. */
   readonly orderedAt: ReadonlySet<string>;
   /**
@@ -59,7 +59,9 @@ export function focusOf(
   const names = new Set(trace.map(({ host }) => host));
   const namesIn = (text: string): string[] => [
     ...objects.filter((object) => !names.has(object) && hasName(text.toLowerCase(), object.toLowerCase())),
-    ...[...wordsIn(text)].filter((word) => !names.has(word) && (isName(word) || text.includes(`"${word}"`))),
+    ...[...wordsIn(text)].filter(
+      (word) => !names.has(word) && !evidence.kinds?.includes(word) && (isName(word) || text.includes(`"${word}"`)),
+    ),
   ];
   const actual = wordsIn(differences.map((each) => each.actual).join(" "));
   const expected = wordsIn(differences.map((each) => each.expected).join(" "));
@@ -74,14 +76,15 @@ export function focusOf(
     ...ownKeys,
     ...namesIn(differing.join(" ")),
     ...expectedValues,
-    ...operations.flatMap(valuesOf),
+    // If the check names its values, the other values of the same operations are not part of the violation.
+    ...(named?.values.length ? [] : operations.flatMap(valuesOf)),
   ].filter((value) => !names.has(value));
   // If the check's structured evidence names too little, fall back to the ids in its text, whatever the wording.
   const text = evidence.lines
     .slice(0, 2)
     .filter((line) => !/^\s*at /.test(line))
     .join("\n");
-  const isVague = stated.length === 0 || operations.slice(0, 1).some(({ output }) => isLarge(output));
+  const isVague = stated.length === 0 || (!named?.values.length && isLarge(operations[0]?.output));
   const values = [...new Set([...(isVague ? namesIn(text) : []), ...stated])];
   const hostsIn = (texts: readonly string[]): string[] =>
     [...wordsIn(texts.join(" "))].filter((word) => names.has(word));
@@ -97,7 +100,7 @@ export function focusOf(
     keys: ownKeys,
     expected: expectedValues,
     hosts,
-    missing,
+    written: writtenIn(trace),
     orderedAt: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)) ? hosts : new Set(),
     calls,
     wrong: calls.filter(({ to }) => to === end),
@@ -118,7 +121,9 @@ function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], en
   const { expected = null } = Object(details) as { readonly expected?: unknown };
   // Also search for the difference from the expected number: a sum is often wrong by the amount of one call.
   const gap = typeof expected === "number" && typeof wrong?.output === "number" ? Math.abs(expected - wrong.output) : 0;
-  const expectedValues = isLarge(expected) ? [] : wordsOfValue([expected, gap]);
+  const returned = new Set(wordsOfValue(wrong?.output));
+  const lacking = wordsOfValue([expected, gap]).filter((word) => !returned.has(word));
+  const expectedValues = isLarge(lacking) ? [] : lacking;
   const wanted = [field ? `${number}` : (key ?? []), expectedValues, wrong ? valuesOf(wrong) : []].flat();
   const isRelated = (each: Operation): boolean =>
     wanted.some((value) => hasName(JSON.stringify([each.key, each.input, each.output]), value));
@@ -127,6 +132,14 @@ function proofOf({ proof, details }: Evidence, trace: readonly TraceRecord[], en
   const isKnown = key !== undefined || (expectedValues.length > 0 && rest.some(isRelated));
   const others = isKnown ? rest.filter(isRelated) : rest;
   return { key, operations: wrong === undefined ? others : [wrong, ...others], expectedValues };
+}
+
+function writtenIn(trace: readonly TraceRecord[]): Focus["written"] {
+  const entries = recordsOf(trace, "client.invoke").flatMap(({ at, data: { key, value } }) =>
+    wordsOfValue(value).map((word) => [word, { call: at, keys: keysOf(word, [key, value]) }] as const),
+  );
+  const keys = new Set(entries.flatMap(([, each]) => each.keys));
+  return new Map(entries.filter(([word]) => !keys.has(word)).reverse());
 }
 
 /** Returns the key of a call. Without an explicit key, the first argument usually names the object of the call. */

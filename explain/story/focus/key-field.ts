@@ -1,9 +1,11 @@
 /**
- * Finds the message field that holds numeric keys. A small number alone could match anything in a record, but with its
+ * Finds the keys of calls, and the message field that holds numeric keys. A small number alone could match anything in
+ * a record, but with its
  * field name, as in `"account":3`, the match is exact.
  */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
+import { hasName } from "../lines/line.ts";
 import { groupedBy } from "../state/schemas.ts";
 
 const AGREEMENT_MIN = 0.75;
@@ -34,4 +36,19 @@ export function keyFieldIn(trace: readonly TraceRecord[]): string | undefined {
 export function numberKeyOf(input: unknown): number | undefined {
   const first: unknown = [input].flat()[0];
   return Number.isInteger(first) ? Number(first) : undefined;
+}
+
+/**
+ * Returns the key under which a call writes `value`: the call's own key, or else the last string before the value in
+ * the same list or object.
+ */
+export function keysOf(value: string, [key, argument]: readonly unknown[]): string[] {
+  if (!hasName(JSON.stringify(argument ?? null), value)) return [];
+  const within = (part: unknown): string[] => {
+    const items = typeof part === "object" ? Object.values(part ?? {}) : [];
+    const at = items.findIndex((item) => String(item) === value && typeof item !== "object");
+    const before = items.slice(0, Math.max(0, at)).findLast((item) => typeof item === "string");
+    return at < 0 ? items.flatMap(within) : before === undefined ? [] : [before];
+  };
+  return typeof key === "string" ? [key] : within(argument);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { withoutIdling } from "./relevance.ts";
 
-const focus = { values: [], keys: [], otherKeys: [] };
+const focus = { values: [], keys: [], otherKeys: [], written: new Map() };
 const change = { at: 0, timeUs: 0, host: "n1", sort: "stored", data: "a record", changes: "n1" };
 
 /** Two timers of one second, which are 100 ms apart. */

@@ -1,48 +1,62 @@
 /** Classifies each line of an explanation as concerning the violation's keys and values, other keys, or neither. */
+import { isDistinctive } from "./carriers.ts";
 import type { Focus } from "./focus.ts";
+import { groupsOf, hasId, idsOf } from "./ids.ts";
 import { groupedBy, isNumber } from "../state/schemas.ts";
 import { hasName, type Line } from "../lines/line.ts";
 
 export type Relevance = {
-  /** Returns the violation's keys and values that occur in a line, or else the ids under which they are stored. */
+  /** Returns the violation's keys and values that occur in a line, or else their ids (ids.ts). */
   readonly valuesIn: (line: Line) => readonly string[];
   readonly isNamed: (line: Line) => boolean;
+  /**
+   * True if the line has a value of the violation or one of its ids, and not only its key. False for the scenario's
+   * sentences, which name their objects themselves.
+   */
+  readonly isOfValue: (line: Line) => boolean;
   /** True if the line has none of the violation's keys and values, but has other keys or values of the same form. */
   readonly isOfOtherKey: (line: Line) => boolean;
 };
 
-/** Matches a JSON field whose value is a number or an id. */
-const FIELD = /"\w+":(?:\d+|"[\w-]*\d[\w-]*")/g;
-/**
- * Maximum length of a stored record from which ids are taken. A longer record, such as a snapshot, covers many keys.
- */
-const RECORD_MAX = 300;
 const ROUTINE_MIN = 8;
 
-export function relevanceOf(lines: readonly Line[], { values, keys, otherKeys }: Focus): Relevance {
-  const ids = [...new Set(values.flatMap((value) => idsOf(value, lines)))].filter(
-    (id) => !values.some((value) => hasName(id, value)),
+export function relevanceOf(lines: readonly Line[], focus: Focus): Relevance {
+  const { values, keys, otherKeys } = focus;
+  const ids = values.flatMap((value) => (keys.includes(value) ? [] : idsOf(value, lines, focus)));
+  const groups = [...new Set(values.flatMap((value) => groupsOf(value, lines)))].filter(
+    (group) => !values.some((value) => hasName(group, value)),
   );
+  const ofOtherGroup = patternOf(groups, []);
+  const ofValue = new Set<Line>();
   const ofOtherValue = patternOf(
     values,
     otherKeys.map((key) => `"${key}"`),
   );
   const ofOtherKey = patternOf(keys, []);
-  const ofOtherId = patternOf(ids, []);
   const named = new Map<Line, readonly string[]>();
   const others = new Set<Line>();
   for (const line of lines) {
     const among = (names: readonly string[]): string[] => names.filter((name) => hasName(line.data, name));
     const own = among(values);
+    const ownIds = ids.filter((id) => hasId(line, id)).map(({ text }) => text);
     // A matching number does not count if the line is about another key.
     if (own.length > 0 && !(own.every(isNumber) && ofOtherKey.test(line.data))) named.set(line, own);
+    else if (ofOtherKey.test(line.data) || isOfOtherWrite(line, focus)) others.add(line);
+    else if (ownIds.length > 0) named.set(line, ownIds);
     else if (ofOtherValue.test(line.data)) others.add(line);
-    else if (among(ids).length > 0) named.set(line, among(ids));
-    else if (ofOtherId.test(line.data)) others.add(line);
+    else if (among(groups).length > 0) named.set(line, among(groups));
+    else if (ofOtherGroup.test(line.data)) others.add(line);
+    if (
+      named.has(line) &&
+      line.sort !== "sentence" &&
+      (ownIds.length > 0 || own.some((value) => !keys.includes(value)))
+    )
+      ofValue.add(line);
   }
   return {
     valuesIn: (line) => named.get(line) ?? [],
     isNamed: (line) => named.has(line),
+    isOfValue: (line) => ofValue.has(line),
     isOfOtherKey: (line) => others.has(line),
   };
 }
@@ -69,15 +83,12 @@ function isPeriodic(lines: readonly Line[]): boolean {
   return lines.length >= ROUTINE_MIN && gaps[(3 * gaps.length) >> 2]! < 1.5 * gaps[gaps.length >> 2]!;
 }
 
-/**
- * Returns the fields shared by every stored record of `value`, such as its shard. They identify steps that name no key,
- * such as dropping that shard.
- */
-function idsOf(value: string, lines: readonly Line[]): readonly string[] {
-  const records = lines.filter(
-    ({ sort, changes, data }) => sort === "stored" && changes && data.length < RECORD_MAX && hasName(data, value),
-  );
-  return records[0]?.data.match(FIELD)?.filter((field) => records.every(({ data }) => hasName(data, field))) ?? [];
+/** True if the line has values that operations wrote, and all of them belong to other keys than the violation's. */
+export function isOfOtherWrite({ data }: Line, { written, keys }: Focus): boolean {
+  // A short number may be a term or an index that only happens to equal a written value.
+  const writes = (data.match(/[\w.-]+/g) ?? []).filter(isDistinctive).flatMap((word) => written.get(word) ?? []);
+  const isOther = (own: readonly string[]): boolean => own.length > 0 && !own.some((key) => keys.includes(key));
+  return keys.length > 0 && writes.length > 0 && writes.every((each) => isOther(each.keys));
 }
 
 /** Returns a pattern that matches `names` with their numbers replaced by any number, and `words` literally. */

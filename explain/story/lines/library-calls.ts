@@ -46,8 +46,8 @@ export function withLibraryCalls(
 }
 
 /**
- * Returns a function that reduces a stack to a few calls of the library under test, and one call of the driver below
- * it.
+ * Returns a function that reduces a stack to a few calls of the library under test, and one call of the driver and of
+ * each library that wraps it.
  *
  * The library under test is the outermost library that the user's code ever calls. If there is none, Go uses the
  * outermost library. Node uses the library with the most distinct call paths, since a transport or helper takes the
@@ -82,10 +82,15 @@ function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) =>
       const first = own.findIndex((call) => !isPlumbing(call));
       return own.slice(Math.max(0, first));
     };
-    return [
-      ...(names[0] === tested ? [] : distinctiveCallsOf(names[0]!).slice(0, 1)),
-      ...distinctiveCallsOf(tested),
-    ].slice(0, CALLS_MAX);
+    // The innermost library and each library around it get one call, so that a package which wraps a driver is named
+    // even if it is not `tested`. A helper that only the driver calls gets none.
+    const outer = stack.slice(stack.findLastIndex(({ library }) => library === names[0])).map(libraryOf);
+    const others = [...new Set(outer)].filter((name) => name !== tested).slice(0, CALLS_MAX - 1);
+    const shown = new Set([
+      ...others.map((name) => distinctiveCallsOf(name)[0]),
+      ...distinctiveCallsOf(tested).slice(0, CALLS_MAX - others.length),
+    ]);
+    return stack.filter((call) => shown.has(call));
   };
 }
 

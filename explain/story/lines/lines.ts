@@ -17,12 +17,13 @@ import { inferSchemas } from "../state/schemas.ts";
 import { journalLines } from "./journal-lines.ts";
 import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
 import { messageLines } from "./message-lines.ts";
+import { restartLines } from "./restart-lines.ts";
 import { isChange, type Step, stepsOf } from "../state/steps.ts";
 import { cut, ms, stepText, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
 /**
- * Options for building lines: the values to keep visible. With `isWhole`, client operations get lines even if the
- * scenario's sentences describe them.
+ * Options for building lines: the values to keep visible. With `isWhole`, the set-up of connections gets lines, and so
+ * do client operations that the scenario's sentences describe.
  */
 type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">> & { readonly isWhole?: boolean };
 
@@ -53,6 +54,7 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
   const own = [
     ...sentenceLines(recording),
+    ...restartLines(outcome.trace),
     ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
     ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),
   ];

@@ -41,7 +41,7 @@ const LATE_US = 100_000;
 
 export function messageLines(
   { outcome: { trace }, contents }: Recording,
-  { values, orderedAt }: Pick<Focus, "values"> & Partial<Focus>,
+  { values, orderedAt, isWhole = false }: Pick<Focus, "values"> & Partial<Focus> & { readonly isWhole?: boolean },
 ): Line[] {
   const sent = messagesOf(trace).flatMap((message) => {
     // A `Host` program sends datagrams as objects. The trace holds at most a prefix, so prefer the recorded contents.
@@ -52,7 +52,7 @@ export function messageLines(
   });
   const fates = fatesOf(trace, sent);
   const shown = withRpcCalls(sent).filter(
-    (message) => !message.isReply && !isRoutineSetup(message, fates.of(message) === null),
+    (message) => !message.isReply && (isWhole || !isRoutineSetup(message, fates.of(message) === null)),
   );
   let requests = 0;
   const copies = groupedBy(withTransactions(shown), ({ record, from, text, isRequest }) =>
@@ -212,7 +212,8 @@ function isRoutineSetup(message: Message, isOnTime: boolean): boolean {
   const { text, isRequest, reply } = message;
   const protocol = protocolOf(message);
   if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;
-  if (!isRequest || protocol === undefined || !isOnTime) return false;
+  if (protocol === undefined || !isOnTime) return false;
   if (reply?.text === "101") return true;
-  return shownOf(protocol).statement(text!).role === "housekeeping" && reply !== null;
+  const { statement, oneWay } = shownOf(protocol);
+  return (isRequest ? reply !== null : oneWay?.test(text!) === true) && statement(text!).role === "housekeeping";
 }

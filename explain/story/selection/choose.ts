@@ -81,7 +81,9 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const named = relevant.filter(isNamed).sort((x, y) => hasSeveral(y) - hasSeveral(x));
   const isRead = (line: Line): boolean =>
     !changed.has(line) && line.sort !== "sentence" && (causal.clients.has(line.host) || !hasSeveral(line));
-  const elsewhere = named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
+  // Follow the violation's value and its ids between the servers. If no step has them, follow the changes of its key.
+  const ofValue = named.filter((line) => run.isOfValue(line) && !causal.clients.has(line.host));
+  const followed = ofValue.length > 0 ? ofValue : named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
   const rare = rarestFirst(relevant, changed);
   const losses = relevant.filter(({ loses }) => loses);
   const others = relevant.filter(({ sort, isTrouble }) => sort !== "connection" || isTrouble);
@@ -107,7 +109,7 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
       { max: 4, lines: () => causesAcross(ofKey) },
       { max: 3, lines: () => general },
       { max: 4, lines: () => causesAcross(general) },
-      { max: 4, lines: () => elsewhere },
+      { max: ofValue.length > 0 ? 6 : 4, lines: () => followed },
       { max: 3, lines: () => losses.flatMap((line) => [line, ...causesOf(line)]) },
     ],
     [

@@ -1,13 +1,17 @@
 /** Collects the steps that involve one value, key or operation throughout a run, without ranking them. */
 import type { Evidence } from "../../../checkers/verdict.ts";
+import type { Focus } from "../focus/focus.ts";
+import { keysOf } from "../focus/key-field.ts";
+import { isOfOtherWrite, relevanceOf } from "../focus/relevance.ts";
 import type { Links, NamedCall } from "../lines/calls.ts";
-import { hasName, type Line } from "../lines/line.ts";
+import { hasName, involves, type Line } from "../lines/line.ts";
 
 /**
  * Maximum number of steps shown for a lost element. If there are more, a third are taken from the start and two thirds
  * from the end.
  */
 const LOSS_STEPS_MAX = 36;
+const PLAIN_STEPS_MAX = 20;
 /** Number of calls on a lost element's key that are followed, in addition to the call that wrote it. */
 const OTHER_CALLS_MAX = 2;
 
@@ -29,7 +33,7 @@ export function following(word: string, lines: readonly Line[], links: Links, te
  * Returns the steps of the calls that wrote and then failed to read a lost element, and what happened to its key in
  * between.
  */
-export function lossLines({ named, proof }: Evidence, lines: readonly Line[], links: Links): Line[] {
+export function lossLines({ named, proof }: Evidence, lines: readonly Line[], links: Links, focus: Focus): Line[] {
   if (named?.isLost !== true) return [];
   const { values, keys } = named;
   const callsAt = (entries: readonly number[]): NamedCall[] =>
@@ -48,13 +52,21 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
   const replacing = replacingLines(carriers.slice(Math.max(0, firstStore)), keys, lines);
   const stores = new Map(carriers.toReversed().map((line) => [`${line.host} ${line.changes} ${line.sort}`, line]));
   const firsts = new Set([...stores.values()].filter(({ changes }) => changes !== undefined));
+  const written = [...focus.written.keys()];
+  const actors = new Set(lines.flatMap((line) => (links.callOf(line) === followed[0] ? line.host : [])));
+  // One event may serve several calls. A message to a host that takes no part in this call belongs to another one.
+  const isOfFollowed = (line: Line): boolean =>
+    (!line.message || line.isTrouble || has(line.data, keys) || line.peers.some((peer) => actors.has(peer))) &&
+    (has(line.data, keys) || !isOfOtherWrite(line, focus));
   const steps = lines.filter((line) => {
     const call = links.callOf(line);
     if (line.sort === "file" || line.sort === "connection") return false;
     if (call === writer) return line.at <= writer.to || has(line.data, [...values, ...keys]);
-    if (call !== undefined && call === followed[0]) return line.at <= call.to;
+    if (call !== undefined && call === followed[0]) return line.at <= call.to && isOfFollowed(line);
     if (call !== undefined && followed.includes(call) && has(line.data, keys)) return line.at <= call.to;
-    return firsts.has(line) || (replacing.has(line) && line.at <= until);
+    // A change without any written value, made during a read, usually only logs that read or a concurrent one.
+    const isOfRead = line.changes && line.at > (readers[0]?.from ?? Infinity) && !has(line.data, written);
+    return firsts.has(line) || (replacing.has(line) && line.at <= until && !isOfRead);
   });
   // For changes made by other calls, also show their requests, which may have been sent long before.
   const foreign = steps.filter(
@@ -65,7 +77,12 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
     has(data, keys) &&
     message?.deliveries.some(({ at }) => links.eventAt(at) === event) === true;
   const own = new Set(steps);
-  const found = lines.filter((line) => own.has(line) || foreign.some((change) => isRequest(line, change)));
+  const all = lines.filter((line) => own.has(line) || foreign.some((change) => isRequest(line, change)));
+  const { isNamed } = relevanceOf(lines, focus);
+  const isPlain = (line: Line): boolean =>
+    line.sort === "message" && !line.isTrouble && !isNamed(line) && !involves(line, writer.host);
+  // In a long list, the writer's messages between servers must have the element, its key or one of its ids.
+  const found = all.filter((line) => all.length <= PLAIN_STEPS_MAX || links.callOf(line) !== writer || !isPlain(line));
   const head = LOSS_STEPS_MAX / 3;
   return found.length <= LOSS_STEPS_MAX ? found : [...found.slice(0, head), ...found.slice(head - LOSS_STEPS_MAX)];
 }
@@ -84,19 +101,4 @@ function replacingLines(carriers: readonly Line[], keys: readonly string[], line
     return changes !== undefined && keys.some((key) => hasName(data, key));
   };
   return new Set(lines.filter((line) => line.at >= (carriers[0]?.at ?? Infinity) && isWanted(line)));
-}
-
-/**
- * Returns the key under which a call writes `value`: the call's own key, or else the last string before the value in
- * the same list or object.
- */
-function keysOf(value: string, [key, argument]: NamedCall["input"]): string[] {
-  if (!hasName(JSON.stringify(argument ?? null), value)) return [];
-  const within = (part: unknown): string[] => {
-    const items = typeof part === "object" ? Object.values(part ?? {}) : [];
-    const at = items.findIndex((item) => String(item) === value && typeof item !== "object");
-    const before = items.slice(0, Math.max(0, at)).findLast((item) => typeof item === "string");
-    return at < 0 ? items.flatMap(within) : before === undefined ? [] : [before];
-  };
-  return typeof key === "string" ? [key] : within(argument);
 }

@@ -10,6 +10,7 @@ import type { StoryLine } from "../../reruns/explain.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import type { Suspect } from "../../reruns/without.ts";
 import { nodeRecordsBefore, type CausalTrace, causalTrace } from "../../trace/causes.ts";
+import { silenceNote } from "./blamed-call.ts";
 import { choose } from "./choose.ts";
 import { latenessOf } from "./deciding.ts";
 import { faultLinesOf } from "../lines/fault-lines.ts";
@@ -74,9 +75,10 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const all = linesOf(recording, stated, isNarrated);
   const faults = faultLinesOf(outcome, suspects, findings?.faults ?? [], all, stated);
   const causal = causalTrace(outcome.trace);
-  const { lines, required, endings, focus, isEnough } = requiredIn(all, faults, stated, failure, causal, isNarrated);
+  const { lines, required, focus, isEnough } = requiredIn(all, faults, stated, failure, causal, isNarrated);
   const marked = (line: Line): TracedLine => {
     const marks = [line.isUnsynced && NOT_SYNCED, required.get(line), latenessOf(line, focus, causal)];
+    if (line.event > (outcome.trace[end ?? -1]?.event ?? Infinity)) marks.push("afterwards");
     return stepOf(line, marks.filter(Boolean).join(", "));
   };
   if (hasAllSteps) return lines.map(marked);
@@ -107,7 +109,7 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   return [
     ...shown.map(marked),
     ...ends.map((text): StoryLine => ({ part: "end", text, step: null })),
-    ...[...endings, ...notes].map((text): StoryLine => ({ part: "note", text, step: null })),
+    ...[...silenceNote(recording), ...notes].map((text): StoryLine => ({ part: "note", text, step: null })),
   ];
 }
 

@@ -8,7 +8,9 @@ import type { Report } from "../../reruns/recording.ts";
 import type { CausalTrace } from "../../trace/causes.ts";
 import { describeRecord } from "../../trace/describe.ts";
 import { linksOf } from "../lines/calls.ts";
+import { blamedLines, throwLine } from "./blamed-call.ts";
 import { lossLines } from "./follow.ts";
+import { laterLines, reversalLines } from "./id-steps.ts";
 import { survivalIn } from "./survival.ts";
 import { shownProof } from "../focus/violation.ts";
 import { brief } from "../lines/brief.ts";
@@ -40,8 +42,6 @@ export type RequiredLines = {
   readonly lines: readonly Line[];
   /** The lines that are always shown, each with its label. An empty string means no label. */
   readonly required: ReadonlyMap<Line, string>;
-  /** Notes that say where the trace of a followed value begins or ends. */
-  readonly endings: readonly string[];
   /** What the failure is about, extended by the objects of the sentence that a monitor rejected. */
   readonly focus: Focus;
   /**
@@ -103,16 +103,22 @@ export function requiredIn(
   add(folderLines(untilFlaw, flaws[0]?.host ?? last?.host, folders, files));
   add(crashLines(files, failure, focus, isNarrated));
   for (const [line, mark] of findings ? [] : survivalIn(before, recording, focus.until)) add([line], mark);
-  for (const [line, mark] of findings ? [] : namedLines(all, failure, flaws.length === 0))
+  for (const [line, mark] of findings ? [] : namedLines(all, failure, focus, flaws.length === 0))
     add([line.at === end && violation ? violation : line], mark);
 
-  if (violation) add(startOf(end ?? trace.findIndex(({ event }) => event === violation.event), traffic, causal));
+  const violationAt = end ?? trace.findIndex(({ event }) => event === violation?.event);
+  if (violation && violationAt >= 0) add(startOf(violationAt, traffic, causal));
   // Do not follow values and files if steps were flagged as wrong or a service has findings, since those already cover
   // them.
   const followed = flaws.length > 0 || findings !== undefined ? [] : before;
   const trails = trailsOf(followed, focus, causal);
   add([...disputedLines(failure, traffic, causal), ...trails.flatMap(({ steps }) => steps)]);
   add(contendedLines(followed));
+  add(trails.slice(0, 1).flatMap(({ value }) => reversalLines(value, followed, focus)));
+  const missing = trails.find(({ isMissing }) => isMissing);
+  if (last && missing && !isNarrated) add(laterLines(missing.value, all, focus));
+  for (const [line, mark] of blamedLines(recording, before))
+    add([[...required.keys()].find(({ at, sort }) => at === line.at && sort === "finding") ?? line], mark);
   const numerous = new Set([
     ...focus.wrong.flatMap((call) => firstRequestOf(call, before) ?? []),
     ...(end === null ? [] : chainTo(end, followed, causal)),
@@ -132,7 +138,7 @@ export function requiredIn(
   const isLast = (line: Line): number => (line === violation && line.at === end ? 1 : isLater(line) ? 2 : 0);
   const lines = [...new Set([...rest, ...required.keys()])];
   lines.sort((x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at);
-  return { lines, required, endings: trails.flatMap(({ ending }) => ending ?? []), focus, isEnough: flaws.length > 0 };
+  return { lines, required, focus, isEnough: flaws.length > 0 };
 }
 
 /**
@@ -157,7 +163,7 @@ function disputedLines(
  * Returns the operations that the violation's heading names or lists, labelled with their numbers in the heading. With
  * `followsLoss`, it adds the steps of a lost value.
  */
-function namedLines(all: readonly Line[], failure: Failure, followsLoss: boolean): [Line, string][] {
+function namedLines(all: readonly Line[], failure: Failure, focus: Focus, followsLoss: boolean): [Line, string][] {
   const { outcome } = failure.recording;
   const evidence = failure.heading ?? failure.evidence;
   const links = linksOf(outcome, all);
@@ -173,7 +179,7 @@ function namedLines(all: readonly Line[], failure: Failure, followsLoss: boolean
     return line ? [[line, mark ?? ""]] : [];
   });
   // Use the failure's own evidence, which ends at the first wrong result. The result in the heading may be a later one.
-  const ofLoss = followsLoss ? lossLines(failure.evidence, all, links) : [];
+  const ofLoss = followsLoss ? lossLines(failure.evidence, all, links, focus) : [];
   return [...named, ...ofLoss.map((line): [Line, string] => [line, ""])];
 }
 
@@ -277,7 +283,7 @@ function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failur
 
 function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): Line | undefined {
   const { recording, evidence, end } = failure;
-  if (end === null) return timedLine(lines, focus, failure);
+  if (end === null) return throwLine(recording) ?? timedLine(lines, focus, failure);
   const { trace } = recording.outcome;
   const record = trace[end]!;
   const details = isRecord(record, "property.violated") ? (record.data.details ?? "") : "";

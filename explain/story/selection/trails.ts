@@ -6,9 +6,10 @@ import { isNumber } from "../state/schemas.ts";
 import { type Delivery, hasName, type Line } from "../lines/line.ts";
 import { relevanceOf } from "../focus/relevance.ts";
 
-/** The steps that one value passed through. `ending` is a note on where the trace first or last shows the value. */
-export type Trail = { readonly steps: readonly (Line | undefined)[]; readonly ending?: string | undefined };
+/** The steps that one value passed through. `isMissing` is true if the violating record lacks the value. */
+export type Trail = { readonly value: string; readonly isMissing: boolean; readonly steps: Steps };
 
+type Steps = readonly (Line | undefined)[];
 type Hop = Delivery & { readonly line: Line };
 
 /** Maximum number of wrong values that are traced. The same limit applies separately to lost values. */
@@ -38,8 +39,12 @@ export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace
     isNumber(value) && focus.expected.length > 0 && !focus.expected.includes(value);
   const lost = values.filter((value) => !isIn(data, value) && !isOperand(value));
   return [
-    ...wrong.slice(0, VALUES_MAX).map((value) => trailOfWrong(value, lines, focus, causal)),
-    ...lost.slice(0, VALUES_MAX).map((value) => trailOfLost(value, lines, focus, causal, isNamed)),
+    ...wrong
+      .slice(0, VALUES_MAX)
+      .map((value) => ({ value, isMissing: false, steps: trailOfWrong(value, lines, focus, causal) })),
+    ...lost
+      .slice(0, VALUES_MAX)
+      .map((value) => ({ value, isMissing: true, steps: trailOfLost(value, lines, focus, causal, isNamed) })),
   ];
 }
 
@@ -59,11 +64,10 @@ function hopsOf(value: string, lines: readonly Line[], until: number): Hop[] {
  * Traces a wrong value backwards from the violation: how it first and last reached each host before that host passed it
  * on.
  */
-function trailOfWrong(value: string, lines: readonly Line[], { until }: Focus, causal: CausalTrace): Trail {
+function trailOfWrong(value: string, lines: readonly Line[], { until }: Focus, causal: CausalTrace): Steps {
   const hops = hopsOf(value, lines, until);
   const answer = new Set(recordsBefore(causal, until));
   const steps: (Line | undefined)[] = [];
-  let ending: string | undefined;
   const senders = new Set([{ from: causal.trace[until]!.host!, sentAt: until }]);
   for (const { from: host, sentAt } of senders) {
     const entries = hops.filter(({ to, at }) => to === host && at < sentAt);
@@ -87,9 +91,8 @@ function trailOfWrong(value: string, lines: readonly Line[], { until }: Focus, c
     if (first !== undefined || isArgument || hops.length === 0 || (sentAt < until && causal.clients.has(host)))
       continue;
     steps.push(own[0]);
-    ending ??= `The trace first shows ${value} at ${host}: no earlier message brings it there.`;
   }
-  return { steps, ending };
+  return steps;
 }
 
 /**
@@ -102,7 +105,7 @@ function trailOfLost(
   focus: Focus,
   causal: CausalTrace,
   isNamed: (line: Line) => boolean,
-): Trail {
+): Steps {
   const { trace, clients } = causal;
   const stores = lines.flatMap((line) => {
     const { data, sort, at, file } = line;
@@ -118,7 +121,9 @@ function trailOfLost(
     stores.findLast(({ to }) => responders.includes(to)) ??
     places.findLast(({ to }) => (responder ? to === responder : focus.hosts.has(to))) ??
     places.at(-1);
-  if (place === undefined) return { steps: [] };
+  // A server may log that it drops the value.
+  const log = lines.findLast(({ sort, data }) => sort === "log" && hasName(data, value));
+  if (place === undefined) return [log];
   const later = lines.filter(({ at, host, changes }) => at > place.at && (changes ?? host) === place.to);
   const loss = later.find(({ loses }) => loses === "data" || loses === "memory");
   const loads = later.filter(
@@ -132,11 +137,5 @@ function trailOfLost(
   const writes = stores.flatMap(({ to, line }) => (to === place.to && line.file ? line : []));
   const copies = [...new Map(writes.map((line) => [line.file!.path, line])).values()].slice(loss ? -FILES_MAX : -1);
   const fates = copies.flatMap((line) => fateOf(line, lines, loss));
-  const steps = [place.line, loss, load, change, ...fates];
-  const last = places.reduce((x, y) => (y.to === x.to && y.at > x.at ? y : x), place);
-  const seen = `The trace last shows ${value} at ${last.to} (#${last.line.event})`;
-  // The value may have passed through a host that only routed the call, such as a controller or a proxy.
-  if (responder && !responders.includes(place.to) && places.every(({ to }) => to !== responder))
-    return { steps, ending: `${seen}, and never at ${responder}, which answered.` };
-  return loss || change || fates.length > 0 || !responder ? { steps } : { steps, ending: `${seen}.` };
+  return [place.line, log, loss, load, change, ...fates];
 }

@@ -2,12 +2,14 @@
  * Describes the final situation of programs that report no state, in a run that failed because something never
  * happened.
  */
+import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import type { FaultLine } from "../lines/fault-lines.ts";
 import type { Focus } from "../focus/focus.ts";
 import { groupedBy } from "../state/schemas.ts";
-import { hasName, type Line } from "../lines/line.ts";
+import type { Line } from "../lines/line.ts";
 import { withRepeats } from "../lines/merge.ts";
+import { messageLines } from "../lines/message-lines.ts";
 import { stuckLines } from "./stuck.ts";
 import { ms } from "../lines/words.ts";
 
@@ -22,7 +24,7 @@ export function silenceLines(
   recording: Recording,
   lines: readonly Line[],
   shown: readonly Line[],
-  { hosts, missing, until }: Focus,
+  { hosts, until }: Focus,
   faults: readonly FaultLine[],
 ): string[] {
   const { trace } = recording.outcome;
@@ -38,7 +40,7 @@ export function silenceLines(
   const isReset = ({ loses }: Line): boolean => loses !== undefined;
   // The reference point is the last needed fault or, if there is none, the first loss of state.
   const turn = faults.findLast(({ isNeeded }) => isNeeded)?.line ?? shown.find(isReset);
-  const name = turn === undefined || turn.sort === "fault" ? "the fault" : `#${turn.event}`;
+  const name = turn === undefined || (turn.sort === "fault" && faults.length === 1) ? "the fault" : `#${turn.event}`;
   const resets = lines.filter((line) => isReset(line) && line.at >= (turn?.at ?? 0));
   // True if a message should have been resent: it was lost, or its receiver may have forgotten it. Binary messages are
   // skipped, because they cannot be compared.
@@ -48,10 +50,13 @@ export function silenceLines(
       resets.some((each) =>
         each.loses === "connection" ? each.host === host && peers.includes(each.peers[0]!) : peers.includes(each.host),
       ));
+  // `lines` omits the routine set-up of connections, which counts as sent again too.
+  const since = messageLines(recording, { values: [], isWhole: true }).filter(({ at }) => at > (turn?.at ?? 0));
+  const sends = recordsOf(trace, "net.send", "net.write");
   const texts = [...groupedBy(messages, ({ host }) => host)]
     .sort(([x], [y]) => Number(hosts.has(y)) - Number(hosts.has(x)))
     .flatMap(([host, own]) => {
-      const later = [...new Set(own.flatMap((each) => (lastOf(each).at > (turn?.at ?? 0) ? each.message!.shape : [])))];
+      const later = [...new Set(since.flatMap((each) => (each.host === host ? (each.message?.shape ?? []) : [])))];
       const ceased = own
         .filter((each) => isDue(each) && !later.some((shape) => isLike(shape, each.message!.shape)))
         .sort((x, y) => lastOf(x).at - lastOf(y).at);
@@ -59,28 +64,22 @@ export function silenceLines(
         -HEADS_MAX,
       );
       const never = `${host} sent these before ${name}, and never after: ${heads.map((head) => head()).join("; ")}`;
-      return [...routineTexts(own, shown, endUs), ...(ceased.length === 0 ? [] : [never])];
+      const sentUs = sends.findLast((each) => each.host === host)!.timeUs;
+      return [...routineTexts(own, shown, sentUs, endUs), ...(ceased.length === 0 ? [] : [never])];
     });
-  const unnamed = missing
-    .flatMap((host) => lines.findLast((line) => line.message && line.host === host && hasName(line.data, host)) ?? [])
-    .filter(({ timeUs }) => timeUs < endUs / 2)
-    .map(
-      ({ host, timeUs, event }) =>
-        `${host} last names itself in a message at ${ms(timeUs)} (#${event}), and never again`,
-    );
-  return [...stuckLines(recording, hosts), ...unnamed, ...texts.slice(0, END_LINES_MAX)];
+  return [...stuckLines(recording, hosts), ...texts.slice(0, END_LINES_MAX)];
 }
 
 /**
  * Returns texts about the messages that one host repeats until the end of the run, or else about when it stopped
- * sending.
+ * sending. `sentUs` is the time of its last message, which may be a reply or a heartbeat without a line.
  */
-function routineTexts(own: readonly Line[], shown: readonly Line[], endUs: number): string[] {
+function routineTexts(own: readonly Line[], shown: readonly Line[], sentUs: number, endUs: number): string[] {
   const endless = own.filter(
     (each) => each.repeats!.length > 1 && endUs - lastOf(each).timeUs < (lastOf(each).timeUs - each.timeUs) / 2,
   );
   const last = own.map(lastOf).reduce((x, y) => (y.at >= x.at ? y : x));
-  if (endless.length === 0 && last.timeUs < endUs / 2)
+  if (endless.length === 0 && last.timeUs === sentUs && sentUs < endUs / 2)
     return [`${last.host} sends no new message after ${ms(last.timeUs)}, and its last was ${last.message!.head()}`];
   return endless
     .filter((each) => !shown.some((line) => lastOf(line).at === lastOf(each).at))

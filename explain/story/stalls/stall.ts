@@ -118,7 +118,8 @@ function activityOf(node: string, tail: readonly Step[], state: readonly Detail[
     ...(unanswered.length >= REPEATS_MIN ? [`${sends(unanswered)} and gets no answer`] : []),
     ...(unanswered.length < REPEATS_MIN && sent.length >= REPEATS_MIN ? [sends(sent)] : []),
   ];
-  const idle = own.some(({ received }) => received !== null) ? "only receives" : "sends and receives nothing";
+  const silent = own.some(({ received }) => received !== null) ? "only receives" : "sends and receives nothing";
+  const idle = sent.length > 0 ? "rarely sends anything" : silent;
   const held = state.slice(0, STATE_MAX).map((detail) => cut(detailText(detail), 40));
   return [...(held.length === 0 ? [] : [held.join(", ")]), ...(doings.length === 0 ? [idle] : doings)].join("; ");
 }

@@ -13,11 +13,12 @@ function told(...records) {
 }
 
 test("a host waits for a reply only while its connection is open, and has given up only if it does not connect again", () => {
-  expect(told(OPEN, ASK)).toEqual(["c1 has waited since 1.000 ms (#1) for the reply of db to GET k"]);
+  expect(told(OPEN, ASK)).toEqual(["c1 has got no reply from db to its request at 1.000 ms (#1): GET k"]);
   expect(told(OPEN, ASK, OWN_CLOSE)).toEqual([
     "c1 lost or closed a connection to db at 2.000 ms (#2), and has not tried to connect again",
   ]);
   expect(told(OPEN, ASK, OWN_CLOSE, ["c1", "net.open", { port: 6, peerPort: 80, peer: "db" }])).toEqual([]);
+  expect(told(OPEN, ASK, OWN_CLOSE, ["c1", "net.drop", { to: "db", segment: "syn", fromPort: 6 }])).toEqual([]);
 });
 
 test("the goroutines of all hosts are ranked together, the unusual ones first", () => {

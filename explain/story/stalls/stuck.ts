@@ -60,19 +60,28 @@ function connectionTexts(host: string, trace: readonly TraceRecord[], messages: 
     const ended = ends.filter((each) => each !== undefined).sort((x, y) => x.timeUs - y.timeUs);
     const last = ended.at(-1);
     if (last === undefined || last.timeUs > oldUs || last.timeUs < all.at(-1)!.timeUs) return [];
+    // An attempt that the host gave up before any response appears only as a SYN segment.
+    const isAttempt = ({ action, host: at, timeUs, data }: (typeof records)[number]): boolean =>
+      timeUs > last.timeUs &&
+      (action === "net.segment"
+        ? data.from === host && at === peer
+        : action === "net.drop" && at === host && data.to === peer) &&
+      "segment" in data &&
+      data.segment === "syn";
+    if (records.some(isAttempt)) return [];
     const what =
       last.action === "net.refused" ? `failed to connect to ${peer}` : `lost or closed a connection to ${peer}`;
     const open = ends.length === ended.length ? "" : ` (${counted(ends.length - ended.length, "other")} still open)`;
     return `${host} ${what} at ${ms(last.timeUs)} (#${last.event}), and has not tried to connect again${open}`;
   });
   const unanswered = messages.findLast(({ at, record, from, isRequest, reply }) => {
-    if (from !== host || at < booted || !isRequest || (reply?.arrivals.length ?? 0) > 0) return false;
+    if (from !== host || at < booted || !isRequest || (reply?.arrivals.length ?? 0) > 0 || reply?.isBegun) return false;
     return record.timeUs <= oldUs && endOf(record.data.port, record.timeUs) === undefined;
   });
   if (unanswered === undefined) return lost;
   const { record, to, text } = unanswered;
   const since = `${ms(record.timeUs)} (#${record.event})`;
-  return [...lost, `${host} has waited since ${since} for the reply of ${to} to ${cut(text!, REQUEST_MAX)}`];
+  return [...lost, `${host} has got no reply from ${to} to its request at ${since}: ${cut(text!, REQUEST_MAX)}`];
 }
 
 /**

@@ -1,0 +1,100 @@
+/**
+ * Finds the ids that a system gives to the values of a violation, such as a transaction id, a slot or a log position.
+ * Later messages often carry only such an id.
+ */
+import { hasName, type Line } from "../lines/line.ts";
+import { isNumber } from "../state/schemas.ts";
+import type { Focus } from "./focus.ts";
+
+/** An id, and the position of the first line that has it together with the value. */
+export type Id = { readonly text: string; readonly from: number };
+
+const IDS_MAX = 3;
+const POSITION = /^"\w*(?:slot|index|pos|seq|offset|lsn|instance|version|rev|id\b)/i;
+/** Maximum length of a stored record that `groupsOf` reads. A longer record, such as a snapshot, covers many keys. */
+const RECORD_MAX = 300;
+/** Number of lines with a value from which its ids are taken. */
+const CARRIERS_MAX = 12;
+/** An id that occurs with more values of other operations than this, such as a term, identifies no operation. */
+const SHARERS_MAX = 2;
+/** Maximum length of a text that is no JSON, and from which ids are taken. A longer text covers many operations. */
+const PLAIN_MAX = 120;
+/** Matches a brace, or a JSON field whose value is a number, a word with a digit, or a pair such as a ballot. */
+const TOKEN = /"\w+":(?:\d+(?![\d.])|"[\w.:@/-]*\d[\w.:@/-]*"|\[\d+,"?\w+"?\]|\{"\w+":\d+,"\w+":"?\w+"?\})|[{}]/g;
+
+/** Returns the ids of `value`, starting with those that are nearest to it in its messages and records. */
+export function idsOf(value: string, lines: readonly Line[], { written, keys, otherKeys }: Focus): Id[] {
+  const steps = lines.filter(({ sort }) => sort !== "operation" && sort !== "connection" && sort !== "sentence");
+  const names = new Set([
+    value,
+    ...keys,
+    ...keys.flatMap((key) => groupsOf(key, lines)),
+    ...otherKeys,
+    ...written.keys(),
+    ...lines.map(({ host }) => host),
+  ]);
+  const found = new Map<string, Id & { readonly depth: number }>();
+  for (const { data, at } of steps.filter((line) => hasName(line.data, value)).slice(0, CARRIERS_MAX))
+    for (const [depth, fields] of fieldsAround(value, data.replaceAll('\\"', '"')).entries())
+      for (const field of fields) {
+        const word = /^(?:"\w+":)?"?([^"]*)"?$/.exec(field)?.[1] ?? field;
+        // A number identifies something only with its field's name. Any other id may recur under another name.
+        const text = isNumber(word) || /^[[{]/.test(word) ? field : word;
+        const isKnown = word === value || hasName(field, value) || names.has(text) || found.has(text);
+        if (!isKnown) found.set(text, { text, from: at, depth });
+      }
+  const own = written.get(value)?.call;
+  const isSpecific = (id: Id): boolean => {
+    const users = steps.filter((line) => hasId(line, id));
+    // Only lines without the value reveal anything new. A batch with the value also has the values of other calls.
+    const others = users.filter(({ data }) => !hasName(data, value));
+    const words = new Set(others.flatMap(({ data }) => data.match(/[\w.-]+/g) ?? []));
+    const sharers = new Set([...words].flatMap((word) => written.get(word)?.call ?? []).filter((call) => call !== own));
+    return others.length > 0 && sharers.size <= SHARERS_MAX && 2 * others.length <= steps.length;
+  };
+  const nearest = [...found.values()].sort((x, y) => x.depth - y.depth).slice(0, 4 * IDS_MAX);
+  const ids = nearest.filter(isSpecific);
+  // The outer fields of a batch mostly describe the batch or its sender.
+  return ids.filter(({ text, depth }) => depth === ids[0]!.depth || POSITION.test(text)).slice(0, IDS_MAX);
+}
+
+/**
+ * Returns the fields shared by every stored record of `name`, such as its shard. They identify steps that name no key,
+ * such as dropping that shard.
+ */
+export function groupsOf(name: string, lines: readonly Line[]): readonly string[] {
+  const records = lines.filter(
+    ({ sort, changes, data }) => sort === "stored" && changes && data.length < RECORD_MAX && hasName(data, name),
+  );
+  const fields = records[0]?.data.match(TOKEN)?.filter((token) => token.length > 1) ?? [];
+  return fields.filter((field) => records.every(({ data }) => hasName(data, field)));
+}
+
+export function hasId({ at, data }: Line, { text, from }: Id): boolean {
+  return at >= from && hasName(text.includes('"') ? data.replaceAll('\\"', '"') : data, text);
+}
+
+/**
+ * Returns the fields of each JSON object that encloses the first occurrence of `value`, innermost object first. In a
+ * short text without JSON, it returns the words that have a digit.
+ */
+function fieldsAround(value: string, text: string): string[][] {
+  if (!text.includes('":'))
+    return text.length > PLAIN_MAX ? [] : [text.match(/[\w.=-]*\d[\w.-]*/g)?.filter(isWord) ?? []];
+  const place = text.search(new RegExp(`(?<![\\w.])${value.replace(/\W/g, "\\$&")}(?!\\w)`));
+  const open: { readonly from: number; readonly fields: string[] }[] = [];
+  const around: string[][] = [];
+  for (const { 0: token, index } of text.matchAll(TOKEN))
+    if (token === "{") open.push({ from: index, fields: [] });
+    else if (token !== "}") open.at(-1)?.fields.push(token);
+    else {
+      const object = open.pop();
+      if (object !== undefined && object.from < place && place < index) around.push(object.fields);
+    }
+  return around;
+}
+
+/** True unless `word` is a number of up to three digits, which can mean anything in a text without field names. */
+function isWord(word: string): boolean {
+  return !/^\d{1,3}\.?$/.test(word);
+}

@@ -1,0 +1,85 @@
+/**
+ * Checks the notes, closing lines and labels of an explanation against its trace, with no code of explain/. A kind of
+ * note that this file does not know counts as false, so that each new kind gets a check.
+ */
+import type { StoryLine } from "../../explain/reruns/explain.ts";
+import type { RunOutcome } from "../../run/result.ts";
+import type { TraceRecord } from "../../sim/trace.ts";
+
+type Check = readonly [pattern: RegExp, isTrue: (parts: string[], outcome: RunOutcome) => boolean];
+
+const usOf = (ms: string | undefined): number => Math.round(Number(ms) * 1000);
+const textOf = ({ data }: TraceRecord): string => JSON.stringify(data ?? {}).replaceAll("\\", "");
+const sendsOf = ({ trace }: RunOutcome, host: string | undefined): TraceRecord[] =>
+  trace.filter((each) => each.host === host && /^net\.(send|write)$/.test(each.action));
+const strikesOf = ({ trace }: RunOutcome): TraceRecord[] => trace.filter(({ action }) => action === "nemesis.strike");
+
+const CHECKS: readonly Check[] = [
+  [/^Fails without any injected fault/, (_, outcome) => strikesOf(outcome).length === 0],
+  [
+    /\bthe ([a-z-]+)(?: \(\S+\))? on [^;]*? at ([\d.]+) ms for/,
+    ([kind, at], outcome) =>
+      strikesOf(outcome).some(({ timeUs, data }) => timeUs === usOf(at) && data!["kind"] === kind),
+  ],
+  [
+    /^(\S+) sends no new message after ([\d.]+) ms/,
+    ([host, at], run) => sendsOf(run, host).at(-1)?.timeUs === usOf(at),
+  ],
+  [
+    /^(\S+) sends nothing between ([\d.]+) ms and the error at ([\d.]+) ms/,
+    ([host, from, to], run) => sendsOf(run, host).every(({ timeUs }) => timeUs <= usOf(from) || timeUs >= usOf(to)),
+  ],
+  [
+    /^(\S+) sent these before (?:the fault|#(\d+)), and never after: (.*)/,
+    ([host, event, heads], run) => {
+      const turn = event === undefined ? (strikesOf(run).at(-1)?.event ?? Infinity) : Number(event);
+      const later = sendsOf(run, host).filter((each) => each.event > turn);
+      const whole = heads!.split("; ").filter((head) => !head.includes("…"));
+      return whole.every((head) => later.every((each) => !textOf(each).includes(`"${head}"`)));
+    },
+  ],
+  [
+    /^(\S+) .* to (\S+) at ([\d.]+) ms \(#\d+\), and has not tried to connect again/,
+    ([host, peer, at], { trace }) =>
+      !trace.some(
+        ({ timeUs, host: own, data }) =>
+          timeUs > usOf(at) &&
+          data?.["segment"] === "syn" &&
+          (own === host ? data["to"] === peer : own === peer && data["from"] === host),
+      ),
+  ],
+  [
+    /^(\S+) has got no reply from (\S+) to its request at [\d.]+ ms \(#(\d+)\)/,
+    ([host, to, event], run) =>
+      sendsOf(run, host).some((each) => each.event === Number(event) && each.data!["to"] === to),
+  ],
+  [
+    /^Later, (\S+) .* at ([\d.]+) ms \(#(\d+)\)\. Until then/,
+    ([host, at, event], { trace }) =>
+      trace.some((each) => each.host === host && each.timeUs === usOf(at) && each.event === Number(event)),
+  ],
+  [/^The programs report no state/, (_, { trace }) => trace.every(({ action }) => action !== "host.observe")],
+];
+/** The notes that state nothing about the trace: counts of lines and of reruns, and the code of a script. */
+const OTHER_NOTES = /^(?:Left out: |Timing matters at |This run is too long |The reruns were cut short |<script)/;
+
+export function falseSentences(story: readonly StoryLine[], outcome: RunOutcome): string[] {
+  const violation = story.find(({ step }) => step?.mark.split(", ").includes("violation"))?.step;
+  // A scenario's sentences bring their own legends.
+  const hasLegends = story.some(({ text }) => text.includes("without a sentence"));
+  const isTrue = ({ part, text, step }: StoryLine): boolean => {
+    if (step !== null) {
+      const [, index] = /(?:transaction|entry) (\d+)/.exec(step.mark) ?? [];
+      const entry = outcome.history.find((each) => each.index === Number(index));
+      const isLabelTrue =
+        index === undefined || (entry !== undefined && entry.timeUs <= step.timeUs && text.includes(entry.f));
+      return isLabelTrue && (!step.mark.includes("afterwards") || step.event > (violation?.event ?? 0));
+    }
+    const results = CHECKS.flatMap(([pattern, check]) => {
+      const match = pattern.exec(text);
+      return match === null ? [] : check(match.slice(1), outcome);
+    });
+    return results.every(Boolean) && (part !== "note" || results.length > 0 || OTHER_NOTES.test(text) || hasLegends);
+  };
+  return story.filter((line) => !isTrue(line)).map(({ text }) => `false: ${text}`);
+}
