@@ -24,7 +24,7 @@ export type MvEntry<T> = {
   readonly value: T;
   /**
    * Present in a fallback write, whose `value` is undefined if it unsets a register. In a counter, it identifies the
-   * additions that the write restores. Otherwise it is empty.
+   * addition that the write restores or cancels. Otherwise it is empty.
    */
   readonly fallback?: string;
 };

@@ -124,6 +124,9 @@ export type CounterType = CrdtType<Counter, MvOp<number>> & {
   valueOf(store: MvStore<number>): number;
 };
 
+/** In a counter, the prefix that turns a fallback's identity into the identity of the fallback that cancels it. */
+export const CANCELS = "-";
+
 const counterStore = mvStore(integerCodec, { name: "counter", tag: TYPE_TAG.counter });
 
 /**
@@ -141,10 +144,16 @@ export const counter: CounterType = {
   valueOf: ({ entries }) => {
     let sum = 0;
     // If several users delete a counter and undo that, their fallbacks restore the same additions, which count once.
-    const restored = new Set<string>();
+    const shared = new Map<string, number>();
     for (const { value = 0, fallback } of entries) {
-      if (fallback === undefined || !restored.has(fallback)) sum += value;
-      if (fallback !== undefined) restored.add(fallback);
+      if (fallback === undefined) sum += value;
+      else shared.set(fallback, value);
+    }
+    // A cancellation counts only while its addition does, because another user may have removed that addition.
+    for (const [identity, value] of shared) {
+      let target = identity;
+      while (target.startsWith(CANCELS) && shared.has(target)) target = target.slice(CANCELS.length);
+      if (shared.has(target)) sum += value;
     }
     return sum;
   },

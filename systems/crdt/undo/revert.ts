@@ -1,5 +1,5 @@
 /** Reverts an undo step by making ordinary operations, so that any peer can receive the undo like any other edit. */
-import { checksumOf } from "../document/erasure.ts";
+import { Clock } from "../causal/clock.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
 import type { Content, CounterShape, ListShape, MapShape, RegisterShape } from "../document/shape.ts";
@@ -7,10 +7,11 @@ import { plainOf } from "../document/shape.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import type { DotRange } from "../lists/origin-run.ts";
 import { gCounter } from "../types/counters.ts";
-import type { MvOp } from "../types/mv-store.ts";
+import type { MvEntry, MvOp, MvStore } from "../types/mv-store.ts";
+import { CANCELS, counter } from "../types/registers.ts";
 import { type Cell, cellOf, nameOf, ownClockOf } from "./cell.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Renaming, Step } from "./step.ts";
-import { isCreatedBy, liveSum, partOf } from "./step.ts";
+import { isCreatedBy, liveParts, ownAdditions, partOf } from "./step.ts";
 
 /**
  * The result of reverting one part of a step: whether that counts as an undo, or the reason why its type cannot be
@@ -149,17 +150,54 @@ function wasAlsoMadeByPeer({ aspect, own, value, written }: CellEntry, cell: Cel
 function revertCounter(entry: CounterEntry, { step, place, part, renamings, isFallback }: Site): Outcome {
   const { name, add } = place.shape as CounterShape;
   if (name === gCounter.name) return { obstacle: `the type ${name} cannot be lowered` };
-  const amount = entry.amount - liveSum(entry, place);
+  const parts = liveParts(entry, place);
+  const amount = parts.reduce((rest, each) => rest - each.amount, entry.amount);
   const { removed } = entry;
   const wasPresent = (step.get(partOf({ aspect: "key", place })) as KeyEntry | undefined)?.wasPresent;
   // Restored additions need a new dot even if they sum to 0, so that earlier undo steps can still refer to them.
   if (amount === 0 && (removed.length === 0 || !wasPresent)) return false;
   const before = isPresent(place);
-  const op = add(place, amount) as MvOp<number>;
-  const isRestore = isFallback && removed.length > 0;
-  place.emit(isRestore ? { ...op, fallback: `${checksumOf(removed).toString(36)} ${amount}` } : op);
-  if (removed.length > 0) renamings.push({ part, from: removed, to: [nameOf(op.dot)] });
+  // Other users may restore or cancel some of the same additions, so each one gets an identity and counts only once.
+  const shared = netAdditions(isFallback ? removed : []);
+  let rest = [...shared.values()].reduce((left, value) => left - value, amount);
+  const restored = parts.filter(({ fallback }) => fallback !== undefined);
+  const live = new Set(restored.length > 0 ? place.get<MvStore<number>>().entries.map(({ fallback }) => fallback) : []);
+  for (const each of restored.filter(({ fallback }) => live.has(fallback))) {
+    shared.set(CANCELS + each.fallback, -each.amount);
+    rest += each.amount;
+  }
+  for (const [fallback, value] of shared) place.emit({ ...(add(place, value) as MvOp<number>), fallback });
+  if (rest !== 0 || shared.size === 0) place.emit(add(place, rest));
+  if (removed.length > 0) {
+    const latest = nameOf(ownAdditions(place).at(-1)!.dot);
+    renamings.push({ part, from: removed.map(({ dot }) => nameOf(dot)), to: [latest] });
+  } else if (place.format === 2 && !entry.hadShare && shared.size === 0) withdrawAdditions(place);
   return amount !== 0 || !before;
+}
+
+/** Returns the amount of each addition by its identity, without the additions that other entries cancel. */
+function netAdditions(entries: readonly MvEntry<number>[]): Map<string, number> {
+  const groups = new Map<string, MvEntry<number>[]>();
+  for (const entry of entries) {
+    let identity = entry.fallback ?? nameOf(entry.dot);
+    while (identity.startsWith(CANCELS)) identity = identity.slice(CANCELS.length);
+    groups.set(identity, [...(groups.get(identity) ?? []), entry]);
+  }
+  const net = new Map<string, number>();
+  for (const [identity, group] of groups) {
+    const amount = counter.valueOf({ entries: group, deferred: new Clock() });
+    if (amount !== 0) net.set(identity, amount);
+  }
+  return net;
+}
+
+/** Removes this user's additions from a counter in a map if they cancel out, so that they no longer keep its key. */
+function withdrawAdditions(place: Place): void {
+  if (ownAdditions(place).length === 0) return;
+  const { read } = place.shape as CounterShape;
+  const store = place.get<MvStore<number>>();
+  const entries = store.entries.filter(({ dot }) => dot.actor !== place.actor);
+  if (read({ entries }) === read(store)) place.removeFromMap(ownClockOf(place));
 }
 
 function revertKey({ wasPresent }: KeyEntry, { place }: Site): Outcome {

@@ -194,3 +194,92 @@ test("a cursor whose restored character is deleted again stays inside the restor
   text.delete(4, 4);
   expect(range.map(text.positionOf)).toEqual([4, 4]);
 });
+
+const votes = crdtMap(textCodec, crdt.counter.store);
+
+test.each(ORDERS)("two users add to a new counter, and undo and redo that %s", (order) => {
+  const row = ["", votes, nothing, (it) => it.at("k").add(2)];
+  const { before, edited, after, histories, read } = undoBoth(row, 2, order);
+  const all = (method) => [histories.map((it) => [it[method](), order === "at once" || read()][0]), read()];
+  expect(after).toEqual(before);
+  expect(all("redo")).toEqual([[true, true], edited]);
+  expect(all("undo")).toEqual([[true, true], before]);
+});
+
+test.each([0, 1])("two users who delete a counter restore each addition once, with %i unshared", (extra) => {
+  for (const isInTurn of [false, true]) {
+    const [a, b] = pair({ votes }, (all) => all.votes.at("k").add(5), FORMAT_2);
+    if (extra > 0) b.fields.votes.at("k").add(extra);
+    const histories = [a, b].map((document) => new UndoHistory(document));
+    for (const { fields } of [a, b]) fields.votes.delete("k");
+    const totals = ["undo", "redo", "undo", "redo", "undo"].map((method) => {
+      sync(a, b);
+      for (const history of histories) {
+        history[method]();
+        if (isInTurn) sync(a, b);
+      }
+      sync(a, b);
+      return a.fields.votes.at("k").read();
+    });
+    expect(totals).toEqual([5 + extra, 0, 5 + extra, 0, 5 + extra]);
+  }
+});
+
+test("an undone addition does not bring back a counter that another user has deleted meanwhile", () => {
+  const [a, b] = pair({ votes }, nothing, FORMAT_2);
+  const history = new UndoHistory(a);
+  a.fields.votes.at("k").add(1);
+  sync(a, b);
+  b.fields.votes.delete("k");
+  history.undo();
+  sync(a, b);
+  expect(b.read()).toEqual({ votes: {} });
+});
+
+test("one user deletes a counter again after a redo has cancelled its restored addition", () => {
+  const [a, b] = pair({ votes }, nothing, FORMAT_2);
+  b.fields.votes.at("k").add(100);
+  sync(a, b);
+  const history = new UndoHistory(a);
+  const travel = (method) => [history[method](), a.read().votes.k].at(-1);
+  a.update((all) => [all.votes.delete("k"), all.votes.at("k").add(2)]);
+  expect(["undo", "redo"].map(travel)).toEqual([100, 2]);
+  a.fields.votes.delete("k");
+  expect(["undo", "redo", "undo", "undo"].map(travel)).toEqual([2, undefined, 2, 100]);
+});
+
+test("counters return to their earlier values after three users have undone, redone and undone all their edits", () => {
+  const type = crdtRecord({ groups: crdtMap(textCodec, votes.store) });
+  for (let seed = 0; seed < sweep(20, 3_000); seed++) {
+    const random = new Random(String(seed), "counters");
+    const edit = ({ groups }) => {
+      if (random.below(3) === 0) groups.delete("g");
+      else
+        groups
+          .at("g")
+          .at(random.pick(["a", "b"]))
+          .add(random.between(1, 9));
+    };
+    const first = new CrdtDocument(type, { format: 2, random });
+    for (let count = random.below(4); count > 0; count--) first.update(edit);
+    const users = [0, 1, 2].map(() => CrdtDocument.load(type, first.save(), { random }));
+    const histories = users.map((document) => new UndoHistory(document));
+    const syncAll = () => [1, 2, 1].map((i) => sync(users[0]!, users[i]!));
+    const exhaust = (method, can) => {
+      for (let left = histories; left.length > 0; left = histories.filter((history) => history[can]())) {
+        random.pick(left)[method]();
+        if (random.below(2) === 0) syncAll();
+      }
+      syncAll();
+    };
+    for (const [i, document] of users.entries())
+      for (let count = random.between(1, 3); count > 0; count--) histories[i]!.endStep(document.update(edit));
+    syncAll();
+    exhaust("undo", "canUndo");
+    expect(users[0]!.read(), `seed ${seed}`).toEqual(first.read());
+    exhaust("redo", "canRedo");
+    exhaust("undo", "canUndo");
+    const totalsOf = ({ fields }) => ["a", "b"].map((key) => fields.groups.at("g").at(key).read());
+    expect(totalsOf(users[0]!), `seed ${seed}`).toEqual(totalsOf(first));
+  }
+}, 600_000);

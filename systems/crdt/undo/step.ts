@@ -11,7 +11,7 @@ import type { AnyMap, Content, CounterShape, ListOp, ListShape, ListState, MapSh
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
 import type { DotRange } from "../lists/origin-run.ts";
-import type { MvOp, MvStore } from "../types/mv-store.ts";
+import type { MvEntry, MvOp, MvStore } from "../types/mv-store.ts";
 import type { MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp } from "../types/record.ts";
@@ -45,9 +45,11 @@ export type CounterEntry = {
    * The step's individual additions to a `counter`, each with the ids of its writes. An undo skips an addition that a
    * peer has already removed with the counter's key.
    */
-  parts: { readonly amount: number; readonly own: Set<string> }[];
-  /** The ids of the additions that this step removed with the counter's map key. */
-  readonly removed: string[];
+  parts: { readonly amount: number; readonly own: Set<string>; readonly fallback: string | undefined }[];
+  /** The additions from before the step that it removed with the counter's map key. */
+  readonly removed: MvEntry<number>[];
+  /** True if this user had a live addition in the `counter` before the step. */
+  readonly hadShare: boolean;
 };
 /** Records whether a map's key was present before the undo step. `place` is the place of that key's value. */
 export type KeyEntry = { readonly aspect: "key"; readonly place: Place; readonly wasPresent: boolean };
@@ -125,11 +127,17 @@ export function isCreatedBy(step: Step, { parent, key }: Place): boolean {
   return (entry?.aspect === "presence" && entry.isCreation) || isCreatedBy(step, parent);
 }
 
-/** Returns the sum of the step's additions that are still live in the `counter`. */
-export function liveSum({ parts }: CounterEntry, place: Place): number {
-  if (parts.length === 0) return 0;
+/** Returns the step's additions that are still live in the `counter`. */
+export function liveParts({ parts }: CounterEntry, place: Place): CounterEntry["parts"] {
+  if (parts.length === 0) return [];
   const live = new Set(place.get<MvStore<number>>().entries.map(({ dot }) => nameOf(dot)));
-  return parts.reduce((sum, { amount, own }) => ([...own].some((name) => live.has(name)) ? sum + amount : sum), 0);
+  return parts.filter(({ own }) => [...own].some((name) => live.has(name)));
+}
+
+/** Returns this user's live additions to a counter in a map, and none for any other counter. */
+export function ownAdditions(place: Place): MvEntry<number>[] {
+  if (place.parent!.shape.kind !== "map") return [];
+  return place.get<MvStore<number>>().entries.filter(({ dot }) => dot.actor === place.actor);
 }
 
 function recordItem(step: Step, place: Place, { kind, key, op }: MovableOp<unknown>): () => void {
@@ -164,9 +172,10 @@ function recordRemoval(step: Step, place: Place, clock: Clock): () => void {
   if (shape.kind !== "counter") return recordCell(step, { aspect: "register", place });
   const entry = counterEntry(step, place);
   const entries = place.get<MvStore<number>>().entries.filter(({ dot }) => clock.has(dot.actor, dot.counter));
-  entry.amount += shape.read({ entries }) - liveSum(entry, place);
+  entry.amount += liveParts(entry, place).reduce((rest, { amount }) => rest - amount, shape.read({ entries }));
+  const added = new Set(entry.parts.map(({ own: [original], fallback }) => fallback ?? original));
   entry.parts = [];
-  for (const { dot } of entries) entry.removed.push(nameOf(dot));
+  for (const each of entries) if (!added.has(each.fallback ?? nameOf(each.dot))) entry.removed.push(each);
   return NOTHING;
 }
 
@@ -207,7 +216,7 @@ function recordCell(step: Step, target: CellTarget): () => void {
 function recordCounter(step: Step, place: Place, op: MvOp<number>): () => void {
   const entry = counterEntry(step, place);
   if ("dot" in op) {
-    entry.parts.push({ amount: op.value, own: new Set([nameOf(op.dot)]) });
+    entry.parts.push({ amount: op.value, own: new Set([nameOf(op.dot)]), fallback: op.fallback });
     return NOTHING;
   }
   const { read } = place.shape as CounterShape;
@@ -242,7 +251,10 @@ function recordList(step: Step, place: Place, op: ListOp): void {
 }
 
 function counterEntry(step: Step, place: Place): CounterEntry {
-  return entryOf<CounterEntry>(step, { aspect: "counter", place, amount: 0, parts: [], removed: [] });
+  const known = step.get(partOf({ aspect: "counter", place })) as CounterEntry | undefined;
+  if (known !== undefined) return known;
+  const hadShare = ownAdditions(place).length > 0;
+  return entryOf<CounterEntry>(step, { aspect: "counter", place, amount: 0, parts: [], removed: [], hadShare });
 }
 
 /**
