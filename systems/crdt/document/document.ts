@@ -14,7 +14,7 @@ import { assertWhole } from "../violation.ts";
 import { randomActor } from "./actor-name.ts";
 import { withAnyClock } from "./any-clock.ts";
 import { ChangeLog } from "./change-log.ts";
-import { touchesErased } from "./erasure.ts";
+import { erasureRoleOf } from "./erasure.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
 import type { Change, Delta, EarlyDelta, Message, Received, Save } from "./format.ts";
 import {
@@ -57,7 +57,8 @@ export type DocumentOptions = {
    * Earlier versions of the record. They are needed only if a save of format 1 fails to load after you added fields. A
    * document recognizes an earlier record by itself if the new fields are the last ones of the outermost record.
    * Otherwise it can recognize any added fields if it has up to 14 fields in total, 4 added fields if it has up to 25,
-   * and 3 if it has up to 46. Nested fields count. Default: none.
+   * and 3 if it has up to 46. Nested fields count. With `format: 2` or in `open`, an earlier record may also have fields
+   * that the document's own record lacks. Default: none.
    */
   readonly earlier?: readonly CrdtType<unknown, unknown>[];
   /**
@@ -81,6 +82,10 @@ type Call = {
   readonly origin: unknown;
   readonly isLocal: boolean;
   readonly applied: Change[];
+  /** True if an applied operation erases something or edits an erased value. */
+  touchesErased: boolean;
+  /** True if every applied operation is an erasure, so that none of them has content. */
+  onlyErases: boolean;
   /** The document's version before the call, if the call merged a snapshot. Otherwise null. */
   before: Clock | null;
   /** The fields that merged snapshots changed. Empty if there are no subscribers. */
@@ -373,7 +378,17 @@ export class CrdtDocument<F extends RecordFields> {
     const { state } = this.#states.committed;
     const watchers: Watcher[] =
       patches === null ? [] : [(op) => watch(this.#shape, state, op, new PatchWriter(patches))];
-    return { origin, isLocal, applied: [], before: null, merged: [], patches, watchers };
+    return {
+      origin,
+      isLocal,
+      applied: [],
+      touchesErased: false,
+      onlyErases: true,
+      before: null,
+      merged: [],
+      patches,
+      watchers,
+    };
   }
 
   #apply(update: Received, call: Call): void {
@@ -387,9 +402,16 @@ export class CrdtDocument<F extends RecordFields> {
     const { committed } = this.#states;
     this.#states.commit(change, call.watchers);
     this.#history.record(shape, committed, change);
+    let touchesErased = false;
+    for (const op of format === 2 ? change.ops : []) {
+      const role = erasureRoleOf(shape, committed.state, op);
+      touchesErased ||= role !== "neither";
+      call.onlyErases &&= role === "erases";
+    }
     // Erased content must not reach peers through the log. They receive a partial state instead.
-    if (format === 2 && change.ops.some((op) => touchesErased(shape, committed.state, op))) this.#log.clear();
+    if (touchesErased) this.#log.clear();
     else this.#log.add(change);
+    call.touchesErased ||= touchesErased;
     call.applied.push(change);
   }
 
@@ -418,12 +440,15 @@ export class CrdtDocument<F extends RecordFields> {
     } else this.#log.clear();
   }
 
-  #notify({ origin, isLocal, applied, before, merged, patches }: Call): void {
+  #notify({ origin, isLocal, applied, touchesErased, onlyErases, before, merged, patches }: Call): void {
     let event: DocumentEvent | null = null;
     if (this.#listeners.hasSubscribers) {
       const fields = new Set(merged);
       for (const { ops } of applied) for (const { field } of ops) if (this.#shape.fields.has(field)) fields.add(field);
-      const changes = before === null ? encodeChanges(this.#schema, applied) : this.#changesSince(before);
+      // Subscribers store and forward their events, so they get a partial state if the updates may hold erased content.
+      const { version } = this.#states.committed;
+      const start = before ?? (touchesErased && !onlyErases ? withoutChanges(version, applied) : null);
+      const changes = start === null ? encodeChanges(this.#schema, applied) : this.#changesSince(start);
       event = { fields: [...fields], changes, isLocal, origin };
     }
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });

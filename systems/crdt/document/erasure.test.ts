@@ -229,3 +229,23 @@ test.each(["a movable list", "a table"])("the keys and members inside what %s ha
     expect(sent.map((bytes) => holds(bytes, "secret"))).toEqual([false, false, false, false]);
   }
 });
+
+test("no event has content that its document has erased", () => {
+  const fields = {
+    cards: movableList(fugueText),
+    notes: crdtTable(textCodec, fugueText),
+    tags: crdtMap(textCodec, crdt.orSet(textCodec).store),
+  };
+  const [a, b] = pair(fields, ({ cards }) => cards.push(), FORMAT_2);
+  const copy = CrdtDocument.load(crdtRecord(fields), a.save());
+  const events: Uint8Array[] = [];
+  a.subscribe(({ changes }) => events.push(changes));
+  const id = a.fields.cards.idAt(0);
+  a.fields.cards.erase(id);
+  b.update(({ cards, notes }) => [cards.get(id).push("secret"), notes.add("kept").push("public")]);
+  sync(a, b);
+  a.update(({ notes }) => [notes.add("k").push("secret"), notes.erase("k")]);
+  a.update(({ tags }) => [tags.at("k").add("secret"), tags.erase("k")]);
+  expect(events.map((bytes) => [holds(bytes, "secret"), copy.receive(bytes)])).toEqual(Array(4).fill([false, true]));
+  expect(copy.read()).toEqual({ cards: [], notes: { kept: "public" }, tags: {} });
+});

@@ -13,6 +13,8 @@ import { type AnyTable, tableOf } from "./container.ts";
 import type { Place } from "./place.ts";
 import type { Shape } from "./shape.ts";
 
+type ErasureRole = "erases" | "edits-erased" | "neither";
+
 /** Throws TypeError unless the document writes format 2. */
 export function demandErasable({ format }: Place): void {
   if (format === 1)
@@ -37,24 +39,26 @@ export function generationsOf({ parent, key }: Place): number[] {
 }
 
 /**
- * True if `op` erases something, or edits a value that has been erased. `state` must already contain the operation. A
- * log of updates can hold erased content only in or before such an operation.
+ * Tells whether `op` erases something, edits a value that has been erased, or does neither. `state` must already contain
+ * the operation. A sequence of updates can hold erased content only in or before one of the first two kinds.
  */
-export function touchesErased(shape: Shape, state: unknown, op: unknown): boolean {
+export function erasureRoleOf(shape: Shape, state: unknown, op: unknown): ErasureRole {
   if (shape.kind === "record") {
     const { field, op: inner } = op as RecordOp;
-    return touchesErased(shape.fields.get(field)!, (state as RecordState)[field], inner);
+    return erasureRoleOf(shape.fields.get(field)!, (state as RecordState)[field], inner);
   }
-  if (shape.kind === "causal") return touchesErased(shape.inner, null, op);
+  if (shape.kind === "causal") return erasureRoleOf(shape.inner, null, op);
   if (shape.kind === "map") {
     const edit = op as MapOp<unknown, unknown>;
-    return edit.kind === "update" ? touchesErased(shape.inner, null, edit.op) : "erasure" in edit;
+    if (edit.kind === "update") return erasureRoleOf(shape.inner, null, edit.op);
+    return "erasure" in edit ? "erases" : "neither";
   }
-  if (shape.kind !== "table" && shape.kind !== "movable") return false;
+  if (shape.kind !== "table" && shape.kind !== "movable") return "neither";
   const edit = op as TableOp<unknown, unknown>;
+  if (isErasure(edit)) return "erases";
   const entry = tableOf(state).get(shape.kind === "table" ? shape.codec.keyOf(edit.key) : (edit.key as string));
-  if (isErasure(edit) || entry === undefined || generationOf(edit) < generationOf(entry)) return true;
-  return edit.kind === "update" && touchesErased(shape.inner, entry.value, edit.op);
+  if (entry === undefined || generationOf(edit) < generationOf(entry)) return "edits-erased";
+  return edit.kind === "update" ? erasureRoleOf(shape.inner, entry.value, edit.op) : "neither";
 }
 
 /** Returns a CRC-32 of JSON data, such as a path. */

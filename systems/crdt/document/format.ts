@@ -218,7 +218,8 @@ function open(current: Schema, given: Uint8Array | ArrayBuffer): Header {
   const format = reader.byte("the format");
   if (format === 1) {
     const written = current.find(reader.u32());
-    return { reader, format, kind: reader.byte(), schema: current, written };
+    const schema = written === null ? current : current.including(written);
+    return { reader, format, kind: reader.byte(), schema, written };
   }
   if (format !== 2) return reader.failBefore(`the document has format ${format}; this library reads formats 1 and 2.`);
   reader = new ExtendedReader(bytes, reader.offset);
@@ -230,6 +231,12 @@ function open(current: Schema, given: Uint8Array | ArrayBuffer): Header {
 
 function demandRecord({ written, schema }: Header): RecordType {
   if (written !== null) return written;
+  if (schema.format === 2) {
+    const advice =
+      'the bytes have format 1, which does not describe its record. List that record in the option "earlier", or give ' +
+      'the writer the option "format: 2".';
+    throw new DecodeError(CHECKSUM_BYTES + 5, advice, INCOMPATIBLE_RECORD);
+  }
   const message =
     `the schema is not ${schema.own.name}. If the writer has more fields, upgrade this application, or give the writer ` +
     'the option "format: 2". If it has fewer, list its record in the option "earlier". In format 1, fields cannot be ' +

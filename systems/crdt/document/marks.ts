@@ -15,7 +15,7 @@ import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
-import { touchesErased } from "./erasure.ts";
+import { erasureRoleOf } from "./erasure.ts";
 import type { ListOp, Shape } from "./shape.ts";
 
 /**
@@ -59,7 +59,7 @@ export class Marks {
       }
       case "causal":
         // An erasure in a map changes the causal context, even if the erased key is nested or absent.
-        if (touchesErased(shape, state, op)) this.#insert(cause.dot, 0, 0);
+        if (erasureRoleOf(shape, state, op) !== "neither") this.#insert(cause.dot, 0, 0);
         this.record(shape.inner, (state as Causal<unknown>).store, op, cause);
         return;
       case "list": {

@@ -134,3 +134,24 @@ test("altered bytes with a valid checksum are refused, or leave a document that 
   }
   expect(refused).toBeGreaterThan(20);
 }, 600_000);
+
+test("the option earlier lets a server, or a record without a field, read bytes of format 1", () => {
+  const [record, old, stored] = [crdtRecord(NEW), open(NEW, { format: 1 }), []];
+  old.subscribe(({ changes }) => stored.push(changes));
+  old.fields.likes.add(3);
+  old.fields.title.push("plan");
+  const options = { earlier: [record] };
+  for (const parts of [stored, [old.save()]]) {
+    for (const reader of [CrdtDocument.open(undefined, options), open({ title: fugueText, due: fugueText }, options)]) {
+      for (const bytes of parts) reader.receive(bytes);
+      expect(CrdtDocument.load(record, reader.save()).read()).toEqual(old.read());
+    }
+  }
+  expect(CrdtDocument.open(open(OLD, { format: 1 }).save(), options).format).toBe(2);
+  expect(errorOf(() => CrdtDocument.open(old.save()))).toMatchObject({
+    code: "incompatible-record",
+    message: expect.stringContaining('List that record in the option "earlier"'),
+  });
+  expect(() => open(OLD, { ...options, format: 1 })).toThrow(TypeError);
+  expect(() => open({ title: pnCounter }, options)).toThrow(/lists an incompatible record.*"title"/);
+});

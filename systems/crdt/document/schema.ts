@@ -1,21 +1,14 @@
 /** The record and the format in which a document reads and writes. A schema is immutable, and a document replaces it. */
 import type { CrdtType } from "../crdt.ts";
 import { isRecord, type RecordState, type RecordType } from "../types/record.ts";
-import type { ValueCodec } from "../value-codec.ts";
 import { isContainer, tableOf } from "./container.ts";
 import { checksumOf, findEarlier, isPartOf } from "./earlier-records.ts";
 import type { Format } from "./format.ts";
 import { withNamedFields } from "./named-fields.ts";
 import { type Shape, shapeOf } from "./shape.ts";
-import { unite } from "./signature.ts";
+import { type Declared, unite } from "./signature.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
-/** What the application has told a document about its records. */
-type Declared = {
-  readonly own: RecordType;
-  readonly earlier: readonly AnyType[];
-  readonly codecs: readonly ValueCodec<unknown>[];
-};
 /** What is derived from a record. All documents that have the record share it. */
 type Derived = Pick<Schema, "named" | "shape" | "signature" | "checksum">;
 
@@ -49,14 +42,26 @@ export class Schema {
     this.checksum = checksum;
   }
 
-  /** Throws TypeError unless each of the `earlier` records can be turned into `own` just by adding fields. */
+  /**
+   * Throws TypeError unless each of the `earlier` records can be turned into `own` by adding fields, or in format 2 by
+   * adding and removing them.
+   */
   static of(declared: Declared, format: Format): Schema {
     const { own, earlier, codecs } = declared;
-    if (!Array.isArray(earlier) || !earlier.every((each) => isPartOf(each, own)))
-      throw new TypeError(`The option "earlier" must list records whose fields are all in ${own.name}.`);
+    const fits = (each: AnyType): boolean => isPartOf(each, own) || (format === 2 && isRecord(each));
+    if (!Array.isArray(earlier) || !earlier.every(fits))
+      throw new TypeError(
+        `The option "earlier" must list records whose fields are all in ${own.name}. With "format: 2", they may have more.`,
+      );
     if (!Array.isArray(codecs) || !codecs.every((codec) => typeof codec?.keyOf === "function"))
       throw new TypeError('The option "codecs" must list codecs, such as textCodec.');
-    return new Schema(declared, format, own);
+    const schema = new Schema(declared, format, own);
+    try {
+      for (const each of earlier) schema.including(each as RecordType);
+    } catch (cause) {
+      throw new TypeError(`The option "earlier" lists an incompatible record: ${(cause as Error).message}`, { cause });
+    }
+    return schema;
   }
 
   /**
@@ -64,15 +69,27 @@ export class Schema {
    * DecodeError if the peer's record is incompatible.
    */
   inFormat2(signature?: Uint8Array): Schema {
-    const union = signature === undefined ? this.union : unite(this.union, signature, this.own, this.#declared.codecs);
+    const union = signature === undefined ? this.union : unite(this.union, signature, this.#declared);
     return this.format === 2 && union === this.union ? this : new Schema(this.#declared, 2, union);
+  }
+
+  /** Returns the schema after the document has received bytes of format 1 that were written with `record`. */
+  including(record: RecordType): Schema {
+    if (this.format === 1 || record === this.union || isPartOf(record, this.union)) return this;
+    return this.inFormat2(new Uint8Array(record.signature));
   }
 
   /** Returns the record that has this checksum in format 1, or null if none is found. */
   find(checksum: number): RecordType | null {
     if (checksum === this.checksum) return this.union;
     const listed = this.#declared.earlier.find((each) => checksumOf(each) === checksum) as RecordType | undefined;
-    return listed ?? findEarlier(this.own, checksum) ?? findEarlier(this.union, checksum);
+    if (listed !== undefined) return listed;
+    const larger = this.#declared.earlier.filter((each) => !isPartOf(each, this.own)) as RecordType[];
+    for (const record of [this.own, ...larger, this.union]) {
+      const found = findEarlier(record, checksum);
+      if (found !== null) return found;
+    }
+    return null;
   }
 }
 

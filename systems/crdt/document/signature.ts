@@ -24,6 +24,12 @@ import { isContainer, withInner } from "./container.ts";
 type AnyType = CrdtType<unknown, unknown>;
 type AnyCodec = ValueCodec<unknown>;
 type AnyStore = DotStore<unknown, unknown>;
+/** What the application has told a document: its own record, earlier versions of it, and further custom codecs. */
+export type Declared = {
+  readonly own: RecordType;
+  readonly earlier: readonly AnyType[];
+  readonly codecs: readonly AnyCodec[];
+};
 
 /** The `code` of a DecodeError for intact bytes whose record cannot be combined with the document's. */
 export const INCOMPATIBLE_RECORD = "incompatible-record";
@@ -49,14 +55,14 @@ const TYPES_OF_CODEC: { readonly [tag: number]: (codec: AnyCodec) => AnyType } =
 
 /**
  * Returns a record with the fields of `known` and of the record that has this signature. Returns `known` itself if the
- * signature adds nothing. `own` is the application's record, and `codecs` are further custom codecs.
+ * signature adds nothing.
  *
  * @throws {DecodeError} If the signature is damaged, too large or incompatible.
  */
-export function unite(known: RecordType, signature: Uint8Array, own: AnyType, codecs: readonly AnyCodec[]): RecordType {
+export function unite(known: RecordType, signature: Uint8Array, { own, earlier, codecs }: Declared): RecordType {
   if (hasSignature(known, signature)) return known;
   const room = UNKNOWN_FIELDS_MAX - countFields(known) + countFields(own);
-  const union = new Union([...codecs, ...CODECS, ...codecsOf(own)], room);
+  const union = new Union([...codecs, ...CODECS, ...[own, ...earlier].flatMap(codecsOf)], room);
   if (signature[0] !== TYPE_TAG.record) throw new DecodeError(0, "the document's type is not a record.");
   return union.of(known, signature, [], 0) as RecordType;
 }
