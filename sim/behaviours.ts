@@ -167,7 +167,7 @@ const CORRECTIONS = {
     isCommon: true,
     behaviours: {
       // Behaviours of servers.
-      correctsStores: "Redis, MySQL, MongoDB and SMTP have the WAIT, time zones, deadlocks and errors of real servers.",
+      correctsStores: "Stores and SMTP have the WAIT, time zones, deadlocks, logins and errors of real servers.",
       correctsBrokers: "RabbitMQ, S3 and SQS reject the calls that the real ones reject, and obey more options.",
       // Behaviours of workloads.
       crashesJointly: "Some runs of a durable `replicas` crash the servers and all participants together.",

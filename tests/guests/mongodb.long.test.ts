@@ -74,10 +74,10 @@ describe.runIf(has("mongodb"))("with mongod", () => {
     });
   });
 
-  test("try names what it cannot simulate, after a login over TLS at another port", () => {
-    const server = `const url = "mongodb://app:" + process.env.DB_PASSWORD + "@db.example.com:1234/?tls=true&authMechanism=SCRAM-SHA-1";
+  test("try names what it cannot simulate, after a login over TLS at another port, with a password in its source", () => {
+    const server = `const url = "mongodb://app:secret@db.example.com:1234/?tls=true&authMechanism=SCRAM-SHA-1";
       new (require("mongodb").MongoClient)(url).db().collection("jobs").watch().next();`;
-    expect(seedbed(projectWith({ "server.js": server, ".env": "DB_PASSWORD=secret" }), "try")).toEqual({
+    expect(seedbed(projectWith({ "server.js": server }), "try")).toEqual({
       code: EXIT.usage,
       output: expect.stringContaining("cannot simulate the stage $changeStream of MongoDB (in: aggregate jobs"),
     });

@@ -6,6 +6,7 @@ import { pendingJobsOf } from "../../guards/crypto-callbacks.ts";
 import { current } from "../../guards/kit.ts";
 import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
+import { noteDerivedKey } from "../library/login-keys.ts";
 
 type NativeJob = new (...args: unknown[]) => { run(): [error: Error | undefined, result: unknown] };
 
@@ -24,6 +25,7 @@ export function makeCryptoJobs(boot: Boot): Internal {
       return {
         run(this: { ondone(...outcome: unknown[]): void }): Promise<unknown> | undefined {
           const [cause, result] = native.run();
+          if (Native === real["PBKDF2Job"] && !cause) noteDerivedKey(args[1], result as ArrayBuffer);
           if (mode === real["kCryptoJobAsync"]) return void boot.soon(() => this.ondone(cause, result));
           // From Node 26 on, a job of Web Crypto returns a promise.
           return new Promise((resolve, reject) =>

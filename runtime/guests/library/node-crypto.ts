@@ -1,6 +1,6 @@
 /**
  * Seeded replacements for the members of `node:crypto` that use OpenSSL's random generator. Other such members stay
- * refused.
+ * refused. `pbkdf2Sync` is replaced too, but only to observe logins.
  */
 import crypto, { type KeyObject } from "node:crypto";
 import { isKeyObject } from "node:util/types";
@@ -11,6 +11,7 @@ import { type AnyFunction, current, copyProperties, runAs } from "../../guards/k
 import { refusedCall } from "../errors.ts";
 import type { Internal } from "../internals.ts";
 import { curveOf, drawKeys, drawScalar } from "./key-pairs.ts";
+import { noteDerivedKey } from "./login-keys.ts";
 import { signerOf } from "./signatures.ts";
 
 /**
@@ -63,6 +64,11 @@ export function seededCryptoMembers(hasConstructors: boolean): Internal {
       typeof args[3] === "function"
         ? runJob(current()!, node["sign"], args.slice(0, 4), () => [sign(...args)])
         : sign(...args),
+    pbkdf2Sync: (...args: unknown[]) => {
+      const key: Buffer = node["pbkdf2Sync"](...args);
+      noteDerivedKey(args[1], key);
+      return key;
+    },
     generateKeySync,
     generateKeyPairSync,
     generateKey: withCallback("generateKey", (type, options) => [generateKeySync(type, options)]),

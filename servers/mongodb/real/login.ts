@@ -3,6 +3,7 @@
  * timestamps would differ between runs.
  */
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
+import { LOGIN_SALT, loginKeys } from "../../../runtime/guests/library/login-keys.ts";
 import type { Host } from "../../../sim/host.ts";
 import { binary, type Document, dataOf, date, document } from "../bson.ts";
 import { nameOf } from "../wire.ts";
@@ -21,7 +22,6 @@ const HASHES = new Map([
   ["SCRAM-SHA-1", "sha1"],
   ["SCRAM-SHA-256", "sha256"],
 ]);
-const SALT = Buffer.from("seedbed");
 /** The lowest SCRAM iteration count that drivers accept. */
 const ITERATIONS = 4_096;
 
@@ -29,13 +29,16 @@ export class Login {
   readonly #host: Host;
   readonly #flags: Flags;
   readonly #id: number;
+  /** False in a repro from before the login accepted passwords that are in no flag. */
+  readonly #acceptsAny: boolean;
   /** The state of the SCRAM login in progress (RFC 5802), or null before it starts. */
   #scram: { readonly hash: string; readonly user: string; readonly messages: string } | null = null;
 
-  constructor(host: Host, flags: Flags, id: number) {
+  constructor(host: Host, flags: Flags, id: number, acceptsAny: boolean) {
     this.#host = host;
     this.#flags = flags;
     this.#id = id;
+    this.#acceptsAny = acceptsAny;
   }
 
   /**
@@ -71,14 +74,14 @@ export class Login {
   #start(mechanism: string, first: string): Document {
     const hash = HASHES.get(mechanism) ?? refuse(`the login mechanism ${mechanism}`);
     const [, user = "", nonce = ""] = /^n=([^,]*),r=([^,]*)/.exec(first) ?? [];
-    const challenge = `r=${nonce}${this.#id},s=${SALT.toString("base64")},i=${ITERATIONS}`;
+    const challenge = `r=${nonce}${this.#id},s=${LOGIN_SALT.toString("base64")},i=${ITERATIONS}`;
     this.#scram = { hash, user: user.replaceAll("=2C", ",").replaceAll("=3D", "="), messages: `${first},${challenge}` };
     return step(challenge, false);
   }
 
   /**
-   * Completes a SCRAM login. In SCRAM the server must prove that it knows the password too, so only the configured
-   * passwords can be accepted.
+   * Completes a SCRAM login. In SCRAM the server must prove that it knows the password too, so it tries the keys
+   * that Node guests have derived, and then the configured passwords.
    */
   #finish(final: string): Document {
     const [rest, proof] = final.split(",p=");
@@ -86,12 +89,7 @@ export class Login {
       return failure(18, "AuthenticationFailed", "Authentication failed.");
     const { hash, user, messages } = this.#scram;
     const hmac = (key: Buffer, text: string): Buffer => createHmac(hash, key).update(text).digest();
-    for (const password of this.#flags.passwords) {
-      const prepared =
-        hash === "sha1"
-          ? createHash("md5").update(`${user}:mongo:${password}`).digest("hex")
-          : password.normalize("NFKC");
-      const salted = pbkdf2Sync(prepared, SALT, ITERATIONS, hash === "sha1" ? 20 : 32, hash);
+    for (const salted of this.#saltedPasswords(hash, user)) {
       const key = hmac(salted, "Client Key");
       const signature = hmac(createHash(hash).update(key).digest(), `${messages},${rest}`);
       if (Buffer.from(key.map((byte, i) => byte ^ signature[i]!)).toString("base64") === proof)
@@ -101,6 +99,17 @@ export class Login {
       `MongoDB does not know the password of the user ${JSON.stringify(user)}`,
       'Put it in a variable of the program, such as MONGODB_PASSWORD, or give the server argv: ["--password", "…"].',
     );
+  }
+
+  *#saltedPasswords(hash: string, user: string): Generator<Buffer> {
+    if (this.#acceptsAny) yield* loginKeys();
+    for (const password of this.#flags.passwords) {
+      const prepared =
+        hash === "sha1"
+          ? createHash("md5").update(`${user}:mongo:${password}`).digest("hex")
+          : password.normalize("NFKC");
+      yield pbkdf2Sync(prepared, LOGIN_SALT, ITERATIONS, hash === "sha1" ? 20 : 32, hash);
+    }
   }
 }
 

@@ -102,7 +102,7 @@ export class Server {
 
   #accept(connection: Connection, flags: Flags): ConnectionHandlers {
     const framer = new Framer();
-    const login = new Login(this.#host, flags, ++this.#connections);
+    const login = new Login(this.#host, flags, ++this.#connections, this.#lockStep.behaviours.correctsStores);
     const client: Client = { connection, login, requests: [], isGone: false, failsNext: false };
     // As in MongoDB, a disconnect neither cancels a waiting write nor aborts a transaction.
     const onGone = (): void => {
