@@ -10,6 +10,12 @@ const FOLDER = path.join(import.meta.dirname, "dependencies");
 
 beforeAll(() => install("tests/guests/dependencies"), 300_000);
 
+test("better-sqlite3 is defensive unless unsafeMode is on", async () => {
+  const script = guest(path.join(FOLDER, "defensive.cjs"), { isScript: true });
+  const program = (host) => (host.boot.incarnation === 1 ? script(host) : undefined);
+  expect((await simulate({ n1: program }, (control) => control.run(1_000_000))).lines).toEqual(["delete", "off"]);
+});
+
 test.each(["better-sqlite3", "sqlite3", "node-sqlite"])("%s prints what its native code prints", async (name) => {
   const script = guest(path.join(FOLDER, `${name}.cjs`), { isScript: true });
   const program = (host) => (host.boot.incarnation === 1 ? script(host) : undefined);

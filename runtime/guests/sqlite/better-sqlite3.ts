@@ -90,7 +90,10 @@ function databaseOf(connection: Connection, converting: <T>(act: () => T) => T, 
     exec: (sql: unknown) => enter(true, () => runWithoutWaiting(connection.executing(requireString(sql)))),
     close: () => connection.isOpen && enter(true, () => connection.close()),
     defaultSafeIntegers: (isOn = true) => void (shared.hasBigInts = isOn),
-    unsafeMode: (isOn = true) => void (isUnsafe = isOn),
+    unsafeMode: (isOn = true) => {
+      isUnsafe = isOn;
+      if (connection.isOpen) connection.setDefensive(!isOn);
+    },
     function: (...[call, name, count, bigInts, isDeterministic, isDirectOnly]: Internal[string][]) => {
       const { given, result } = adapt(name, bigInts);
       const signature = { name, count, isDeterministic, isDirectOnly };

@@ -1,4 +1,6 @@
 /** A connection to a SQLite database. The emulations of node:sqlite, sqlite3 and better-sqlite3 are all built on it. */
+import { behavioursOn } from "../../../sim/behaviours.ts";
+import { current } from "../../guards/kit.ts";
 import { SqliteFailure } from "./failure.ts";
 import { Statement } from "./statement.ts";
 import type { Vfs } from "./vfs.ts";
@@ -36,7 +38,7 @@ export type OpenOptions = {
 
 export const OPEN = { readOnly: 1, readWrite: 2, create: 4, uri: 0x40 } as const;
 
-const CONFIG = { foreignKeys: 1002, quotedStringsInData: 1013, quotedStringsInSchema: 1014 };
+const CONFIG = { foreignKeys: 1002, defensive: 1010, quotedStringsInData: 1013, quotedStringsInSchema: 1014 };
 /**
  * Maximum compiled statements per connection, since programs rely on garbage collection to free them. Beyond it, old
  * ones are finalized, and prepared again when needed.
@@ -83,6 +85,7 @@ export class Connection {
     configure(CONFIG.foreignKeys, options.hasForeignKeys);
     configure(CONFIG.quotedStringsInData, options.hasQuotedStrings);
     configure(CONFIG.quotedStringsInSchema, options.hasQuotedStrings);
+    if (this.#isBetterSqlite) this.setDefensive(true);
     // Use 4096-byte pages, the default of native SQLite builds.
     this.quietly("PRAGMA page_size = 4096");
     owner.connections.add(this);
@@ -186,6 +189,11 @@ export class Connection {
     this.#hasChosenSyncs = true;
   }
 
+  /** Switches SQLite's defensive mode, which forbids statements that could corrupt the file. Older repros lack it. */
+  setDefensive(isOn: boolean): void {
+    if (checksOptions()) this.wasm.c["_wasm_db_config_ip"](this.handle, CONFIG.defensive, Number(isOn), 0);
+  }
+
   /** Runs one of Seedbed's own statements, without reporting it, and ignores the result. */
   quietly(sql: string): void {
     this.wasm.using(sql, (at) => this.wasm.c["exec"](this.handle, at, 0, 0, 0));
@@ -213,11 +221,17 @@ export class Connection {
 
 /**
  * Runs a SQLite generator to completion without waiting for locks, since no connection can release one while the only
- * thread blocks.
+ * thread blocks. The wait would also delay the program's timers and requests, so it is listed as untested.
  */
 export function runWithoutWaiting<T>(work: Generator<number, T, boolean>): T {
   for (;;) {
     const step = work.next(false);
     if (step.done) return step.value;
+    current()?.leaveOut?.("the busy timeout of a synchronous SQLite statement, which failed without waiting");
   }
+}
+
+/** Returns false in a repro from before the drivers validated and obeyed all their options. */
+export function checksOptions(): boolean {
+  return behavioursOn(current() ?? {}).correctsStores;
 }

@@ -1,6 +1,6 @@
 /** Emulates the module node:sqlite of Node 24. */
 import type { Internal } from "../internals.ts";
-import { runWithoutWaiting, Connection, OPEN, type Owner, type Value } from "./connection.ts";
+import { checksOptions, runWithoutWaiting, Connection, OPEN, type Owner, type Value } from "./connection.ts";
 import { SqliteFailure } from "./failure.ts";
 import type { Statement } from "./statement.ts";
 import { defineAggregate, defineFunction, isInt64, type Signature } from "./values.ts";
@@ -16,6 +16,8 @@ type Settings = {
 
 const REFUSED: readonly string[] = `createSession applyChangeset createTagStore setAuthorizer enableDefensive
   enableLoadExtension loadExtension serialize deserialize`.split(/\s+/);
+const BOOLEAN_OPTIONS: readonly string[] = `open readOnly enableForeignKeyConstraints enableDoubleQuotedStringLiterals
+  allowExtension readBigInts returnArrays allowBareNamedParameters allowUnknownNamedParameters`.split(/\s+/);
 
 /**
  * Returns a boot's node:sqlite. `ownerOf` starts SQLite when first called, so merely importing the module costs
@@ -31,6 +33,7 @@ export function nodeSqlite(ownerOf: () => Owner): Internal {
       if (typeof location !== "string" && !(location instanceof URL || location instanceof Uint8Array))
         throw invalid("ARG_TYPE", 'The "path" argument must be a string, Uint8Array, or URL without null bytes.');
       this.#name = location instanceof URL ? guestPath(location) : Buffer.from(location as string).toString();
+      if (checksOptions()) requireOptions(options);
       this.#options = options;
       for (const name of ["limits", "defensive"])
         if (options[name]) ownerOf().refuse(`The option ${name} of node:sqlite`);
@@ -219,6 +222,18 @@ function converting<T>(act: () => T): T {
 
 function invalid(what: "STATE" | "ARG_TYPE" | "ARG_VALUE", message: string): Error {
   return Object.assign(what === "STATE" ? new Error(message) : new TypeError(message), { code: `ERR_INVALID_${what}` });
+}
+
+/** Throws Node's error for an option of `DatabaseSync` that has the wrong type. */
+function requireOptions(options: Internal): void {
+  const reject = (name: string, type: string): never => {
+    throw invalid("ARG_TYPE", `The "${name}" argument must be ${type}.`);
+  };
+  if (typeof options !== "object" || options === null) reject("options", "an object");
+  for (const name of BOOLEAN_OPTIONS)
+    if (options[name] !== undefined && typeof options[name] !== "boolean") reject(`options.${name}`, "a boolean");
+  const { timeout = 0 } = options;
+  if (typeof timeout !== "number" || timeout !== (timeout | 0)) reject("options.timeout", "an integer");
 }
 
 function requireSql(sql: unknown): string {

@@ -45,3 +45,24 @@ test("time and randomness come from the simulation, and a missing feature is nam
   expect(lines).toEqual([expect.stringMatching(/^true \w{16}$/), expect.stringContaining("SQLite's fts4 cannot run")]);
   expect((await runScript(entry)).lines).toEqual(lines);
 });
+
+test("node:sqlite rejects an option of the wrong type, and a skipped busy timeout is listed as untested", async () => {
+  const entry = project({
+    "main.mjs": `${OPEN}
+      for (const options of [{ timeout: "5000" }, { readOnly: 1 }, null])
+        try { new DatabaseSync("a.db", options); } catch (error) { console.log(error.code, error.message); }
+      db.exec("BEGIN EXCLUSIVE");
+      try { new DatabaseSync("a.db", { timeout: 5000 }).exec("BEGIN EXCLUSIVE"); } catch (error) { console.log(error.message); }
+      setInterval(() => {}, 1000);`,
+  });
+  const { lines } = await simulate({ n1: guest(entry) }, async (control) => {
+    await control.run(1_000_000);
+    expect([...control.world.properties.leftOut]).toEqual([expect.stringContaining("the busy timeout")]);
+  });
+  expect(lines).toEqual([
+    'ERR_INVALID_ARG_TYPE The "options.timeout" argument must be an integer.',
+    'ERR_INVALID_ARG_TYPE The "options.readOnly" argument must be a boolean.',
+    'ERR_INVALID_ARG_TYPE The "options" argument must be an object.',
+    "database is locked",
+  ]);
+});
