@@ -258,13 +258,13 @@ export class Campaign {
     this.#count(task.index, line);
     const stopping = this.#hasEnoughFailures && { isStopping: true as const };
     this.#options.onEvent?.({ type: "run", line, ...this.#progress, properties, ...stopping });
+    if (this.#repeatedError(task.job.scenario) !== null) this.#executor.withdraw((each) => this.#leavesOut(each));
     if (line.verdict !== "failed" || isKnown(line)) return;
     if (details !== null) {
       const place = scenarioPlace(task.job.scenario);
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
       if (this.#repeats.traces.wants(task, line)) this.#repeats.traces.add(task, details.result.input, line);
     }
-    if (this.#repeatedError(task.job.scenario) !== null) this.#executor.withdraw((each) => this.#leavesOut(each));
     this.#stopAtFailures();
   }
 

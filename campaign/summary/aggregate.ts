@@ -51,6 +51,8 @@ export type UnknownReport = {
   readonly property: string;
   /** Why the verdict is unknown, as reported by the group's first run. */
   readonly reason: string;
+  /** Set if Seedbed or one of its servers refused the runs. The later lines of `reason` then say what to change. */
+  readonly wasRefused?: true;
   readonly runs: number;
   /** The total wall-clock time of the runs in this group. */
   readonly wallMs: number;
@@ -487,6 +489,7 @@ function addUnknown(unknowns: Map<string, UnknownReport>, line: RunLine): void {
   unknowns.set(key, {
     property,
     reason: isFirst ? reason : before.reason,
+    ...((before?.wasRefused ?? line.happened?.wasRefused) && { wasRefused: true as const }),
     runs: (before?.runs ?? 0) + 1,
     wallMs,
     ...referenceTo(first),

@@ -22,16 +22,19 @@ export function unknownLines(
 ): string[] {
   // Skip corpus entries that cannot run, because the summary reports them in a separate line.
   const unknowns = all.filter(({ property }) => property !== ENTRY_PROPERTY);
-  const lines = unknowns.slice(0, UNKNOWNS_SHOWN_MAX).flatMap(({ property, reason, runs, repro, ...run }) => {
-    const [first = "", ...rest] = reason.split("\n");
-    const advice = rest.filter((line) => ADVISED.includes(property) || line.startsWith(NOTE));
-    const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
-    return [
-      style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
-      ...advice.map((line) => `  ${line}`),
-      `  first ${runLabel(run)}: ${replayCommand(repro, name, run.seed, run.origin)}`,
-    ];
-  });
+  const lines = unknowns
+    .slice(0, UNKNOWNS_SHOWN_MAX)
+    .flatMap(({ property, reason, wasRefused, runs, repro, ...run }) => {
+      const [first = "", ...rest] = reason.split("\n");
+      const isAdvised = wasRefused ?? ADVISED.includes(property);
+      const advice = rest.filter((line) => (isAdvised && line !== "") || line.startsWith(NOTE));
+      const cut = first.length > REASON_WIDTH_MAX ? `${first.slice(0, REASON_WIDTH_MAX - 1)}…` : first;
+      return [
+        style.yellow(`unknown: ${counted(runs, "run")} of ${name}: ${property}: ${cut}`),
+        ...advice.map((line) => `  ${line}`),
+        `  first ${runLabel(run)}: ${replayCommand(repro, name, run.seed, run.origin)}`,
+      ];
+    });
   const more = unknowns.length - UNKNOWNS_SHOWN_MAX;
   return more > 0 ? [...lines, `  and ${more} more reasons, in report.json`] : lines;
 }

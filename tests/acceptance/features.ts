@@ -18,7 +18,7 @@ import { kvExample } from "./kv.ts";
 import { cleanCloseExample } from "./clean-close.ts";
 import { mysqlExample } from "./mysql.ts";
 import type { Project } from "./project.ts";
-import { rabbitmqExample } from "./rabbitmq.ts";
+import { rabbitmqExample, strictServersExample } from "./rabbitmq.ts";
 import { raftGroupExample } from "./raft-group.ts";
 import { recordExample } from "./record.ts";
 import { libraryExamples, serveExample, serveRangesExample, serveSqlExample, supervisorExample } from "./servers.ts";
@@ -104,6 +104,7 @@ export type FeatureName =
   | "replacingNodes"
   | "serveEtcd"
   | "rabbitmq"
+  | "strictServers"
   | "supervisor"
   | "mysql"
   | "serveRanges"
@@ -292,6 +293,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(await project.expect("seedbed backup default.etcd --out saved.db", 0)).toContain("revision 2.");
   },
   rabbitmq: rabbitmqExample,
+  strictServers: strictServersExample,
   lsm: async (project) => {
     project.write({
       "lsm.mjs": blocksOf(readPage("docs/systems/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text,

@@ -24,6 +24,8 @@ function edit(folder: Project, file: string, old: string, replacement: string): 
 
 test("the example of rabbitmq.md holds", async () => FEATURES.rabbitmq(await installed()), LIMIT_MS);
 
+test("only strict servers refuse an option", async () => FEATURES.strictServers(await installed()), LIMIT_MS);
+
 test("the patterns of the tutorials work with both clients", { timeout: LIMIT_MS }, async () => {
   const folder = await folderOf("patterns");
   expect(await folder.expect("seedbed campaign patterns.scenario.mjs --seeds 2 --base a --workers 1")).toContain(
