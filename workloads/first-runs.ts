@@ -55,9 +55,11 @@ export function unselected(definition: Definition<never>, ofStress: LeftOut): Le
   const { stress } = definition;
   const { checksCalls } = editionOf(definition);
   const calm = "errors and hangs without faults";
-  const drawn = ofStress.flatMap(({ what, unless }) =>
-    stress && unless !== undefined ? { what: `${what} (more seeds, or --set ${unless}=true)`, unless } : [],
-  );
+  const drawn = ofStress.flatMap(({ what, unless }) => {
+    // No seed draws a bulk in a test that fixes the number of calls.
+    const how = unless === "hasBulk" && definition.calls !== undefined ? "remove calls" : "more seeds";
+    return stress && unless !== undefined ? { what: `${what} (${how}, or --set ${unless}=true)`, unless } : [];
+  });
   const unstressed = ofStress.map(({ what }) => what);
   const listed = (all: readonly string[], field: string): LeftOut =>
     all.length === 0 ? [] : [{ what: `${all.join(", ")} (${field})` }];

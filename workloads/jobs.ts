@@ -47,7 +47,7 @@ export class Jobs implements Monitor<{ job: Event }> {
   }
 
   idle(): string | null {
-    return this.#started === 0 ? "no worker got a job" : null;
+    return this.#started === 0 ? "no worker started a job" : null;
   }
 
   unfinished(state = "stuck or lost"): string | null {
@@ -55,7 +55,7 @@ export class Jobs implements Monitor<{ job: Event }> {
     if (first === undefined) return null;
     const [job, { enqueued, started, hangs }] = first;
     const hang = hangs ? ` (its first attempt, on ${hangs.host}, hangs on purpose)` : "";
-    const fate = started ? `${at(started, "started it")}${hang}, and no worker finished it` : "no worker got it";
+    const fate = started ? `${at(started, "started it")}${hang}, and no worker finished it` : "no worker started it";
     const others = rest.length === 0 ? "" : ` Also unfinished: ${some(rest.map(([name]) => `"${name}"`))}.`;
     return `"${job}" is ${state}: ${at(enqueued!, `enqueued it${naming("on", enqueued!.queue)}`)}, but ${fate}.${others}`;
   }

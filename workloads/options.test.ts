@@ -25,7 +25,12 @@ function sharing(workload, fields, participant) {
 }
 
 test.each([
-  [queue, "at-least-once", /got the job "j\d+" from "a", but n\d enqueued it on "b"/, /it on "b" .* no worker got it/],
+  [
+    queue,
+    "at-least-once",
+    /got the job "j\d+" from "a", but n\d enqueued it on "b"/,
+    /it on "b" .* no worker started it/,
+  ],
   [queue, "at-most-once", /from "a"/, /no job that was enqueued on "b"/],
   [pubSub, "exactly-once", /on "a", but it was published on "b"/, /hears nothing on "b"/],
 ])("each name delivers its own, and nothing else: %#", async (workload, guarantee, crossed, dead) => {

@@ -66,7 +66,7 @@ test("followers may refuse, and nothing is called before the start", async () =>
 
 test("a queue whose worker cannot start, or that repeats a job, does not pass", async () => {
   const broken = () => ({ enqueue: () => {}, work: () => Promise.reject(new Error("no broker")) });
-  expect(await problemsOf(queue({ participant: broken, withinUs: 3_000_000 }))).toContain("no worker got it");
+  expect(await problemsOf(queue({ participant: broken, withinUs: 3_000_000 }))).toContain("no worker started it");
   const twice = () => {
     let handle = async (_: string): Promise<void> => {};
     return { enqueue: (job: string) => [handle(job), handle(job)], work: (given: typeof handle) => (handle = given) };
