@@ -6,7 +6,7 @@ import { explain, type Explanation } from "./reruns/explain.ts";
 import { kindsIn, type Recording, record, SITE_EVENTS_MAX } from "./reruns/recording.ts";
 import { inputWithout, type Suspect, suspectsOf } from "./reruns/without.ts";
 import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
-import type { ControlFinding } from "../campaign/failures/control-findings.ts";
+import { type ControlFinding, isFaultFree } from "../campaign/failures/control-findings.ts";
 import { kindsOf } from "../campaign/failures/signature.ts";
 import { type Failing, failingOf } from "../campaign/shrink/failing.ts";
 import type { BatchRunner, RunsAs } from "../campaign/shrink/batch-runner.ts";
@@ -138,7 +138,7 @@ export async function explainIn(
     if (suspect !== "messages" && suspect.length === 1) faults[suspect[0]!] = { ...faults[suspect[0]!]!, failsWithout };
   }
   const control = controls.find(
-    (each) => each.scenario === scenario.name && !each.disk && each.properties.includes(broken.name),
+    (each) => each.scenario === scenario.name && isFaultFree(each) && each.properties.includes(broken.name),
   );
   const measured = {
     ...explanation,

@@ -1,8 +1,10 @@
 /** What the newest edition adds, and that it loses nothing of the one before. */
 import { expect, test } from "vitest";
+import { controlText } from "../campaign/failures/control-findings.ts";
+import { Controls } from "../campaign/failures/controls.ts";
 import { echo, never, outcomeOf, QUICK, SECOND } from "../run/calls/calls.fixture.ts";
 import { resolvePlan } from "../run/resolve.ts";
-import { learnTiming } from "../run/execute.ts";
+import { execute, learnTiming } from "../run/execute.ts";
 import { EDITIONS, editionOf } from "./editions.ts";
 import { keyValue, queue } from "./index.ts";
 
@@ -58,7 +60,7 @@ test("repeatsOnlyAfterFaults fails a visibility timeout that is shorter than a j
   expect((await outcomeWith(strict, [{ kind: "pause", hosts: ["n1"], atUs: 1_000, forUs: 1_000 }])).kinds).toEqual([]);
 });
 
-test("the edition 0.11 closes connections cleanly, and a failure says how to turn that off", async () => {
+test("the edition 0.11 closes connections cleanly, and only a failure that needs that says how to turn it off", async () => {
   const server = (host) => void host.net.listen(1, (connection) => ({ onData: (bytes) => connection.write(bytes) }));
   // The bug: only an error ends the wait for the reply.
   const participant = (host) => ({
@@ -73,9 +75,33 @@ test("the edition 0.11 closes connections cleanly, and a failure says how to tur
   const others = [{ edition: "0.10" }, { faults: { except: ["clean-close"] } }];
   expect([{}, ...others].map(testOf).map(has)).toEqual([true, false, false]);
   expect(() => testOf({ faults: { except: ["kill"], also: { servers: ["kill"] } } })).toThrow("also in faults.except");
-  const { kinds, reason } = await outcomeOf(testOf(), [{ kind: "clean-close", loses: "reply", atUs: 0, forUs: 3e6 }]);
-  expect(kinds[0]).toMatch(/^calls-return/);
-  expect(reason).toContain('faults: { except: ["clean-close"] }');
+  const adviceFor = async (scenario) => {
+    const faults = [{ kind: "clean-close", loses: "reply", keepsPerMille: 1, atUs: 0, forUs: 3e6 }];
+    const details = await execute(scenario, {
+      seed: "1",
+      settings: { chaosUs: 3 * SECOND },
+      plan: { format: 1, faults },
+    });
+    expect(details.result.verdict).toBe("failed");
+    expect(JSON.stringify(details.result.properties)).not.toContain("proxy");
+    const summaryOf = async (input) => ({ type: "done", summary: (await execute(scenario, input)).result });
+    const run = (_, inputs) => inputs.reduce(async (all, input) => [...(await all), await summaryOf(input)], []);
+    const executor = { batchRunner: () => ({ run, close: () => {} }) };
+    const controls = new Controls([{ ref: { name: scenario.name, file: "a.ts" }, scenario }], () => {}, executor);
+    controls.onEvent({ type: "failure", line: { ...details.result, marks: {} }, details });
+    await controls.settled();
+    return controls.findings.map(controlText).join();
+  };
+  expect(await adviceFor(testOf())).toContain('faults: { except: ["clean-close"] }');
+  // This client misses a reset too, so it would also fail without the fault "clean-close".
+  const deaf = (host) => ({
+    call: () =>
+      new Promise((resolve, reject) => {
+        const handlers = (connection) => ({ onData: () => resolve(connection.close()) });
+        host.net.connect({ host: "n1", port: 1 }, handlers).then((it) => it.write(Uint8Array.of(1)), reject);
+      }),
+  });
+  expect(await adviceFor(testOf({ participant: deaf }))).toBe("");
 });
 
 test("with the edition 0.11, a kind that the test names is in most plans", async () => {
@@ -87,4 +113,11 @@ test("with the edition 0.11, a kind that the test names is in most plans", async
     return plans.filter(({ faults }) => faults.some(({ kind }) => kind === "clock-step")).length;
   };
   expect(await plansWith("0.11")).toBeGreaterThan(Math.max(20, await plansWith("0.10")));
+});
+
+test("a test that fixes its calls is not told that more seeds would bring a bulk", () => {
+  const hintOf = (more) =>
+    keyValue({ edition: "0.11", participant: () => ({}), ...more }).leftOut.find(({ unless }) => unless === "hasBulk");
+  expect(hintOf({}).what).toContain("(more seeds, or --set hasBulk=true)");
+  expect(hintOf({ calls: 6 }).what).toContain("(remove calls, or --set hasBulk=true)");
 });

@@ -1,4 +1,5 @@
 /** The result of a control run, which repeats a failure under milder conditions (controls.ts), as data and as text. */
+import { WITHOUT_PROXY } from "../../nemesis/kinds/connections.ts";
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import { type Origin, runLabel } from "../runs/run-name.ts";
 import type { FaultWindow, RunOutcome } from "../../run/result.ts";
@@ -6,8 +7,9 @@ import { escapeControls } from "../../runtime/text/printable.ts";
 import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
 /**
- * What a control run showed about a failure. Without `disk`, the run also violates `properties` without any fault. With
- * `disk`, the run passes on a disk with those options.
+ * What a control run showed about a failure. With `disk`, the run passes on a disk with those options. With
+ * `needsCleanClose`, it passes with resets in place of its clean closes. With neither, it also violates `properties`
+ * without any fault.
  */
 export type ControlFinding = {
   readonly scenario: string;
@@ -24,12 +26,23 @@ export type ControlFinding = {
    */
   readonly needsOverlap?: boolean;
   readonly disk?: Pick<HostDiskOptions, "tearPerMillion" | "syncCommitsNames">;
+  readonly needsCleanClose?: true;
 };
+
+/** Returns true if a finding says that the scenario fails without any fault. */
+export function isFaultFree({ disk, needsCleanClose }: ControlFinding): boolean {
+  return disk === undefined && needsCleanClose === undefined;
+}
 
 const REASON_LENGTH_MAX = 300;
 
 export function controlText({ scenario, properties, disk, needsOverlap, reason = [], ...run }: ControlFinding): string {
   const what = `(${runLabel(run)}): ${properties.join(", ")}.`;
+  if (run.needsCleanClose)
+    return [
+      `a failure of ${scenario} needs a connection that closes without an error, as behind a proxy ${what}`,
+      `  The same run holds if those connections are reset instead. ${WITHOUT_PROXY}`,
+    ].join("\n");
   if (disk === undefined)
     return [
       `${scenario} fails without any fault ${what}`,

@@ -1,15 +1,17 @@
 /**
  * Control runs repeat the failures of a user's scenario under milder conditions: the first failure without any fault,
- * and the first failure of each kind on a more lenient disk. A finding more often points to the test's set-up than to a
- * bug, so a failure is reported only after its control runs. If a workload fails without faults, it is also tried with
- * one call at a time.
+ * and the first failure of each kind on a more lenient disk, or with resets in place of clean closes. A finding more
+ * often points to the test's set-up than to a bug, so a failure is reported only after its control runs. If a workload
+ * fails without faults, it is also tried with one call at a time.
  */
 import { setImmediate } from "node:timers/promises";
-import type { RunInput } from "../../run/result.ts";
+import type { Fault } from "../../nemesis/index.ts";
+import { namedKindsOf } from "../../run/definition/fault-policy.ts";
+import type { RunInput, RunResult } from "../../run/result.ts";
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";
 import type { CampaignEvent } from "../campaign-options.ts";
 import type { Cataloged } from "../catalog.ts";
-import { type ControlFinding, hasNoFault } from "./control-findings.ts";
+import { type ControlFinding, hasNoFault, isFaultFree } from "./control-findings.ts";
 import { type FailureKindReport, kindsOfLine } from "./kinds.ts";
 import type { RunSummary } from "../workers/protocol.ts";
 import type { RunsAs } from "../shrink/batch-runner.ts";
@@ -35,13 +37,11 @@ const LENIENT_DISKS: readonly (readonly [HostDiskOptions, RegExp])[] = [
   [{ tearPerMillion: 0 }, /^disk\.torn-sector$/],
 ];
 const SERIAL_CALLS_MAX = 2_000;
-/**
- * Maximum number of kinds of failure that are retried on lenient disks. A check may give every failure its own kind.
- */
-const DISK_CONTROLS_MAX = 20;
+/** Maximum number of kinds of failure that one control retries. A check may give every failure its own kind. */
+const KINDS_MAX = 20;
 /**
  * Suffixes of the extra seeds that confirm a control run, which may avoid a failure by luck. With these seeds, the same
- * plan and workload must never fail on the lenient disk, and must fail again on the strict disk.
+ * plan and workload must never fail under the milder conditions, and must fail again under the original ones.
  */
 const OTHER_SEEDS = [1, 2, 3, 4, 5, 6];
 /**
@@ -57,6 +57,7 @@ export class Controls {
   readonly #executor: Executor;
   readonly #rerunWithoutFaults: Set<string> = new Set();
   readonly #rerunOnDisks: Set<string> = new Set();
+  readonly #rerunWithResets: Set<string> = new Set();
   /** The earliest seed that failed without any fault, keyed by scenario and kind of failure. */
   readonly #faultFree: Map<string, Failure["line"]> = new Map();
   #reported: Promise<void> = Promise.resolve();
@@ -98,14 +99,17 @@ export class Controls {
     const { scenario, isCorpus, episodes } = failure.line;
     const entry = this.#scenarios.find(({ ref }) => ref.name === scenario);
     if (entry === undefined || isCorpus || episodes !== undefined) return;
-    const found = (await this.#withoutFaults(entry, failure)) ?? (await this.#onLenientDisks(entry, failure));
+    const found =
+      (await this.#withoutFaults(entry, failure)) ??
+      (await this.#onLenientDisks(entry, failure)) ??
+      (await this.#withResets(entry, failure));
     if (found !== null) this.findings.push({ scenario, ...referenceTo(failure.line), ...found });
   }
 
   async #withoutFaults({ ref, scenario }: Cataloged, { details }: Failure): Promise<Found | null> {
     // Skip runs with faults that the scenario's `watch` injected itself, because an empty plan would not remove those.
     if (!canRunWithoutFaults(scenario) || unplannedIn(details).length > 0) return null;
-    if (this.findings.some((each) => each.scenario === ref.name && each.disk === undefined)) return null;
+    if (this.findings.some((each) => each.scenario === ref.name && isFaultFree(each))) return null;
     const { result } = details;
     const hadNone = hasNoFault(details);
     if (!hadNone && this.#rerunWithoutFaults.has(ref.name)) return null;
@@ -150,29 +154,52 @@ export class Controls {
     return undefined;
   }
 
-  async #onLenientDisks({ ref }: Cataloged, { line, details }: Failure): Promise<Found | null> {
-    const marks = Object.keys(line.marks);
+  async #onLenientDisks({ ref }: Cataloged, failure: Failure): Promise<Found | null> {
+    const marks = Object.keys(failure.line.marks);
     const disks = LENIENT_DISKS.flatMap(([disk, mark]) => (marks.some((each) => mark.test(each)) ? disk : []));
-    const key = JSON.stringify([ref.name, kindsOfLine(line)]);
-    if (disks.length === 0 || this.#rerunOnDisks.has(key) || this.#rerunOnDisks.size >= DISK_CONTROLS_MAX) return null;
-    this.#rerunOnDisks.add(key);
-    const { input } = details.result;
-    const properties = violated(line);
-    const variants = OTHER_SEEDS.map((i) => ({ ...input, seed: `${input.seed}/disk-${i}` }));
-    const as = runsAs(ref, details.result);
-    const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => properties.includes(name));
+    if (disks.length === 0 || !isFirstOfKind(this.#rerunOnDisks, failure)) return null;
+    const as = runsAs(ref, failure.details.result);
     for (const disk of disks.length === 1 ? disks : [...disks, Object.assign({}, ...disks) as HostDiskOptions]) {
-      const [summary] = await this.#run({ ...as, disk }, [input]);
-      if (summary?.verdict !== "held") continue;
-      const others = await this.#run({ ...as, disk }, variants);
-      if (others.length < variants.length || others.some(failsAlike)) continue;
-      const strict = await this.#run(
-        as,
-        variants.filter((_, i) => others[i]!.verdict === "held"),
-      );
-      return strict.some(failsAlike) ? { properties, disk } : null;
+      const isCause = await this.#compare(as, failure, "disk", (inputs) => this.#run({ ...as, disk }, inputs));
+      if (isCause !== undefined) return isCause ? { properties: violated(failure.line), disk } : null;
     }
     return null;
+  }
+
+  /** Tests whether a failure needs the fault "clean-close", unless the scenario has asked for that fault by name. */
+  async #withResets({ ref, scenario: { faults } }: Cataloged, failure: Failure): Promise<Found | null> {
+    const isNamed = [...namedKindsOf(faults, "nodes"), ...namedKindsOf(faults, "clients")].includes("clean-close");
+    const hasClosed = failure.details.faultWindows?.some(({ kind, isIdle }) => kind === "clean-close" && !isIdle);
+    if (isNamed || !hasClosed || !isFirstOfKind(this.#rerunWithResets, failure)) return null;
+    const as = runsAs(ref, failure.details.result);
+    const isCause = await this.#compare(as, failure, "reset", (inputs) => this.#run(as, inputs.map(withResets)));
+    return isCause ? { properties: violated(failure.line), needsCleanClose: true } : null;
+  }
+
+  /**
+   * Compares a failure with the same run under the milder conditions of `runMilder`. Returns undefined unless the milder
+   * run holds, and never fails alike with OTHER_SEEDS. Otherwise returns whether one of those seeds fails under the
+   * original conditions, which shows that the difference is no chance.
+   */
+  async #compare(
+    as: RunsAs,
+    { line, details: { result } }: Failure,
+    label: string,
+    runMilder: (inputs: readonly RunResult["input"][]) => Promise<RunSummary[]>,
+  ): Promise<boolean | undefined> {
+    const failsAlike = (run: RunSummary): boolean => violated(run).some((name) => violated(line).includes(name));
+    const variants = OTHER_SEEDS.map((i) => ({ ...result.input, seed: `${result.input.seed}/${label}-${i}` }));
+    const [summary] = await runMilder([result.input]);
+    if (summary?.verdict !== "held") return undefined;
+    const held: RunInput[] = [];
+    // Run one seed at a time, because a single result can settle the question.
+    for (const variant of variants) {
+      const [other] = await runMilder([variant]);
+      if (other === undefined || failsAlike(other)) return undefined;
+      if (other.verdict === "held") held.push(variant);
+    }
+    for (const variant of held) if ((await this.#run(as, [variant])).some(failsAlike)) return true;
+    return false;
   }
 
   async #run(as: RunsAs, inputs: readonly RunInput[]): Promise<RunSummary[]> {
@@ -188,7 +215,25 @@ export class Controls {
   }
 }
 
-type Found = Pick<ControlFinding, "properties" | "disk" | "needsOverlap" | "reason">;
+type Found = Pick<ControlFinding, "properties" | "disk" | "needsCleanClose" | "needsOverlap" | "reason">;
+
+/** Adds a failure's scenario and kinds to `seen`. Returns false if they were there already, or if `seen` is full. */
+function isFirstOfKind(seen: Set<string>, { line }: Failure): boolean {
+  const key = JSON.stringify([line.scenario, kindsOfLine(line)]);
+  if (seen.has(key) || seen.size >= KINDS_MAX) return false;
+  seen.add(key);
+  return true;
+}
+
+/** Returns the input with a reset in place of each clean close, so that the same connections break at the same times. */
+function withResets(input: RunResult["input"]): RunInput {
+  const faults = input.plan!.faults.map((fault): Fault => {
+    if (fault.kind !== "clean-close") return fault;
+    const { keepsPerMille: _, ...fields } = fault;
+    return { ...fields, kind: "reset" };
+  });
+  return { ...input, plan: { ...input.plan!, faults } };
+}
 
 /**
  * Returns the first lines of a violation that the run without faults has and the original failure does not, or

@@ -188,7 +188,7 @@ export function remarksOf(parts: readonly Part[]): Pick<CampaignReport, "missing
   const present = new Set(parts.map(({ shard }) => shard.index));
   const missing = Array.from({ length: count }, (_, index) => index).filter((index) => !present.has(index));
   const all = parts.flatMap((part) => endOf(part).controlFindings ?? []);
-  const distinct = new Map(all.map((each) => [JSON.stringify([each.scenario, each.disk]), each]));
+  const distinct = new Map(all.map((each) => [JSON.stringify([each.scenario, each.disk, each.needsCleanClose]), each]));
   return {
     ...(missing.length > 0 && { missingShards: missing.map((index) => formatShard({ index, count })) }),
     ...(all.length > 0 && { controlFindings: [...distinct.values()] }),

@@ -3,13 +3,16 @@ import { execute } from "../../run/execute.ts";
 import { organizer } from "../../scenarios/organizer/organizer.ts";
 import { neededSentences, variantOf } from "./faults.ts";
 
+const closable = { ...organizer, faults: { ...organizer.faults, kinds: [...organizer.faults.kinds, "clean-close"] } };
+
 test.each([
   ["reset", /^Needs the reset on n2>n1 at 700.000 ms, which ended 1 connection \(n2 to n1\)\./],
+  ["clean-close", /^Needs the clean-close on n2>n1 .* set faults: \{ except: \["clean-close"\] \}\.$/],
   ["blackhole", /^Needs the blackhole on n2>n1 at 700.000 ms for .*, which dropped \d+ packets on /],
 ])("a %s is described by what it did to connections", async (kind, sentence) => {
   const faults = [{ kind, links: ["n2>n1"], atUs: 700_000, forUs: 500_000 }];
   const input = { seed: "1", settings: { topology: "hub", pingUs: 100_000 }, plan: { format: 1, faults } };
-  const outcome = await execute(organizer, input, { isTracing: true });
+  const outcome = await execute(closable, input, { isTracing: true });
   const explanation = { faults: [{ with: { failed: 9, of: 9 }, without: { failed: 0, of: 9 } }], redundant: null };
   expect(neededSentences([[0]], explanation, outcome)[0]).toMatch(sentence);
   const once = { faults: [{ with: { failed: 1, of: 9 }, without: { failed: 0, of: 0 } }], redundant: null };

@@ -8,6 +8,7 @@ import type { Share } from "../reruns/futures.ts";
 import { isConclusive, type Suspect, injectedBeforeFailure } from "../reruns/without.ts";
 import type { Fault } from "../../nemesis/index.ts";
 import { isHoldOfScript } from "../../nemesis/execute/scripted.ts";
+import { WITHOUT_PROXY } from "../../nemesis/kinds/connections.ts";
 import { KEPT_DOWN } from "../../nemesis/execute/stage.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { violationUs } from "../../run/verdict/violation-time.ts";
@@ -79,12 +80,14 @@ function effectsOf(fault: number, trace: Trace): TypedRecord[] {
 function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
   if (suspect === "messages") return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!)}`;
-  const texts = plannedStrikes(suspect, outcome.trace).map((strike) => faultText(strike, outcome));
+  const strikes = plannedStrikes(suspect, outcome.trace);
+  const texts = strikes.map((strike) => faultText(strike, outcome));
+  const advice = strikes.every(({ data }) => data.kind === "clean-close") ? ` ${WITHOUT_PROXY}` : "";
   const part = faults[suspect[0]!]!;
-  if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part)}`;
+  if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part)}${advice}`;
   const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= part.with.failed);
   const evidence = `${rerunsText(part.with)} fail with all of them, ${redundant.without.failed} with none.`;
-  return `Needs ${isEnough ? "any one" : "at least one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}`;
+  return `Needs ${isEnough ? "any one" : "at least one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}${advice}`;
 }
 
 /**

@@ -34,6 +34,9 @@ export type ConnectionFaults = {
   blackhole: OnConnections & { readonly isSilent?: boolean };
 };
 
+/** The advice for a failure that needs the fault "clean-close", which workloads draw by default. */
+export const WITHOUT_PROXY = 'If your system has no proxy, set faults: { except: ["clean-close"] }.';
+
 /** Upper bound for the random index of a connection. It exceeds the number of connections that a host usually has. */
 const PICKS = 1_000;
 

@@ -1,6 +1,4 @@
 /** Builds notes on the connections of a run that did not pass: half-open connections, and ports that never replied. */
-import { namedKindsOf } from "../definition/fault-policy.ts";
-import type { Run } from "../run.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Unanswered } from "../../sim/net/contacts.ts";
 
@@ -33,15 +31,6 @@ export function halfOpenNotes({ network, nowUs }: Control): string[] {
   const more = rest.length === 0 ? "" : ` ${rest.length} more ${rest.length === 1 ? "is" : "are"} half open.`;
   return [
     `${which} is half open: ${peer} lost it at ${Math.round(sinceUs / 1000)} ms, and ${host} was not told.${more}`,
-  ];
-}
-
-/** Says how to switch off the default fault "clean-close", if it has closed a connection in this run. */
-export function cleanCloseNotes({ scenario: { faults }, nemesis }: Run): string[] {
-  const isNamed = [...namedKindsOf(faults, "nodes"), ...namedKindsOf(faults, "clients")].includes("clean-close");
-  if (isNamed || !nemesis.windows({ isEffective: true }).some(({ kind }) => kind === "clean-close")) return [];
-  return [
-    'a connection was closed without an error, as by a proxy. If your system has no proxy, set faults: { except: ["clean-close"] }.',
   ];
 }
 

@@ -17,7 +17,7 @@ import type { Stuck } from "../stuck/stuck.ts";
 import { withUnplanned } from "../unplanned-faults.ts";
 import { distinctWarnings } from "../warnings.ts";
 import type { Checkable } from "./check-history.ts";
-import { cleanCloseNotes, halfOpenNotes, unansweredNotes } from "./connections.ts";
+import { halfOpenNotes, unansweredNotes } from "./connections.ts";
 import { withErrors } from "./errors.ts";
 import { type Decision, decideVerdict } from "./decide.ts";
 import type { RunError } from "./run-error.ts";
@@ -101,7 +101,6 @@ function decideRun(run: Run, { stuck, history, windows, findings }: Ending): Dec
       ...(workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(control) : []),
       ...findings.notes,
       ...halfOpenNotes(control),
-      ...cleanCloseNotes(run),
     ],
     stuck,
     activity: {
