@@ -81,10 +81,6 @@ export class Callbacks<State, Command, Result> {
     }
     const limits = random.chance(300_000) ? drawLimits(this.#host, random) : {};
     const calls = Array.from({ length: random.between(1, CALLS_MAX) }, () => this.#call(replica, limits));
-    if (random.chance(150_000))
-      calls.push(
-        replica.backup().catch((error) => (error instanceof TypeError ? undefined : ignoreReplicaError(error))),
-      );
     return Promise.all(calls);
   }
 
@@ -107,7 +103,9 @@ export class Callbacks<State, Command, Result> {
     const random = this.#random;
     const kind = random.below(100);
     const id = kind < 15 ? { client: random.pick(CLIENTS), sequence: random.pick(SEQUENCES) } : {};
-    if (kind < 45) return replica.submit(NO_OP as Command, { ...limits, ...id }).catch(ignoreReplicaError);
+    if (kind < 40) return replica.submit(NO_OP as Command, { ...limits, ...id }).catch(ignoreReplicaError);
+    if (kind < 55)
+      return replica.backup().catch((error) => (error instanceof TypeError ? undefined : ignoreReplicaError(error)));
     if (kind < 75) return replica.read(() => this.#checkOutsideApply("a query"), limits).catch(ignoreReplicaError);
     if (kind < 85) return replica.change({ kind: "remove", name: "no-such-host" }, limits).catch(ignoreReplicaError);
     try {
