@@ -41,18 +41,18 @@ function campaign({ seeds, neighboursMax, nearMs = 10, limitMs }) {
 }
 
 test("the replay comes first, and the search near it takes turns with the seeds", () => {
-  expect(campaign({ seeds: 6, neighboursMax: 13 }).runs).toBe("RSSSSNNNNSSNNNNNNNNN");
-  expect(campaign({ seeds: 14, neighboursMax: 5 }).runs).toBe("RSSSSNNNNSSSSNSSSSSS");
+  expect(campaign({ seeds: 6, neighboursMax: 13 }).runs).toBe("RSSSSSSNNNNNNNNNNNNN");
+  expect(campaign({ seeds: 26, neighboursMax: 5 }).runs).toBe(`R${"S".repeat(12)}NNNN${"S".repeat(12)}NSS`);
 });
 
-test.each([1, 10, 50])("near runs of %d ms get half of a time limit, and their entry gets a result", (nearMs) => {
+test.each([1, 10, 50])("near runs of %d ms get a quarter of a time limit, and their entry gets a result", (nearMs) => {
   const { count, entry } = campaign({ seeds: 1e9, neighboursMax: 1e9, nearMs, limitMs: 10_000 });
-  expect((count("N") * nearMs) / 10_000).toBeCloseTo(0.5, 1);
-  expect((count("S") * 10) / 10_000).toBeCloseTo(0.5, 1);
+  expect((count("N") * nearMs) / 10_000).toBeCloseTo(0.25, 1);
+  expect((count("S") * 10) / 10_000).toBeCloseTo(0.75, 1);
   expect(entry).toEqual({ nearRuns: count("N"), isCut: true });
 });
 
-test("the search takes no more than its half after the seeds have ended", () => {
+test("the search takes no more than its quarter after the seeds have ended", () => {
   const { count, stop } = campaign({ seeds: 100, neighboursMax: 1e9, limitMs: 10_000 });
-  expect([count("S"), count("R") + count("N"), stop]).toEqual([100, 500, null]);
+  expect([count("S"), count("R") + count("N"), stop]).toEqual([100, 250, null]);
 });

@@ -6,7 +6,7 @@
 import type { CorpusSearch } from "../corpus/search.ts";
 import type { Task } from "../workers/executor.ts";
 import type { RunPlan } from "./run-plan.ts";
-import type { TimeLimit } from "./time-limit.ts";
+import { PLAN_FACTOR, type TimeLimit } from "./time-limit.ts";
 
 export type OrderParts = {
   readonly plan: RunPlan;
@@ -63,14 +63,14 @@ export class RunOrder {
   }
 
   /**
-   * Alternates between rounds of the corpus search and of the planned runs. With a time limit, both get equal time.
-   * Without a limit they alternate strictly, so that the order does not depend on a clock.
+   * Alternates between rounds of the corpus search and of the planned runs. The planned runs get `PLAN_FACTOR` times
+   * as much time. Without a time limit, they get that many rounds instead, so that the order does not depend on a clock.
    */
   *#turns(): Generator<Iterable<Task>> {
     const { search, timeLimit, isStopped } = this.#parts;
     let planMs = 0;
     for (const round of this.#searchRounds) {
-      const isDue = (turn: number): boolean => (timeLimit.isSet ? planMs < timeLimit.searchMs : turn === 0);
+      const isDue = (turn: number): boolean => (timeLimit.isSet ? planMs < PLAN_FACTOR * timeLimit.searchMs : turn < PLAN_FACTOR);
       for (let turn = 0; search.mayWait && isDue(turn) && this.#advance(); turn++) {
         const startMs = performance.now();
         yield this.#tasks(search.roundRuns);

@@ -1,7 +1,9 @@
 /** Divides the time limit of a campaign between the corpus search, the seeds, and shrinking. */
 
-/** Maximum fraction of the time limit for variations of corpus entries, so that time remains for new seeds. */
-const SEARCH_SHARE = 0.5;
+/** The planned runs get this many times as much of a campaign as the variations of corpus entries. */
+export const PLAN_FACTOR = 3;
+/** Maximum fraction of the time limit for variations of corpus entries. */
+const SEARCH_SHARE = 1 / (1 + PLAN_FACTOR);
 /** Maximum fraction of the time limit that is taken from the runs and reserved for shrinking. */
 const SHRINK_SHARE = 0.25;
 /**
