@@ -21,7 +21,7 @@ import { type StoreRequest, historyOfClients } from "./history.ts";
 import { converged, type Replication, withProtocolMonitor } from "./protocol-watch.ts";
 import { agreement, survivorsOf, withSurvivors } from "./survivors.ts";
 import { Tap } from "./tap.ts";
-import { withTrimMonitor } from "./trim-watch.ts";
+import { trimmed, withTrimMonitor } from "./trim-watch.ts";
 import { STORE_TARGETS, watchStores } from "./watch.ts";
 import { type CrdtContext, crdtSettings } from "./settings.ts";
 import { paced } from "../pace.ts";
@@ -165,6 +165,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
         ? withAnyOrder(steps, control, family.appliesAnyOrder ?? false, options)
         : steps;
       const eventually = [converged(control, context), ...(watch.eventually ?? [])];
+      if (trimming !== null) eventually.push(trimmed(control, context));
       const peersMin = Math.max(context.settings.copies, trimming?.catchUpPeers ?? 0);
       return withSurvivors({ ...watch, silently: eventually, eventually }, control, context, peersMin);
     },

@@ -1,15 +1,42 @@
-/** Checks that no update appears at or below a logical time up to which a store has trimmed its history. */
+/**
+ * Checks that no update appears at or below a logical time up to which a store has trimmed its history, and that stores
+ * which have caught up do trim it.
+ */
 import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { TrimMonitor } from "../../checkers/crdt/trim-monitor.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
 import { REPLICA_KIND } from "../../systems/crdt/index.ts";
-import { watchMonitors } from "../../run/monitors.ts";
-import type { Watch, WatchOptions } from "../../run/scenario.ts";
+import { listenTo, watchMonitors } from "../../run/monitors.ts";
+import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Backend } from "../../systems/crdt-store/backend.ts";
 import { contentsOf, contentsOfCounts } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
+import { survivorsOf } from "./survivors.ts";
+import { TAP_KIND } from "./tap.ts";
+
+/**
+ * Returns the liveness condition "crdt-trimmed": every replica has trimmed its whole history. It requires nothing while
+ * a replica stays down, because trimming needs a report from every peer.
+ */
+export function trimmed(control: Control, context: CrdtContext): Eventually {
+  const stores = new Map<string, Backend>();
+  listenTo<CrdtRecords>(control, {
+    [TAP_KIND]: (record, { host }) => void ("probe" in record && stores.set(host, record.probe)),
+  });
+  const pending = (): string | null => {
+    if (survivorsOf(context).length < context.nodes.length) return null;
+    for (const [host, store] of stores) {
+      const { timeOf, trimmedAt } = store.service.type.trimming!;
+      const [newest, time] = [timeOf(store.stateOf("")), trimmedAt(store.stateOf(""))];
+      if (time < newest) return `${host} has updates up to time ${newest}, but has trimmed only up to time ${time}`;
+    }
+    return null;
+  };
+  return { name: "crdt-trimmed", withinUs: 5_000_000, pending };
+}
 
 /**
  * Returns `watch` extended by the monitor "crdt-trimming". Returns it unchanged if the type has no logical times by

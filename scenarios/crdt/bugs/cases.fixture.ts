@@ -17,7 +17,7 @@ import {
 import { witnessRelay1, witnessTrim2 } from "./partitions.fixture.ts";
 import { witnessPub23, witnessPub24 } from "./replicas.fixture.ts";
 import { witnessReq1 } from "./requests.fixture.ts";
-import { witnessTrim1 } from "./trimming.fixture.ts";
+import { witnessTrim1, witnessTrim3 } from "./trimming.fixture.ts";
 import type { Case } from "../../witness.fixture.ts";
 import { witnessCaller } from "./callers.fixture.ts";
 
@@ -45,6 +45,7 @@ export const CASES: { readonly [id: string]: Case } = {
   "REQ-1": { witness: witnessReq1, breaks: ["request-answered"] },
   "ACK-1": { witness: witnessAck1, breaks: ["acknowledged"] },
   "TRIM-2": { witness: witnessTrim2, breaks: ["trimmed-is-final"] },
+  "TRIM-3": { witness: witnessTrim3, breaks: ["trims"] },
   "RELAY-1": { witness: witnessRelay1, breaks: ["relayed"] },
   "DECODE-1": { witness: witnessDecode1, breaks: ["intention"] },
   "DUR-4": { witness: witnessCaller, breaks: ["lost-update"] },

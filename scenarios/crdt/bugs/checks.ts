@@ -10,6 +10,7 @@ export const CHECKS: Bug["checks"] = [
   "crdt-names",
   "crdt-acknowledged",
   "crdt-trimming",
+  "crdt-trimmed",
   "crdt-steps",
   "crdt-protocol",
   "crdt-converged",

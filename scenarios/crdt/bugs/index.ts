@@ -272,6 +272,18 @@ export const BUGS: readonly Bug[] = [
     rule: 2,
   },
   {
+    id: "TRIM-3",
+    title: "A replica stops trimming after a peer has restarted",
+    source: "invented",
+    mechanism:
+      "The replica keeps the report of the peer's ended boot, and ignores those of its new boot. The reports never name the same boots again, so the history grows forever.",
+    invariant: "replicas that have all caught up keep no history",
+    scenario: "crdt-tree",
+    settings: { trimEveryRounds: "1" },
+    checks: CHECKS,
+    difficulty: "easy",
+  },
+  {
     id: "RELAY-1",
     title: "Operations are relayed only after their maker has restarted",
     source: "invented",

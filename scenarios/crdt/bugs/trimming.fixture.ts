@@ -1,4 +1,4 @@
-/** Witness of the bug in which a replica without its disk makes updates in a time that others have trimmed. */
+/** Witnesses of the bugs in which a restart makes replicas trim too much or too little. */
 import type { MoveOp, MoveTree, Replica } from "../../../systems/crdt/index.ts";
 import { expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
@@ -51,4 +51,22 @@ export async function witnessTrim1(root: string): Promise<Verdict> {
       told: `a moves at time ${times[MOVES]} after its disk was lost; b had trimmed up to ${trimmedAt}`,
     };
   });
+}
+
+/** The peer b reports, restarts, and reports a later time. */
+export async function witnessTrim3(root: string): Promise<Verdict> {
+  const { Clock } = await load<typeof import("../../../systems/crdt/index.ts")>(root, "systems/crdt/index.ts");
+  const { Stability } = await load<typeof import("../../../systems/crdt/replication/stability.ts")>(
+    root,
+    "systems/crdt/replication/stability.ts",
+  );
+  const reportOf = (boot: number) => ({
+    seen: new Clock(),
+    boots: Clock.of([{ actor: "b", counter: boot }]),
+    time: boot,
+  });
+  const stability = new Stability(["b"]);
+  for (const boot of [1, 2]) stability.accept("b", reportOf(boot));
+  const time = stability.stableTime(reportOf(2));
+  return { violated: time === 2 ? [] : ["trims"], told: `after the restart of b, the stable time is ${time}` };
 }
