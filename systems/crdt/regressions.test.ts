@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from "vitest";
 import { Clock } from "./causal/clock.ts";
-import { type CrdtType, encodeState, equalStates } from "./crdt.ts";
+import { type CrdtType, decodeState, encodeState, equalStates } from "./crdt.ts";
 import { comparePaths, placeBetween } from "./lists/identifier.ts";
 import { identifierText, rgaText } from "./lists/lists.ts";
 import { lwwRegister } from "./types/lww-register.ts";
@@ -319,4 +319,13 @@ describe("clocks", () => {
     set.apply(right, one);
     expect(encodeState(set, left)).toEqual(encodeState(set, right));
   });
+});
+
+it("the first insert into a decoded RGA text can go to its start", () => {
+  const state = rgaText.create();
+  perform(rgaText, state, rgaText.insert(state, "a", 0, "x"));
+  perform(rgaText, state, rgaText.insert(state, "a", 0, "y"));
+  const decoded = decodeState(rgaText, encodeState(rgaText, state));
+  perform(rgaText, decoded, rgaText.insert(decoded, "b", 0, "z"));
+  expect(rgaText.read(decoded)).toBe("zyx");
 });

@@ -140,6 +140,8 @@ export class OriginList<C> {
   }
 
   #prepareBehind(actor: Actor, left: RunPosition<OriginRun<C>> | null, content: C): ListInsert<C> {
+    // The stamp below must exceed those of all runs, so the runs of a decoded list have to be loaded first.
+    if (this.#deferred !== null) this.#loadDeferred();
     const dot = { actor, counter: this.#nextCounter(actor) };
     let right: Dot | null = null;
     if (this.rule === "fugue") {
