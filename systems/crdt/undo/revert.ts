@@ -108,8 +108,11 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   // a value wins over fallbacks anyway, and leaves those of other users in place, so that these users can redo too.
   const sharesWrite = (isFallback || entry.value === undefined) && cell.fallbacks.some((name) => entry.own.has(name));
   const own = sharesWrite ? new Set([...entry.own, ...cell.fallbacks]) : entry.own;
-  const others = cell.writes.filter((name) => !own.has(name));
+  let others = cell.writes.filter((name) => !own.has(name));
   if (others.length === cell.writes.length) return isFallback && wasAlsoMadeByPeer(entry, cell, place);
+  // The redo of a write that was only withdrawn puts it back next to the concurrent writes, instead of over them.
+  if (entry.aspect === "register" && own.has("") && entry.value !== undefined && place.format === 2 && !sharesWrite)
+    others = cell.writes.filter((name) => name !== "" && (!own.has(name) || !name.endsWith(`@${place.actor}`)));
   const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
   if (outcome === null) {
     const obstacle = `the type ${(place.shape as RegisterShape).name} cannot be unset without the option { format: 2 }`;

@@ -283,3 +283,13 @@ test("counters return to their earlier values after three users have undone, red
     expect(totalsOf(users[0]!), `seed ${seed}`).toEqual(totalsOf(first));
   }
 }, 600_000);
+
+test("the redo of a write to a map's new key keeps the concurrent write that had won", () => {
+  const [a, b] = pair({ it: registers }, nothing, FORMAT_2);
+  const history = new UndoHistory(a);
+  a.fields.it.at("k").set(0);
+  b.fields.it.at("k").set(2);
+  sync(a, b);
+  expect([history.undo(), history.redo()]).toEqual([true, true]);
+  expect(a.fields.it.at("k").readAll()).toEqual([0, 2]);
+});
