@@ -52,6 +52,8 @@ const CALLERS_SHOWN = 3;
 const FRAMES_MAX = 50;
 /** Matches Seedbed's files that only observe a built-in system, and so are not code under test. */
 const OBSERVER_FILES = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
+/** Matches the files through which a built-in scenario reports its own calls and checks. */
+const SCENARIO_REPORTS = /^scenarios\/.*\/observation\.[jt]s$/;
 /**
  * Matches the RPC and journal helpers, which only relay the user's calls. If one is on a stack, no frame of systems/kit
  * counts as code under test.
@@ -103,9 +105,11 @@ function callersIn(error: Error): string | undefined {
   // from the original would be mistaken for code under test.
   const simulator = frames.findIndex(({ file }) => file.startsWith(path.join(TOOL, "sim", path.sep)));
   const acting = frames.slice(simulator + 1).filter(underTestIn(frames));
-  // Show frames of a built-in scenario only if there are no others, as when it acts as an operator.
+  // Show frames of a built-in scenario only if there are no others, as when it acts as an operator, or if the
+  // scenario reports its own call or check.
+  const isOwnReport = frames.some((frame) => SCENARIO_REPORTS.test(nameOf(frame)));
   const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
-  const callers = (ofSystem.length > 0 ? ofSystem : acting).slice(0, CALLERS_SHOWN);
+  const callers = (ofSystem.length > 0 && !isOwnReport ? ofSystem : acting).slice(0, CALLERS_SHOWN);
   const shown = (file: string): string => (file.startsWith(TOOL + path.sep) ? nameOf({ file }) : shownPath(file));
   return callers.length === 0 ? undefined : callers.map(({ file, line }) => `${shown(file)}:${line}`).join(" < ");
 }

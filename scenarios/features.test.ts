@@ -61,7 +61,7 @@ test("the crdt scenarios draw every type of the store in every mode", async () =
   const types = Object.entries({ ...counters, ...lists, ...maps, ...sets, ...tree }).flatMap(([name, kinds]) =>
     name.endsWith("_KINDS") ? Object.keys(kinds) : [],
   );
-  const stores = CRDT.filter(({ name }) => name !== "crdt-document");
+  const stores = CRDT.filter(({ name }) => !["crdt-document", "crdt-editors"].includes(name));
   const all = (await Promise.all(stores.map(({ load }) => load()))).map(({ settings }) => settings);
   expect(new Set(all.flatMap(({ type }) => type.of))).toEqual(new Set(types));
   for (const { mode } of all) expect(new Set(mode.of)).toEqual(new Set(["deltas", "operations"]));

@@ -70,7 +70,8 @@ export class RunOrder {
     const { search, timeLimit, isStopped } = this.#parts;
     let planMs = 0;
     for (const round of this.#searchRounds) {
-      const isDue = (turn: number): boolean => (timeLimit.isSet ? planMs < PLAN_FACTOR * timeLimit.searchMs : turn < PLAN_FACTOR);
+      const isDue = (turn: number): boolean =>
+        timeLimit.isSet ? planMs < PLAN_FACTOR * timeLimit.searchMs : turn < PLAN_FACTOR;
       for (let turn = 0; search.mayWait && isDue(turn) && this.#advance(); turn++) {
         const startMs = performance.now();
         yield this.#tasks(search.roundRuns);

@@ -25,7 +25,16 @@ export const CORE_SYSTEMS: readonly CoreSystem[] = [
   { name: "KV store", scenarios: ["kv", "kv-partitions"], examples: ["linearizable", "durable-writes"] },
   {
     name: "CRDTs",
-    scenarios: ["crdt-counters", "crdt-sets", "crdt-maps", "crdt-lists", "crdt-tree", "crdt-merkle", "crdt-document"],
+    scenarios: [
+      "crdt-counters",
+      "crdt-sets",
+      "crdt-maps",
+      "crdt-lists",
+      "crdt-tree",
+      "crdt-merkle",
+      "crdt-document",
+      "crdt-editors",
+    ],
     examples: ["crdt-converged", "crdt-durability"],
   },
   { name: "membership", scenarios: ["membership"], examples: ["membership-reaches-all"] },

@@ -124,7 +124,9 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
   return [
     ...lines.slice(0, ENTRIES_SHOWN_MAX),
     ...(more > 0 ? [`corpus: ${more} more, in report.json`] : []),
-    ...(cut === 0 ? [] : [`corpus: the variations of ${countedEntries(cut)} were stopped at half of --time-limit`]),
+    ...(cut === 0
+      ? []
+      : [`corpus: the variations of ${countedEntries(cut)} were stopped at a quarter of --time-limit`]),
   ];
 }
 

@@ -1,24 +1,24 @@
 /**
- * The third document on each node of `crdt-document`, in format 2. The node is upgraded and rolled back at random among
+ * The second document on each node of `crdt-document`, in format 2. The node is upgraded and rolled back at random among
  * three versions of its record, and sometimes works offline for longer than its log of updates lasts.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
+import type { NodeOptions } from "./document-base.ts";
 import { ALL_FIELDS, editNotes, erasedContentIn, type Notes, RECORDS, tallyOf, typeNotes } from "./document-records.ts";
 import { type Relay, relay } from "./document-relay.ts";
-import { difference, isSame } from "./plain-copy.ts";
+import { reject, reportCall } from "./observation.ts";
+import { mismatch } from "./plain-copy.ts";
 
 const PORT = 7104;
 /** The longest absence. It is well below the time that the nodes have to converge. */
 const AWAY_US_MAX = 2_500_000;
 const NEVER_WRITES = { random: { uint32: (): number => 0 } };
 
-type Options = { readonly nodes: readonly string[]; readonly logBytesMax: number; streamOf(name: string): HostRandom };
-
 export class DeployedDevice {
   readonly #host: Host;
-  readonly #options: Options;
+  readonly #options: NodeOptions;
   #document: Notes;
   #deploys = 0;
   #journal: Journal | null = null;
@@ -27,7 +27,7 @@ export class DeployedDevice {
   #stored: Promise<void> = Promise.resolve();
   #summary = "";
 
-  static async start(host: Host, options: Options): Promise<DeployedDevice> {
+  static async start(host: Host, options: NodeOptions): Promise<DeployedDevice> {
     const device = new DeployedDevice(host, options);
     const current = (): Notes => device.#document;
     const files = { folder: "/notes", name: "notes", bytesMax: 6000, snapshot: () => [current().save()] };
@@ -50,7 +50,7 @@ export class DeployedDevice {
     return device;
   }
 
-  private constructor(host: Host, options: Options) {
+  private constructor(host: Host, options: NodeOptions) {
     this.#host = host;
     this.#options = options;
     this.#document = this.#deploy();
@@ -67,6 +67,7 @@ export class DeployedDevice {
       const saved = this.#document.save();
       this.#document = this.#deploy();
       this.#document.receive(saved);
+      reportCall(this.#host, () => `loads the notes with the fields [${Object.keys(this.#document.fields)}]`);
       this.#subscribe();
     }
     if (random.chance(100_000)) {
@@ -88,7 +89,8 @@ export class DeployedDevice {
   }
 
   #subscribe(): void {
-    this.#document.subscribe(({ changes, isLocal }) => {
+    this.#document.subscribe(({ changes, isLocal, fields }) => {
+      reportCall(this.#host, () => `${isLocal ? "edits" : "receives changes of"} the fields [${fields}] of the notes`);
       this.#stored = this.#journal!.append(changes);
       this.#channels!.send(this.#host.random.pick(this.#options.nodes), changes);
       if (!isLocal) this.#check();
@@ -99,10 +101,9 @@ export class DeployedDevice {
   #check(): void {
     const whole = crdt.CrdtDocument.load(ALL_FIELDS, this.#withoutErased(this.#document.save()), NEVER_WRITES);
     const { actual, expected } = tallyOf(whole);
-    this.#host.always(isSame(actual, expected), "document-deploys", () => difference(actual, expected));
+    reject(this.#host, "document-deploys", mismatch("the save of the notes", actual, expected));
     const [shown, value] = [this.#document.read(), whole.read()];
-    const known = partOf(value, shown);
-    this.#host.always(isSame(shown, known), "document-deploys", () => `the device shows ${difference(shown, known)}`);
+    reject(this.#host, "document-deploys", mismatch("the value of the notes", shown, partOf(value, shown)));
     this.#summary = JSON.stringify(value);
   }
 

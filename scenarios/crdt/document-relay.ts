@@ -1,5 +1,5 @@
 /**
- * Synchronizes a document between the nodes of `crdt-document`. Each node pushes its events, and also polls its peers
+ * Synchronizes a document between nodes. Each node pushes its events, and also polls its peers
  * in turn for missing changes.
  */
 import type { Codec, Host } from "../../sim/host.ts";

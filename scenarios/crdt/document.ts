@@ -2,22 +2,17 @@
  * The scenario `crdt-document`. Each node edits a document, writes its events to a journal and relays them. One field
  * of the document lists all updates, so the other fields can be checked against that list.
  */
-import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
-import { listenTo, watchMonitors } from "../../run/monitors.ts";
-import { running } from "../../run/minority.ts";
-import { type Client, type Scenario, scenario } from "../../run/scenario.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import type { Host, HostRandom } from "../../sim/host.ts";
-import { Random } from "../../sim/random.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
-import { CORE_DISK_POINTS, feature, HEALING_ALL, outsiders } from "../features.ts";
-import { floorsOf } from "../floors.ts";
-import { BoardUser } from "./board.ts";
+import { type DocumentNode, documentScenario, type NodeOptions } from "./document-base.ts";
 import { DeployedDevice } from "./document-deploys.ts";
 import { AwkwardListeners } from "./document-listeners.ts";
 import { documentOrders } from "./document-orders.ts";
 import { relay } from "./document-relay.ts";
-import { listed } from "./index.ts";
+import { reject, reportCall } from "./observation.ts";
+import { mismatch } from "./plain-copy.ts";
 
 const PORT = 7100;
 const TEXTS = ["", "a", "__proto__", "\ud83d", "\ude00\0", "é😀", "long".repeat(50)];
@@ -26,8 +21,6 @@ const TEXTS = ["", "a", "__proto__", "\ud83d", "\ude00\0", "é😀", "long".repe
  * client may repeat an `id`, but `name` is unique.
  */
 type Update = { id: number; text: string; after: number | null; name: string };
-type Settings = { readonly logBytesMax: number; readonly hasAwkwardListeners: boolean; readonly choiceSeed: number };
-type Records = { "document.view": () => string; "document.stored": number };
 const TYPE = crdt.crdtRecord({
   updates: crdt.fugueList(crdt.jsonValueCodec as crdt.ValueCodec<Update>),
   text: crdt.fugueText,
@@ -42,73 +35,20 @@ const TYPE = crdt.crdtRecord({
 const createReceiver = (logBytesMax = 65_536): crdt.CrdtDocument<typeof TYPE.fields> =>
   new crdt.CrdtDocument(TYPE, { logBytesMax, random: { uint32: () => 0 } });
 
-export const crdtDocument: Scenario = scenario({
-  ...listed("crdt-document"),
-  // The "edit-badly" operations are invalid on purpose, so it is expected that none of them succeeds.
-  acceptedGaps: ["operations: edit-badly", "errors: edit-badly"],
-  settings: {
-    storm: CORE_STORMS,
-    healing: HEALING_ALL,
-    hasOutsiders: outsiders(300_000),
-    logBytesMax: { kind: "choice", of: [0, 500, 65_536], about: "bytes of recent updates that are kept" },
-    hasAwkwardListeners: feature(400_000, "listeners throw, edit, receive and replace each other"),
-    choiceSeed: { kind: "integer", min: 0, max: 999_999, about: "decides edits and listeners' acts" },
-  },
-  nodesAreClients: true,
-  node: () => () => {},
-  client: (host, { nodes, settings }) => {
-    const started = start(host, nodes, settings);
-    return { invoke: async (operation) => (await started).invoke(operation) };
-  },
-  operations: (random, { nodes, settings }) =>
-    Array.from({ length: 16 * nodes.length }, (_, id) => ({
-      process: id % nodes.length,
-      afterUs: random.pick([0, random.below(settings.chaosUs >> 2)]),
-      f: random.pick(["edit", "edit", "edit", "edit-badly"]),
-      value: id,
-    })),
-  faults: {
-    kinds: ["partition", "loss", "duplicate", "reorder", "corrupt", "pause", "kill", "power-loss"],
-    storms: true,
-    points: { disk: CORE_DISK_POINTS },
-    episodes: ({ hasOutsiders }) =>
-      hasOutsiders ? { abandoned: { transfers: ["changes"], perMillion: 700_000 } } : {},
-  },
-  watch: (control, { nodes }, options) => {
-    const views = new Map<string, () => string>();
-    const stored: { readonly id: number; readonly host: string }[] = [];
-    listenTo<Records>(control, {
-      "document.view": (view, { host }) => void views.set(host, view),
-      "document.stored": (id, { host }) => void stored.push({ id, host }),
-      "host.down": (host) => void views.delete(host),
-    });
-    const pending = (): string | null => {
-      const survivors = running(control, nodes);
-      const [first, ...others] = survivors.map((node) => views.get(node)?.());
-      if (first === undefined || others.some((view) => view !== first)) return "the nodes have different documents";
-      const isKept = (id: number): boolean => first.includes(`"id":${id},`) && first.includes(`"operation":${id}}`);
-      const lost = stored.find(({ id, host }) => survivors.includes(host) && !isKept(id));
-      return lost === undefined ? null : `the acknowledged update ${lost.id} is lost`;
-    };
-    const eventually = [{ name: "crdt-converged", withinUs: 5_000_000, pending }];
-    const monitors = [documentOrders(createReceiver)];
-    return { silently: eventually, eventually, monitors: watchMonitors(control, [], options, monitors).monitors };
-  },
-  floors: floorsOf(10),
+export const crdtDocument: Scenario = documentScenario("crdt-document", {
+  start,
+  calls: ["edit", "edit", "edit", "edit-badly"],
+  isKept: (summary, id) => summary.includes(`"id":${id},`) && summary.includes(`"operation":${id}}`),
+  monitors: () => [documentOrders(createReceiver)],
 });
 
-async function start(host: Host, nodes: readonly string[], settings: Settings): Promise<Client> {
+async function start(host: Host, options: NodeOptions): Promise<DocumentNode> {
+  const { nodes, logBytesMax, isAwkward, streamOf } = options;
   const boot = `${host.name}#${host.boot.incarnation}`;
-  // Edits and listeners draw from their own seeded streams. With `host.random`, a rerun under different timing would
-  // test different edits.
-  const streamOf = (name: string): HostRandom => new Random(String(settings.choiceSeed), `${boot}/${name}`);
-  const isAwkward = settings.hasAwkwardListeners;
-  const document = new crdt.CrdtDocument(TYPE, { random: streamOf("actor"), logBytesMax: settings.logBytesMax });
+  const document = new crdt.CrdtDocument(TYPE, { random: streamOf("actor"), logBytesMax });
   const files = { folder: "/document", name: "document", bytesMax: 2000, snapshot: () => [document.save()] };
   const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
-  const { logBytesMax } = settings;
-  const board = await BoardUser.start(host, { nodes, logBytesMax, isAwkward, streamOf });
-  const device = await DeployedDevice.start(host, { nodes, logBytesMax, streamOf });
+  const device = await DeployedDevice.start(host, options);
   let edits = 0;
   const edit = (id: number, isValid: boolean, random: HostRandom): void => {
     const after = random.pick([null, ...document.fields.open.read()]);
@@ -130,16 +70,16 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
   listeners.addObserver();
   if (isAwkward) listeners.addAwkward();
   document.subscribe((event) => {
+    reportCall(host, () => `${event.isLocal ? "edits" : "receives changes of"} the fields [${event.fields}]`);
     check(host, document);
     stored = journal.append(event.changes);
     channels.send(host.random.pick(nodes), event.changes);
   });
   if (isAwkward) listeners.addAwkward();
-  host.observe("document.view", () => () => JSON.stringify(document.read()) + board.summary() + device.summary());
   channels.keepAsking(nodes);
   return {
+    summary: () => JSON.stringify(document.read()) + device.summary(),
     invoke: async ({ f, value }) => {
-      const boardStored = board.act(streamOf(`board ${value}`));
       const deviceStored = device.act(streamOf(`device ${value}`), value as number);
       try {
         listeners.during(() => edit(value as number, f === "edit", streamOf(`edit ${value}`)));
@@ -148,7 +88,6 @@ async function start(host: Host, nodes: readonly string[], settings: Settings): 
         return { type: "fail", error: String(error) };
       }
       await stored;
-      await boardStored;
       await deviceStored;
       host.observe("document.stored", () => value);
       return { type: "ok" };
@@ -195,5 +134,5 @@ function check(host: Host, document: crdt.CrdtDocument<typeof TYPE.fields>): voi
     counts: TEXTS.map((key) => updates.filter((update) => update.text === key).length),
     open: [...ids].filter((id) => !closed.has(id)).sort((a, b) => a - b),
   };
-  host.always(JSON.stringify(actual) === JSON.stringify(expected), "document-fields", () => ({ actual, expected }));
+  reject(host, "document-fields", mismatch("the document", actual, expected));
 }

@@ -44,6 +44,12 @@ export const SCENARIOS: readonly Listed[] = [
     default: true,
     load: async () => (await import("./document.ts")).crdtDocument,
   },
+  {
+    name: "crdt-editors",
+    title: "the editors, events, snapshots and undo of documents, compared with a plain model",
+    default: true,
+    load: async () => (await import("./editors.ts")).crdtEditors,
+  },
 ];
 
 export const listed: (name: string) => Listing = listingIn(SCENARIOS, core);

@@ -2,7 +2,7 @@
  * Maintains a plain copy of a document's value by applying patches. It shares no code with the library, so it can check
  * the library's patches.
  */
-import { compareText, type Patch } from "../../systems/crdt/index.ts";
+import type { Patch } from "../../systems/crdt/index.ts";
 
 type Container = { [key: string | number]: unknown };
 
@@ -36,24 +36,30 @@ export function applyPatch(copy: object, patch: Patch): void {
 }
 
 /**
- * Returns JSON with sorted keys. Key order must not matter, because a copy built from patches gets its keys in the
- * order of the patches.
+ * Describes the first path at which two plain values differ, with both values there. `name` is the name of the whole
+ * value. Returns null if the values are equal.
  */
-export function canonical(value: unknown): string {
-  if (typeof value !== "object" || value === null) return String(JSON.stringify(value));
-  if (Array.isArray(value)) return `[${value.map(canonical).join()}]`;
-  const keys = Object.keys(value).sort(compareText);
-  return `{${keys.map((key) => `${JSON.stringify(key)}:${canonical((value as Container)[key])}`).join()}}`;
+export function mismatch(name: string, found: unknown, expected: unknown): string | null {
+  if (isSame(found, expected)) return null;
+  const path: string[] = [];
+  let [a, b] = [found, expected] as [Container, Container];
+  while (Object(a) === a && Object(b) === b && a["length"] === b["length"]) {
+    const own = (from: Container, key: string): Container =>
+      (Object.hasOwn(from, key) ? from[key] : undefined) as Container;
+    const key = Object.keys({ ...a, ...b }).find((each) => !isSame(own(a, each), own(b, each)));
+    if (key === undefined) break;
+    path.push(key);
+    [a, b] = [own(a, key), own(b, key)];
+  }
+  return `${name}${path.length === 0 ? "" : ` at ${pathText(path)}`} is ${JSON.stringify(a)}, expected ${JSON.stringify(b)}`;
 }
 
-/** Formats an excerpt of both values around their first difference, for an error message. */
-export function difference(found: unknown, wanted: unknown): string {
-  const actual = canonical(found);
-  const expected = canonical(wanted);
-  let at = 0;
-  while (at < actual.length && actual[at] === expected[at]) at += 1;
-  const near = (text: string): string => text.slice(Math.max(0, at - 40), at + 40);
-  return `…${near(actual)}…, expected …${near(expected)}…`;
+/** Formats a path as in JavaScript: `cards[0].text`. */
+export function pathText(path: readonly string[]): string {
+  const steps = path.map((step) =>
+    /^[a-z]+$/i.test(step) ? `.${step}` : `[${/^\d+$/.test(step) ? step : JSON.stringify(step)}]`,
+  );
+  return steps.join("").replace(/^\./, "");
 }
 
 /**

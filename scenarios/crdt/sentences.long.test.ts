@@ -6,7 +6,7 @@ import { differences } from "./states.ts";
 import { callText } from "./words.ts";
 
 const TYPES = await Promise.all(
-  SCENARIOS.filter(({ name }) => name !== "crdt-document").map(async ({ load }) => {
+  SCENARIOS.filter(({ name }) => !["crdt-document", "crdt-editors"].includes(name)).map(async ({ load }) => {
     const scenario = await load();
     return [...new Set(scenario.settings["type"].of)].map((type) => [type, scenario] as const);
   }),

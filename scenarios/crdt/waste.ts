@@ -4,7 +4,7 @@
  * that is too small to show in the message counts.
  */
 import { countOf, covers, raised } from "../../checkers/crdt/protocol/counts.ts";
-import { type Arrival, type Message, type Status, seenOf } from "../../checkers/crdt/protocol/step.ts";
+import { type Arrival, type Message, type Status, type Step, seenOf } from "../../checkers/crdt/protocol/step.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Control } from "../../sim/control.ts";
 import type { CrdtRecords } from "./records.ts";
@@ -19,7 +19,8 @@ export function markWaste(control: Control): void {
       const { from, message, before } = record.step;
       const count = countKnown(message as Message, from, before);
       for (let i = 0; i < count; i++) properties.mark(`crdt.known-${message.type}`);
-      if (sendsNeedlessState(record.step as Arrival, `${host}#${incarnation}`)) properties.mark("crdt.needless-state");
+      if (sendsNeedlessState(record.step as Step<Message> as Arrival, `${host}#${incarnation}`))
+        properties.mark("crdt.needless-state");
     },
   });
 }

@@ -56,6 +56,7 @@ function siteOf({ worded, named = [], isLast }: Origin, sites: readonly Site[]):
   // same layer.
   if (own !== undefined) return own.callers.length === 0 || isStep(own) ? own : (sites.find(isStep) ?? own);
   const shown = sites.filter(({ report }) => named.includes(report!));
-  if (isLast === true) return shown.at(-1) ?? sites.at(-1);
+  const assertion = sites.find(({ label }) => label === "property.violated");
+  if (isLast === true) return shown.at(-1) ?? assertion ?? sites.at(-1);
   return shown[0] ?? sites.find(({ report }) => report !== null) ?? sites[0];
 }

@@ -19,17 +19,24 @@ export const CHECKS: Bug["checks"] = [
   "no-uncaught-error",
 ];
 
-/** The checks that may detect a catalogued bug through the board document of `crdt-document`. */
-export const BOARD_CHECKS: Bug["checks"] = [
+/** The checks that may detect a catalogued bug in `crdt-editors`. */
+export const EDITOR_CHECKS: Bug["checks"] = [
+  "document-editors",
+  "document-events",
   "document-patches",
+  "document-snapshots",
   "document-cursors",
-  "document-items",
   "document-undo",
-  "document-reloaded",
+  "document-sync",
   "document-erased",
   "crdt-converged",
   "no-uncaught-error",
 ];
 
-/** The checks that may detect a catalogued bug in the synchronization of format 2, which the board also uses. */
-export const DEPLOY_CHECKS: Bug["checks"] = ["document-deploys", "document-erased", ...BOARD_CHECKS];
+/** The checks that may detect a catalogued bug in the synchronization of format 2. */
+export const DEPLOY_CHECKS: Bug["checks"] = [
+  "document-deploys",
+  "document-erased",
+  "crdt-converged",
+  "no-uncaught-error",
+];

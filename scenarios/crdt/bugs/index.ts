@@ -5,7 +5,7 @@
  * documents.
  */
 import type { Bug } from "../../bug.ts";
-import { BOARD_CHECKS, DEPLOY_CHECKS, CHECKS } from "./checks.ts";
+import { EDITOR_CHECKS, DEPLOY_CHECKS, CHECKS } from "./checks.ts";
 
 export const BUGS: readonly Bug[] = [
   {
@@ -346,8 +346,8 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "Adjacent splices are joined without a look at their paths. The document is right, but a view that follows its patches is garbled.",
     invariant: "a copy that receives only patches equals the document",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "medium",
   },
   {
@@ -356,8 +356,8 @@ export const BUGS: readonly Bug[] = [
     source: "reported: yjs/yjs#657",
     mechanism: "The lookup finds the run of the cursor's character, and drops the offset within it.",
     invariant: "a cursor stays with its character",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "easy",
   },
   {
@@ -367,8 +367,8 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "The document that undoes a delete remembers which copy replaces each character, and resolves cursors through that. Its peers do not know the copies.",
     invariant: "documents with the same updates resolve a cursor alike",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "medium",
   },
   {
@@ -377,8 +377,8 @@ export const BUGS: readonly Bug[] = [
     source: "reported: loro-dev/loro#759",
     mechanism: "Each creation starts a new value, which replaces the one that a peer has created and edited.",
     invariant: "concurrent creations of one key merge",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "easy",
   },
   {
@@ -387,8 +387,8 @@ export const BUGS: readonly Bug[] = [
     source: "reported: loro-dev/loro#1046",
     mechanism: "The move takes the item out of the visible order, which no longer holds it.",
     invariant: "a delete wins over a concurrent move and edit",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "medium",
   },
   {
@@ -398,8 +398,8 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "Nothing breaks the tie between two moves of the same rank, so each replica keeps the one that it saw first.",
     invariant: "strong convergence: the same moves give the same order",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "medium",
   },
   {
@@ -408,8 +408,8 @@ export const BUGS: readonly Bug[] = [
     source: "reported: yjs/yjs#165",
     mechanism: "A second write of a register in one step replaces the value to which the step goes back.",
     invariant: "an undo returns to the value before its step",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "easy",
   },
   {
@@ -419,8 +419,8 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "The step already has the field, and does not note that it has also erased it. The undo takes that for a peer's change, and leaves the field out.",
     invariant: "an undo returns to the value before its step",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "medium",
   },
   {
@@ -430,8 +430,8 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "A table starts a new generation of an erased key, but applies operations and states of older generations to it.",
     invariant: "an erased value never returns",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "easy",
   },
   {
@@ -441,8 +441,8 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "The write that restores the item supersedes all live writes of its presence flag, instead of only the undone one.",
     invariant: "an undo takes back only its own user's edit",
-    scenario: "crdt-document",
-    checks: BOARD_CHECKS,
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
     difficulty: "medium",
   },
   {

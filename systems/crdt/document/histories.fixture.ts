@@ -3,7 +3,13 @@ import { applyPatch } from "../../../scenarios/crdt/plain-copy.ts";
 import { Random } from "../../../sim/random.ts";
 import * as crdt from "../index.ts";
 
-export { canonical } from "../../../scenarios/crdt/plain-copy.ts";
+/** Returns JSON with sorted keys, because a copy built from patches gets its keys in the order of the patches. */
+export function canonical(value: unknown): string {
+  if (typeof value !== "object" || value === null) return String(JSON.stringify(value));
+  if (Array.isArray(value)) return `[${value.map(canonical).join()}]`;
+  const keys = Object.keys(value).sort(crdt.compareText);
+  return `{${keys.map((key) => `${JSON.stringify(key)}:${canonical(value[key])}`).join()}}`;
+}
 
 const { crdtMap, crdtRecord, crdtTable, integerCodec, movableList, textCodec } = crdt;
 export const last = crdt.lwwRegister({ codec: crdt.jsonValueCodec, nowUs: () => 0, aheadUsMax: 0 });

@@ -1,0 +1,89 @@
+/** Short scripts for the promises of documents that random edits do not reach. */
+import { UndoHistory } from "../../systems/crdt/index.ts";
+import { bytesOfArray } from "../../systems/kit/byte-string.ts";
+import type { CheckedDocument, Target } from "./checked-document.ts";
+import type { Untyped } from "./editor-calls.ts";
+import { applyPatch, pathText } from "./plain-copy.ts";
+import { call, type Pair } from "./undo-model.ts";
+
+/** The size up to which a catch-up is never too large. */
+const SMALL_BYTES = 600;
+
+/** In format 2, a peer that lacks one edit may neither fetch nor report anything like a whole save. */
+export function catchUp({ own, peer }: Pair, target: Target): void {
+  if (own.document.format === 1 || peer.document.format === 1) return;
+  own.update({ ...target, field: "score" }, undefined, 1);
+  const [saved, changes] = [own.document.save(), own.document.changesSince(peer.document.version())];
+  const count = peer.unsent.length;
+  peer.receive("a save", saved);
+  const bytes = Math.max(...[changes, ...peer.unsent.slice(count)].map(({ length }) => length));
+  const bytesMax = Math.max(SMALL_BYTES, saved.length >> 1);
+  peer.expect("document-sync", "the size of a catch-up or its event", bytes, Math.min(bytes, bytesMax));
+}
+
+/** An observer undoes and redoes the edit that it is called for, adds another observer in between, and throws. */
+export function editInListener({ own }: Pair): void {
+  const { document, value: before } = own;
+  const history = new UndoHistory(document);
+  let copy = {};
+  let stop = document.observe(() => {
+    stop();
+    history.undo();
+    copy = document.read();
+    stop = document.observe(({ patches }) => patches.map((patch) => applyPatch(copy, patch)));
+    history.redo();
+    throw new Error("This observer throws on purpose.");
+  });
+  const outcome = update(own, `title.push("!"); an observer undoes and redoes`, history, (all) => all.title.push("!"));
+  stop();
+  history.stop();
+  const expected = { outcome: "throws AggregateError", title: `${before.title}!`, copy: document.read() };
+  own.expect("document-events", "the result", { outcome, title: own.value.title, copy }, expected);
+}
+
+/**
+ * One user erases a secret in a table, a map or a movable list, at any depth. The other has edited and deleted it, perhaps
+ * concurrently, and then undoes that. No save, catch-up or event may have the secret afterwards.
+ */
+export function eraseSecret({ own, peer, exchange }: Pair, { random }: Target): void {
+  if (own.document.format === 1) return;
+  const [secret, version] = [`secret ${random.uint32()}`, own.document.version()];
+  const card = update(peer, "cards.push()", null, ({ cards }) => cards.push());
+  const path = random.pick([["notes"], ["labels"], ["labels", "a"], ["cards"], ["cards", card, "parts"]]) as string[];
+  const edit = (user: CheckedDocument, text: string, act: (container: Untyped) => unknown): Untyped =>
+    update(user, `in ${pathText(path)}: ${text}`, null, (all) =>
+      act(path.reduce((editor, step) => (editor.at ?? editor.get)?.(step) ?? editor[step], all)),
+    );
+  const name = edit(peer, `write "${secret}"`, (container) => {
+    const key = container.push?.() ?? (path.length === 2 ? secret : "a");
+    if (path[0] !== "labels") (container.add ?? container.get)(key).text.push(secret);
+    else (path.length === 2 ? container : container.at(key)).at(secret).set(1);
+    return key;
+  });
+  exchange();
+  const history = new UndoHistory(peer.document);
+  edit(peer, `edit and delete "${name}"`, (container) => {
+    container.get?.(name).text.push(secret);
+    container.delete(name);
+  });
+  // A concurrent delete names its key, so a secret key is erased only after that delete has arrived.
+  if (name === secret || random.chance(500_000)) exchange();
+  edit(own, `erase "${name}"`, (container) => container.erase(name));
+  const events: Uint8Array[] = [];
+  const stop = own.document.subscribe(({ changes }) => events.push(changes));
+  if (path[0] === "notes") edit(own, `add "${name}"`, (container) => void container.add(name));
+  exchange();
+  own.expect("document-erased", "the outcome of an undo of erased edits", call(peer, history, "undo"), false);
+  history.stop();
+  stop();
+  for (const user of [own, peer]) {
+    const has = (bytes: Uint8Array): boolean => bytesOfArray(bytes).includes(secret);
+    const found = [user.document.save(), user.document.changesSince(version), ...events].filter(has).length;
+    user.expect("document-erased", "the number of saves, catch-ups and events with the secret", found, 0);
+  }
+}
+
+function update(user: CheckedDocument, text: string, origin: unknown, edit: (editors: Untyped) => unknown): unknown {
+  const run = (): unknown => user.document.update(edit, { origin }) ?? "done";
+  return user.call(() => `update(${text})`, { origin, isLocal: true }, run);
+}

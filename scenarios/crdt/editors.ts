@@ -1,0 +1,107 @@
+/**
+ * The scenario `crdt-editors`, which compares the public interface of documents with a plain model. Each node has a
+ * main document, which it journals and relays, and a second one, which exchanges changes only with the main one.
+ */
+import type { Scenario } from "../../run/scenario.ts";
+import type { Host } from "../../sim/host.ts";
+import type { Random } from "../../sim/random.ts";
+import * as crdt from "../../systems/crdt/index.ts";
+import { Journal } from "../../systems/kit/journal.ts";
+import { CheckedDocument, type Document } from "./checked-document.ts";
+import { type DocumentNode, documentScenario, type NodeOptions } from "./document-base.ts";
+import { relay } from "./document-relay.ts";
+import { recordOf } from "./editor-calls.ts";
+import { catchUp, editInListener, eraseSecret } from "./editor-scripts.ts";
+import { call, USER, undoAlone, undoOwn, undoTogether } from "./undo-model.ts";
+
+const PORT = 7106;
+const PROPERTY = "document-sync";
+/** The fields of records that are incompatible with that of the scenario. */
+const INCOMPATIBLE: readonly crdt.RecordFields[] = [
+  { title: crdt.pnCounter },
+  { tags: crdt.orSet(crdt.textCodec) },
+  { unknown: crdt.fugueText },
+];
+/** The fields with more kinds of edit are listed several times. */
+const FIELDS = [...Object.keys(recordOf(() => 0).fields), ..."title labels notes notes cards cards cards".split(" ")];
+
+export const crdtEditors: Scenario = documentScenario("crdt-editors", { start });
+
+async function start(host: Host, { nodes, logBytesMax, choiceSeed, streamOf }: NodeOptions): Promise<DocumentNode> {
+  const create = (random: Random): Document => {
+    // A run stays in format 1, moves to format 2, or starts in it. The clocks jump back and forth.
+    const format = random.chance([0, 200_000, 1_000_000, 1_000_000][choiceSeed % 4]!) ? 2 : 1;
+    return new crdt.CrdtDocument(
+      recordOf(() => random.below(1000)),
+      { format, logBytesMax, random },
+    );
+  };
+  const document = create(streamOf("main"));
+  const files = { folder: "/editors", name: "editors", bytesMax: 6000, snapshot: () => [document.save()] };
+  const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
+  const main = new CheckedDocument(host, "main", document);
+  const channels = relay(host, PORT, document, (bytes) => {
+    const outcome = main.receive("changes from a node", bytes);
+    // The network may damage the bytes.
+    if (outcome !== "throws DecodeError") main.expect(PROPERTY, "the outcome of receive", outcome, outcome === true);
+  });
+  let stored = Promise.resolve();
+  document.subscribe(({ changes }) => {
+    stored = journal.append(changes);
+  });
+  channels.keepAsking(nodes);
+  // This history lasts for the whole boot, so that its steps meet the later edits of all nodes.
+  const history = new crdt.UndoHistory(document, { origins: [USER], stepsMax: 8 });
+  const act = (random: Random): void => {
+    const loaded = create(random);
+    loaded.receive(document.save());
+    main.unsent.length = 0;
+    const second = new CheckedDocument(host, "second", loaded);
+    const exchange = (): void => {
+      transfer(main, second, random);
+      transfer(second, main, random);
+      second.expect(PROPERTY, "after an exchange, the value", second.value, main.value);
+    };
+    exchange();
+    for (const script of [undoAlone, undoTogether, undoTogether, random.pick([catchUp, editInListener, eraseSecret])]) {
+      const [own, peer] = random.shuffle([main, second]);
+      script({ own: own!, peer: peer!, exchange }, { field: random.pick(FIELDS), focus: random.below(6), random });
+      history.endStep();
+      if (random.chance(200_000)) undoOwn(main, history);
+      if (random.chance(200_000)) call(main, history, "redo");
+      exchange();
+    }
+  };
+  return {
+    summary: () => JSON.stringify(document.read()),
+    invoke: async ({ value }) => {
+      const version = document.version();
+      act(streamOf(`edit ${value}`));
+      channels.send(host.random.pick(nodes), document.changesSince(version));
+      await stored;
+      return { type: "ok" };
+    },
+  };
+}
+
+/** Gives `to` the changes of `from` in one of the documented ways, sometimes after bytes that it must refuse. */
+function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): void {
+  const receive = (what: string, bytes: Uint8Array | ArrayBuffer, expected: unknown): void =>
+    to.expect(PROPERTY, `the outcome of receive(${what})`, to.receive(what, bytes), expected);
+  const [source, events] = [from.document, from.unsent.splice(0)];
+  const way = random.below(source.format === 2 ? 12 : 11);
+  if (way === 0) {
+    const bytes = source.changesSince(to.document.version());
+    bytes[random.below(bytes.length)]! ^= 1;
+    receive("damaged changes", bytes, "throws DecodeError");
+    const other = new crdt.CrdtDocument(crdt.crdtRecord(random.pick(INCOMPATIBLE)), { format: 2, random });
+    receive(`a save of the fields [${Object.keys(other.fields)}]`, other.save(), "throws incompatible-record");
+  }
+  if (way < 5) receive("changesSince", source.changesSince(to.document.version()).slice().buffer, true);
+  else if (way < 10) for (const bytes of random.shuffle(events)) to.receive("an event", bytes);
+  else if (way === 10) receive("a save", source.save(), true);
+  else {
+    const server = crdt.CrdtDocument.open(source.save(), { random });
+    receive("a server's changesSince", server.changesSince(to.document.version()), true);
+  }
+}
