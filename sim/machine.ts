@@ -122,6 +122,11 @@ export class Machine {
     parts.network.addHost(parts.index, parts.name, parts.sharesWith?.index);
   }
 
+  /** The first of the hosts that share this host's disk and clock. Without such hosts, it is this host. */
+  get firstOfMachine(): Machine {
+    return this.#clockUsers[0]!; // The list includes this host.
+  }
+
   get state(): MachineState {
     if (this.#incarnation === null) return "down";
     return this.#incarnation.isPaused ? "paused" : "up";

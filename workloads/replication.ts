@@ -133,7 +133,7 @@ function problemAmong(
 
 /**
  * Returns what a test of a replicated system leaves untested. A system counts as replicated if several nodes run the
- * same program.
+ * same program on different machines.
  */
 export function unreplicated(
   definition: Definition<never>,
@@ -141,7 +141,7 @@ export function unreplicated(
   readsState: boolean,
 ): NonNullable<Scenario["leftOut"]> {
   const { survivesMinorityDown: claim } = definition;
-  const nodes = nodesOf(definition);
+  const nodes = definition.oneMachine && !hasServers(definition) ? [] : nodesOf(definition);
   const mostOf = (hosts: string[]): number => Math.max(...hosts.map((host) => alike(definition, hosts, host).length));
   const hasCopies = mostOf(nodes.filter((host) => !providedHosts(definition).includes(host))) > 1;
   // A workload that reads the participants' states itself already honours `hasState: true`.

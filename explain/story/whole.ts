@@ -37,7 +37,7 @@ export function wholeStory(recording: Recording, words: readonly string[] = []):
     },
   );
   const own = linesOf(recording, { values: words, isWhole: true });
-  const all = [...own, ...agreedLines(recording), ...others].sort((x, y) => x.at - y.at);
+  const all = [...own, ...agreedLines(recording), ...others].sort((x, y) => x.at - y.at || x.timeUs - y.timeUs);
   const links = linksOf(outcome, all);
   const followed = new Set(words.flatMap((word) => following(word, all, links, (line) => line.words(WHOLE_MAX))));
   const faults = others.map(({ at }) => at);

@@ -28,6 +28,8 @@ export type FaultStage = {
   nowUs(): number;
   schedule(atUs: number, callback: () => void): void;
   stateOf(host: string): MachineState;
+  /** Returns the same name for all hosts that share a disk and a clock. Absent where each host has its own. */
+  machineOf?(host: string): string;
   /**
    * Returns the program version that the host's next boot runs, or null if the host has only one version. Absent where
    * upgrades are not supported.
@@ -70,6 +72,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
     nowUs: () => world.nowUs,
     schedule: (atUs, callback) => void world.schedule(atUs, callback),
     stateOf: (host) => control.stateOf(host),
+    machineOf: (host) => control.host(host).firstOfMachine.name,
     versionOf: (host) => control.host(host).installedVersion,
     canAct: (host, name) =>
       actionsOf(control.host(host)).has(name) && runningActions(control).every(({ owner }) => owner.hostName !== host),

@@ -90,7 +90,7 @@ export class TargetSelector {
 
   occupy(execution: FaultExecution, hosts: readonly string[]): void {
     for (const host of hosts) {
-      const resource = resourceKeyOf(execution.fault.kind, host);
+      const resource = this.#resourceKeyOf(execution.fault, host);
       if (resource !== null) this.#resourceHolders.set(resource, execution);
     }
   }
@@ -122,8 +122,14 @@ export class TargetSelector {
     if (hostStates !== undefined && !hostStates.includes(this.#stage.stateOf(host))) return false;
     if (fault.kind === "action" && this.#stage.canAct?.(host, fault.name) !== true) return false;
     if (fault.kind === "upgrade") return this.#stage.versionOf?.(host) === (fault.to === "old" ? "new" : "old");
-    const resource = resourceKeyOf(fault.kind, host);
+    const resource = this.#resourceKeyOf(fault, host);
     return resource === null || !this.#resourceHolders.has(resource);
+  }
+
+  /** Returns the key of the resource that the fault holds. A disk or a clock is one resource for its whole machine. */
+  #resourceKeyOf({ kind }: Fault, host: string): string | null {
+    const isOfMachine = familyOf(kind) === "disk" || familyOf(kind) === "clock";
+    return resourceKeyOf(kind, isOfMachine ? (this.#stage.machineOf?.(host) ?? host) : host);
   }
 
   /**

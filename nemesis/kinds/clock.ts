@@ -8,6 +8,7 @@ import type { ActiveFault } from "../../sim/kernel.ts";
 import type { Random } from "../../sim/random.ts";
 import { drawHosts } from "./draw-targets.ts";
 import { count, type OnHosts, onHosts, type CommonFields } from "./fields.ts";
+import { onePerMachine } from "./machines.ts";
 import { type Complain, type Executor, type SimulatedCluster, type RecordsOf, usual, type Where } from "./record.ts";
 
 export type ClockFaults = {
@@ -146,7 +147,7 @@ function onWallClocks<Fault extends CommonFields>(
   wallFault: (fault: Fault, active: ActiveFault) => WallFault,
 ): Executor<Fault> {
   return (fault, { hosts }, active, { control }) => {
-    const heals = hosts.map((host) => control.addWallFault(host, wallFault(fault, active)));
+    const heals = onePerMachine(control, hosts).map((host) => control.addWallFault(host, wallFault(fault, active)));
     return () => {
       for (const heal of heals) heal();
     };

@@ -7,6 +7,7 @@ import type { DiskFaultSpec } from "../../sim/disk/faults.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
 import { drawHost, drawHosts } from "./draw-targets.ts";
 import { count, type OnHosts, onHosts, onPaths, rate } from "./fields.ts";
+import { onePerMachine } from "./machines.ts";
 import { type Executor, type FaultFrom, type RecordsOf, usual } from "./record.ts";
 
 export type DiskFaults = { [Spec in DiskFaultSpec as Spec["kind"]]: OnHosts & Omit<Spec, "kind"> };
@@ -17,7 +18,9 @@ const inject: Executor<DiskFault> = (fault, { hosts }, active, { control }) => {
   // Remove the fields that give the fault's time and targets. The remaining fields specify the fault for the disk.
   const { atUs: _atUs, when: _when, forUs: _forUs, struck: _struck, isDummy: _isDummy, layer: _layer, ...what } = fault;
   const { hosts: _hosts, groups: _groups, step: _step, ...spec } = what;
-  const heals = hosts.map((host) => control.host(host).disk.setFault({ ...spec, fault: active }));
+  const heals = onePerMachine(control, hosts).map((host) =>
+    control.host(host).disk.setFault({ ...spec, fault: active }),
+  );
   return () => {
     for (const heal of heals) heal();
   };

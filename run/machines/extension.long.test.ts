@@ -1,5 +1,7 @@
 /** Whole runs of workloads whose participants share one machine. */
 import { expect, test } from "vitest";
+import { recordWhole } from "../../explain/explain-run.ts";
+import { wholeStory } from "../../explain/story/whole.ts";
 import { SILENT_WATCH } from "../../runtime/guest-bridge/file-order.ts";
 import { guest } from "../../runtime/guests/guest.ts";
 import { keyValue, workload } from "../../workloads/index.ts";
@@ -42,6 +44,56 @@ test("a power loss loses what any process has not synced", async () => {
   const store = (SYNCS) => keyValue({ ...COMMON, participant: fixture("store", { SYNCS }), faults, calls: 30 });
   expect((await runsOf(store(""))).map(problemsOf).join()).toMatch(/linearizable: (value never written|stale read)/);
   expect(await verdictsOf(store("1"))).toEqual(new Set(["held"]));
+});
+
+async function timesUnder(...faults) {
+  const plan = { format: 1, faults: faults.map((fault) => ({ atUs: 300_000, forUs: 500_000, ...fault })) };
+  const calls = [{ process: 0, afterUs: 200_000, f: "printTimes", value: [] }];
+  const input = { seed: "1", settings: { chaosUs: 1_000_000 }, workload: calls, plan };
+  const participants = ["disk-slow", "clock-step", "clock-offset"];
+  return (await execute(probe("printTimes", { faults: { participants } }), input, {})).prints[0].text;
+}
+
+test.each([
+  { kind: "disk-slow", factor: 50 },
+  { kind: "clock-step", byUs: 7_000_000 },
+  { kind: "clock-offset", byUs: 7_000_000 },
+])("a $kind that names several processes hits their machine once", async (fault) => {
+  const once = await timesUnder({ ...fault, hosts: ["n2"] });
+  expect(once).not.toBe(await timesUnder());
+  expect(await timesUnder({ ...fault, hosts: ["n1", "n2", "n3"] })).toBe(once);
+});
+
+test.each([
+  { kind: "disk-slow", factor: 50 },
+  { kind: "clock-offset", byUs: 7_000_000 },
+])("a second $kind of a machine waits for the first", async (fault) => {
+  const first = { ...fault, hosts: ["n2"] };
+  expect(await timesUnder(first, { ...fault, hosts: ["n3"] })).toBe(await timesUnder(first));
+});
+
+test("the processes of one machine are not taken for replicas", () => {
+  const gapsOf = (oneMachine) => JSON.stringify(counter("racy", { oneMachine }).leftOut);
+  expect(gapsOf(false)).toMatch(/equal replicas.*a minority/);
+  expect(gapsOf(true)).not.toMatch(/equal replicas|a minority/);
+});
+
+test("the story of simultaneous calls gives each process its own operation, in the order of time", async () => {
+  const scenario = counter("racy");
+  const calls = [0, 1, 2].map((process) => ({ process, afterUs: 100_000, f: "next", value: [] }));
+  // An empty tape gives every latency its median, so the processes act at the same moments.
+  const tape = { format: 1, generation: 1, entries: {} };
+  const input = { seed: "1", workload: calls, plan: { format: 1, faults: [] }, tape };
+  const outcome = await execute(scenario, input, { isTracing: true });
+  const lines = wholeStory(
+    await recordWhole({ outcome, scenario, execute, as: { scenario: { name: "", file: null } } }),
+  );
+  const callersOf = (step) =>
+    lines.flatMap((line) => new RegExp(`(op\\d) +(n\\d) ${step}`).exec(line)?.slice(1).join() ?? []).slice(0, 3);
+  expect(callersOf("invokes")).toHaveLength(3);
+  expect(callersOf("finds no file /tmp/lock")).toEqual(callersOf("invokes"));
+  const times = lines.map((line) => Number.parseFloat(line));
+  expect(times).toEqual(times.toSorted((x, y) => x - y));
 });
 
 test("the trace has the file calls of all processes in the order of their times, and does not change the run", async () => {

@@ -80,11 +80,22 @@ export function linksOf(outcome: RunOutcome, lines: readonly Line[]): Links {
   const recordOf = ({ at, event }: Line): number =>
     [Math.floor(at), Math.ceil(at)].find((each) => trace[each]?.event === event) ?? -1;
   const events = new Set(lines.map(({ event }) => event));
+  // One event performs the simultaneous file calls of all processes of a machine, so its cause fits only one of them.
+  const ofFiles = lines.filter(({ file }) => file !== undefined);
+  const lastHosts = new Map(ofFiles.map(({ event, host }) => [event, host]));
+  const sharedEvents = new Set(ofFiles.flatMap(({ event, host }) => (host === lastHosts.get(event) ? [] : event)));
+  const isShared = ({ file, event }: Line): boolean => file !== undefined && sharedEvents.has(event);
+  const onlyOpenCall = ({ host, at }: Line): NamedCall | undefined => {
+    const open = calls.filter((call) => call.host === host && call.from <= at && at <= call.to);
+    return open.length === 1 ? open[0] : undefined;
+  };
   const parentOf = (line: Line): number | undefined => {
+    if (isShared(line)) return undefined;
     let at = recordOf(line);
     if (trace[roots[at]?.from ?? -1]?.event === line.event) return undefined;
     while (at >= 0 && (trace[at]!.event === line.event || !events.has(trace[at]!.event))) at = causes[at]!;
     return trace[at]?.event;
   };
-  return { calls, callOf: (line) => roots[recordOf(line)], parentOf, eventAt: (at) => trace[at]?.event };
+  const callOf = (line: Line): NamedCall | undefined => (isShared(line) ? onlyOpenCall(line) : roots[recordOf(line)]);
+  return { calls, callOf, parentOf, eventAt: (at) => trace[at]?.event };
 }
