@@ -4,6 +4,7 @@
  */
 import { CALLS_RETURN, CALLS_SUCCEED, describeCall } from "../../run/calls/accounting.ts";
 import { type CallLog, callLogOf } from "../../run/calls/call-log.ts";
+import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
@@ -157,12 +158,13 @@ function blamedIn({ all, errors }: CallLog, { verdicts }: RunOutcome): BlamedCal
 }
 
 function listen(
-  { world }: Control,
+  control: Control,
   kinds: ReadonlySet<string>,
   narrator: Narrator,
   reports: Report[],
   onReport: (report: Report) => void,
 ): void {
+  const { world } = control;
   const add = (host: string, kind: string, value: unknown, fields: Fields | null): void => {
     if (reports.length === REPORTS_MAX) reports.splice(0, REPORTS_MAX / 2);
     const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs };
@@ -170,9 +172,19 @@ function listen(
     onReport(reports.at(-1)!);
   };
   for (const kind of kinds) world.onObservation(kind, (host, _boot, value) => add(host, kind, value, fieldsOf(value)));
+  const started = new Set<string>();
+  // The mark for faults of children belongs to the scenario's host. Record which process did what to which child.
+  const addChildStep = (root: string): void => {
+    const child = childrenIn.get(control)?.(root).latest?.name;
+    const verb = child === undefined || started.has(child) ? "writes to" : "starts";
+    if (child !== undefined) started.add(child);
+    add(world.runningHost ?? root, `${verb} ${child ?? "a child"}`, null, null);
+  };
   world.listen({
     onPoint: (on, name, incarnation) => {
-      if (on === "mark" && incarnation !== null) add(incarnation.hostName, name, null, null);
+      if (on !== "mark" || incarnation === null) return;
+      if (name === CHILD_POINT) addChildStep(incarnation.hostName);
+      else add(incarnation.hostName, name, null, null);
     },
   });
 }

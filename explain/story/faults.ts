@@ -189,10 +189,21 @@ function evidenceText(part: { readonly with: Share; readonly without: Share }): 
  */
 function whereText({ data: { fault, kind, hosts, links } }: Strike, { trace, result }: RunOutcome): string {
   if (isHoldOfScript(result.input.plan?.faults[fault])) return " by the script";
-  const affected = effectsOf(fault, typed(trace)).flatMap(({ host }) => host ?? []);
-  // A fault of a child names its parent's host, so prefer the child that it has hit.
-  const names = [kind.endsWith("-child") ? affected : [], hosts, links, affected].find((each) => each?.length);
+  const affected = hostsAffectedBy(fault, trace);
+  const names = [childrenHitBy({ fault, kind }, trace), hosts, links, affected].find((each) => each?.length);
   return names === undefined ? "" : ` on ${listed(names)}`;
+}
+
+function hostsAffectedBy(fault: number, trace: readonly TraceRecord[]): string[] {
+  return effectsOf(fault, typed(trace)).flatMap(({ host }) => host ?? []);
+}
+
+/** Returns the child processes that a fault has hit. The fault's own `hosts` name only their parents. */
+export function childrenHitBy(
+  { fault, kind }: Pick<Strike["data"], "fault" | "kind">,
+  trace: readonly TraceRecord[],
+): string[] {
+  return kind.endsWith("-child") ? hostsAffectedBy(fault, trace) : [];
 }
 
 function faultText(strike: Strike, outcome: RunOutcome): string {

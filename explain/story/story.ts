@@ -108,7 +108,9 @@ function tapeSentence({ latencies = [] }: Recording): string | null {
   const own = latencies.toSorted((x, y) => y.us - x.us);
   const texts = own.slice(0, LATENCIES_MAX).map(({ kind, timeUs, us }) => {
     const [, sort, hosts = "", name] = /^(\w+)\/(\S+) (.*)$/.exec(kind) ?? [];
-    const what = sort === "disk" ? `a ${name} on the disk of ${hosts}` : `a packet from ${hosts.replace(">", " to ")}`;
+    const article = /^[aeiou]/.test(name ?? "") ? "an" : "a";
+    const what =
+      sort === "disk" ? `${article} ${name} on the disk of ${hosts}` : `a packet from ${hosts.replace(">", " to ")}`;
     return `${ms(us)} for ${what} at ${ms(timeUs)}`;
   });
   const count = `${grouped(own.length)} ${own.length === 1 ? "latency" : "latencies"}`;

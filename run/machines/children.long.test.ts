@@ -1,5 +1,6 @@
 /** Whole runs of a pool whose child process is killed and paused by the plan. */
 import { expect, test } from "vitest";
+import { explained } from "../../tests/explanations/small.fixture.ts";
 import { workload } from "../../workloads/index.ts";
 import { execute, run } from "../execute.ts";
 
@@ -31,6 +32,13 @@ test("a pool that forgets a killed child's task fails, and only with the kills o
   expect(trace.filter(({ action }) => action === "host.kill").map(({ host }) => host)).toContain("n1.1002");
   const faults = input.plan.faults.filter(({ kind }) => kind !== "kill-child");
   expect((await run(racy, { ...input, plan: { ...input.plan, faults } })).verdict).toBe("held");
+});
+
+test("an explanation names the child that is started, written to and killed", async () => {
+  const calls = [{ process: 0, afterUs: 100_000, f: "double", value: [1] }];
+  const kill = { kind: "kill-child", hosts: ["n1"], atUs: 370_000, forUs: 1 };
+  const { text } = await explained(pool("racy"), calls, [kill]);
+  expect(text).toMatch(/n1: writes to n1\.1002.*kill-child of n1\.1002 <- fault.*n1: starts n1\.1003/s);
 });
 
 test("a pool that retries the task holds", async () => {

@@ -4,7 +4,7 @@ import { recordsOf, typed } from "../../../sim/trace-records.ts";
 import type { Suspect } from "../../reruns/without.ts";
 import { describeRecord } from "../../trace/describe.ts";
 import { ownType } from "../../trace/rpc-calls.ts";
-import { strikesOf, variantOf } from "../faults.ts";
+import { childrenHitBy, strikesOf, variantOf } from "../faults.ts";
 import type { Focus } from "../focus/focus.ts";
 import { hasName, type Line, lineAt } from "./line.ts";
 import { listed, ms } from "./words.ts";
@@ -74,7 +74,8 @@ function wordsOf({ trace, result }: RunOutcome, at: number): Words {
   );
   const planned = result.input.plan!.faults[fault]!;
   const { remarks, lasts } = variantOf(planned);
-  const where = listed([...hosts, ...links], 6);
+  const children = childrenHitBy(record.data, trace);
+  const where = listed(children.length > 0 ? children : [...hosts, ...links], 6);
   if (planned.kind === "action")
     return { places: [at], text: `the action ${planned.name} begins on ${where}`, actors: hosts };
   const text = `${kind}${where === "" ? "" : ` of ${where}`}`;

@@ -19,8 +19,19 @@ function contentsOf({ data, sort, shape, message, isUnsynced, source }: Line): s
   return `${shape} ${sort === "message" ? data.replace(SERIAL, "") : `${data} ${source}`} ${fate} ${isUnsynced}`;
 }
 
+/** True if the lines are file calls of two different processes on the same disk. */
+function isOfNeighbour({ file, host }: Line, other: Line): boolean {
+  return file !== undefined && file.disk === other.file?.disk && host !== other.host;
+}
+
+/** Returns the paths of the files that a line reads or changes. */
+function pathsOf({ file }: Line): string[] {
+  return file === undefined ? [] : "to" in file ? [file.path, file.to] : [file.path];
+}
+
 /**
  * Merges identical steps that several hosts take at about the same time into the first host's line, as its `echoes`.
+ * Calls on one shared disk stay apart, because their order decides a race.
  */
 export function withEchoes(lines: readonly Line[], isApart: (line: Line) => boolean): Line[] {
   const firsts = new Map<string, Line & { echoes: Line[] }>();
@@ -31,6 +42,7 @@ export function withEchoes(lines: readonly Line[], isApart: (line: Line) => bool
     if (
       !first ||
       line.timeUs - first.timeUs > TOGETHER_US ||
+      isOfNeighbour(line, first) ||
       [first, ...first.echoes].some(({ host }) => host === line.host)
     )
       return firsts.set(key, { ...line, echoes: [] }).get(key)!;
@@ -42,7 +54,8 @@ export function withEchoes(lines: readonly Line[], isApart: (line: Line) => bool
 /**
  * Merges each line that repeats an earlier line into that line's `repeats`. A series ends when one of its hosts loses
  * memory, data or a connection, or when one of the `faults` begins or ends. A different change in between also ends a
- * series of changes. With `isRoutine`, the same shape is enough for a repeat.
+ * series of changes, and another process's change of a file ends a series of calls on that file. With `isRoutine`, the
+ * same shape is enough for a repeat.
  */
 export function withRepeats(
   lines: readonly Line[],
@@ -52,8 +65,12 @@ export function withRepeats(
 ): Line[] {
   const losses = lines.filter(({ loses }) => loses !== undefined);
   const open = new Map<string, { readonly contents: string; readonly first: Line & { repeats: Line[] } }>();
+  const hasSharedDisk = lines.some(({ file }) => file !== undefined && file.disk !== file.host);
   return lines.flatMap((line) => {
-    const { host, peers, shape, sort, echoes = [] } = line;
+    const { host, peers, shape, sort, echoes = [], file } = line;
+    if (hasSharedDisk && !isRoutine && file !== undefined && file.verb !== "read")
+      for (const [key, { first }] of open)
+        if (isOfNeighbour(line, first) && pathsOf(first).some((path) => pathsOf(line).includes(path))) open.delete(key);
     const changed = isRoutine ? undefined : sort === "sentence" ? host : line.changes;
     const key = changed ?? `${host} ${peers} ${shape}`;
     const contents = isRoutine ? "" : `${host} ${peers} ${echoes.map((each) => each.host)} ${contentsOf(line)}`;

@@ -4,7 +4,7 @@ import { scenario } from "../../../run/scenario.ts";
 import { openJournal } from "../../../systems/kit/json-journal.ts";
 import { rpc } from "../../../systems/kit/rpc.ts";
 import { record } from "../../reruns/recording.ts";
-import { withRepeats } from "../lines/merge.ts";
+import { withEchoes, withRepeats } from "../lines/merge.ts";
 import { stepsTo } from "./pipeline.ts";
 
 const api = rpc(7000, ["put", "sweep", "ping"]);
@@ -75,6 +75,22 @@ test("equal writes stay apart if different lines of the program made them", () =
   const write = (source, at) => ({ at, source, host: "n1", peers: [], sort: "file", shape: "append", data: "commit" });
   const merged = (...sources) => withRepeats(sources.map(write), [], () => false).length;
   expect([merged("store.js:1", "store.js:1"), merged("store.js:1", "store.js:2")]).toEqual([1, 2]);
+});
+
+test("file calls are not merged if that would hide their order on a shared disk", () => {
+  const linesOn = (disk, ...calls) =>
+    calls.map(([host, verb, path = "/a"], at) => {
+      const file = { host, verb, path, disk: disk ?? host };
+      return { at, timeUs: at, host, peers: [], sort: "stored", shape: verb, data: verb, file };
+    });
+  const reads = [
+    ["n1", "read"],
+    ["n2", "read"],
+  ];
+  expect(["n1", null].map((disk) => withEchoes(linesOn(disk, ...reads), () => false).length)).toEqual([2, 1]);
+  const around = (disk, path) =>
+    withRepeats(linesOn(disk, reads[0], ["n2", "write", path], reads[0]), [], () => false).length;
+  expect([around("n1", "/a"), around("n1", "/b"), around(null, "/a")]).toEqual([3, 2, 2]);
 });
 
 test("the wording of a violation changes no step, and its names stand in for data that it lacks", () => {
