@@ -461,6 +461,8 @@ export class HostDisk {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
     } finally {
+      // At a power loss, another process of the machine is still alive, so the scheduler may have postponed its call.
+      this.#device.scheduler?.flush();
       this.#effects.isUnseen = false;
     }
   }

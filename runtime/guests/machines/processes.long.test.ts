@@ -139,3 +139,24 @@ test("a disk fault hits every process, and a module that a process has just writ
   };
   expect(await onMachines({ n1: each, n2: each }, script)).toEqual({ n1: ["7", "EIO"], n2: ["7", "EIO"] });
 });
+
+test("a call that a power loss interrupts takes effect before the loss or never, also in a busy process", async () => {
+  const each = program(`if (process.pid > 1003) { await sleep(10); return log(fs.readdirSync("/tmp").join()); }
+    const name = "/tmp/" + process.pid; fs.writeFileSync(name, ""); await sleep(100);
+    fs.rename(name, name + ".new", () => {}); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);`);
+  for (const seed of ["1", "2", "3", "4"]) {
+    let survivors = [];
+    const script = async (control) => {
+      await control.run(SECOND);
+      control.host("n1").end("power-loss", "test");
+      survivors = control
+        .host("n1")
+        .disk.visibleFiles()
+        .map(({ path }) => path.slice("/tmp/".length));
+      control.boot("n1", false);
+      await control.run(10 * SECOND);
+    };
+    const { n3 } = await onMachines({ n1: each, n2: each, n3: each }, script, { seed });
+    expect(n3).toEqual([survivors.join()]);
+  }
+});
