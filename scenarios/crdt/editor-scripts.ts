@@ -1,4 +1,4 @@
-/** Short scripts for the promises of documents that random edits do not reach. */
+/** Short scripts for two users of a document, besides those for undo in undo-model.ts. */
 import { UndoHistory } from "../../systems/crdt/index.ts";
 import { bytesOfArray } from "../../systems/kit/byte-string.ts";
 import type { CheckedDocument, Target } from "./checked-document.ts";
@@ -8,6 +8,11 @@ import { call, type Pair } from "./undo-model.ts";
 
 /** The size up to which a catch-up is never too large. */
 const SMALL_BYTES = 600;
+
+/** Both users make several concurrent edits of one field. The next exchange must give them the same value. */
+export function diverge({ own, peer }: Pair, target: Target): void {
+  for (const user of [own, peer, own, peer]) user.update(target, undefined, 4);
+}
 
 /** In format 2, a peer that lacks one edit may neither fetch nor report anything like a whole save. */
 export function catchUp({ own, peer }: Pair, target: Target): void {

@@ -11,7 +11,7 @@ import { CheckedDocument, type Document } from "./checked-document.ts";
 import { type DocumentNode, documentScenario, type NodeOptions } from "./document-base.ts";
 import { relay } from "./document-relay.ts";
 import { recordOf } from "./editor-calls.ts";
-import { catchUp, editInListener, eraseSecret } from "./editor-scripts.ts";
+import { catchUp, diverge, editInListener, eraseSecret } from "./editor-scripts.ts";
 import { call, USER, undoAlone, undoOwn, undoTogether } from "./undo-model.ts";
 
 const PORT = 7106;
@@ -63,7 +63,8 @@ async function start(host: Host, { nodes, logBytesMax, choiceSeed, streamOf }: N
       second.expect(PROPERTY, "after an exchange, the value", second.value, main.value);
     };
     exchange();
-    for (const script of [undoAlone, undoTogether, undoTogether, random.pick([catchUp, editInListener, eraseSecret])]) {
+    const rare = random.pick([catchUp, editInListener, eraseSecret]);
+    for (const script of [diverge, undoAlone, undoTogether, undoTogether, rare]) {
       const [own, peer] = random.shuffle([main, second]);
       script({ own: own!, peer: peer!, exchange }, { field: random.pick(FIELDS), focus: random.below(6), random });
       history.endStep();
