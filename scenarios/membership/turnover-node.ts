@@ -84,7 +84,9 @@ class Operator {
     const stored = (): string[] => storedBackends(membership).map((it) => backendText(it.node, it));
     this.#report("turnover.started", { instance: { name, members: membership.members, stored }, tags: this.#tags });
     if (hasDirectory) {
-      this.#register();
+      // A node usually restarts with the backends that it had, so that it has nothing to publish.
+      const earlier = storedBackends(membership).filter(({ node }) => node === name);
+      this.#register(earlier.length > 0 && random.chance(700_000) ? earlier : drawBackends(host));
       const pollUs = random.pick([30_000, 100_000, 500_000]);
       this.#directory = startDirectory(host, { membership, own: () => this.#own(), pollUs });
     }
@@ -128,7 +130,7 @@ class Operator {
     else if (type === "tag") this.#tag();
     else if (type === "forget") this.#forget();
     else if (type === "listen") this.#listen();
-    else if (type === "register" && this.#directory !== null) this.#register();
+    else if (type === "register" && this.#directory !== null) this.#register(drawBackends(host));
   }
 
   #tag(): void {
@@ -187,9 +189,8 @@ class Operator {
     });
   }
 
-  #register(): void {
+  #register(valid: readonly Registration[]): void {
     const host = this.#host;
-    const valid = drawBackends(host);
     this.#report(
       "turnover.registered",
       valid.map((backend) => backendText(host.name, backend)),

@@ -43,6 +43,15 @@ test("a withdrawal is confirmed only when a neighbour has it", () =>
     expect(stored(cluster)).toEqual(["n1,n2"]);
   }));
 
+test("the withdrawal of an earlier boot's backends needs a neighbour too", () =>
+  withDirectories(3, async (cluster, all) => {
+    cluster.kill("n3");
+    cluster.boot("n3");
+    await cluster.run(5 * SECOND);
+    cluster.lose("n3", 1_000_000);
+    expect(await cluster.call("n3", () => all.get("n3")!.withdraw(SECOND / 2))).toBe(false);
+  }));
+
 test("services are sorted by name, also if one name starts with another", () => {
   let directory: Directory;
   const own = () => ["web-2", "web.a", "web"].map((service) => ({ service, host: "n1", port: 80, weight: 1 }));
