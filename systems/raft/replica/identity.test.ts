@@ -244,3 +244,13 @@ test("a folder whose erasure was interrupted is not taken for the disk of anothe
     expect(await hosts.on("n1", (it) => it.replaceMember("n3"))).toBeUndefined();
     expect(await read(hosts, "n3")).toBe(1);
   }));
+
+test("a follower that has missed an acknowledged command gives no backup without it", () =>
+  withHosts({}, async (hosts) => {
+    await hosts.start(THREE, GROUP, true);
+    const leader = hosts.leader();
+    const lagging = THREE.find((name) => name !== leader)!;
+    hosts.control.network.addRule({ pairs: [[leader, lagging]], props: { block: true }, fault: null });
+    expect(await hosts.add(leader, 5)).toBe(5);
+    expect(await hosts.on(lagging, (it) => it.backup())).toMatchObject({ code: "unavailable" });
+  }));
