@@ -3,7 +3,7 @@
  * output that waits for its time.
  *
  * A process that makes blocking calls runs ahead of the world. Its future is never cancelled: before a fault ends such a
- * process, `settle` makes everything that waits happen at once.
+ * process, `settle` makes everything that waits happen at once. The machine then forgets the time that this took.
  */
 import type { Control } from "../../../sim/control.ts";
 import type { Operation } from "../../../sim/disk/service-queue.ts";
@@ -21,6 +21,8 @@ const FIRST_PID = 1001;
 const PREEMPTION_RATES = [10_000, 50_000, 250_000] as const;
 /** The operations that remove a name. A process that removes another's file has decided so by an earlier look. */
 const REMOVALS: readonly string[] = ["unlink", "rmdir"];
+/** The longest time for which a killed process delays the others, so that they read no earlier time than it has. */
+const KILL_DELAY_US_MAX = 1_000_000;
 
 const CATCH_UP: EventKind = { name: "machine.catch-up", sync: true, run: (catchUp: () => void) => catchUp() };
 
@@ -152,6 +154,24 @@ export class SharedMachine {
     for (const process of this.processes) process.waitUntil(untilUs);
   }
 
+  /**
+   * Settles the machine before a process ends, and lets that delay other processes and later boots by at most `delayUs`.
+   * On a slow disk, a process can be minutes ahead, and would otherwise freeze the machine for that long after its end.
+   */
+  #settleWithin(delayUs: number): void {
+    const { timeline, waits, control } = this;
+    const limitUs = control.nowUs + delayUs;
+    // A lock that was taken over as stale in the future is still valid now, so its holder must not run before then.
+    const mustWait = waits.takeoverUs > limitUs;
+    const ownTimes = [...this.processes].map((process) => ({ process, ownUs: process.nowUs }));
+    this.settle();
+    for (const { process, ownUs } of ownTimes) process.rewind(limitUs, mustWait ? process.nowUs : ownUs);
+    this.#releasedUs = Math.min(this.#releasedUs, limitUs);
+    this.portsChangedUs = Math.min(this.portsChangedUs, limitUs);
+    waits.takeoverUs = Math.min(waits.takeoverUs, limitUs);
+    if (timeline !== null) timeline.doneUs = Math.min(timeline.doneUs, limitUs);
+  }
+
   #catchUp(untilUs: number): void {
     const held = this.#held;
     while (held.length > 0 && held[0]!.atUs <= untilUs) {
@@ -176,7 +196,8 @@ export class SharedMachine {
       },
       beforeEnd: (how) => {
         if (how === "power-loss") this.#losePower(host);
-        else if (this.processOn(host)?.isNeededLater) this.settle();
+        else if (this.timeline === null) this.#settleWithin(0);
+        else if (this.processOn(host)?.isNeededLater) this.#settleWithin(KILL_DELAY_US_MAX);
       },
     };
     if (this.#hosts.length > 1) this.startTimeline();
@@ -185,7 +206,7 @@ export class SharedMachine {
   /** Ends every process except that of `host`, whose own end follows. */
   #losePower(host: Machine): void {
     if (this.#cut !== null) return;
-    this.settle();
+    this.#settleWithin(0);
     const others = [...this.processes].map((each) => each.host).filter((each) => each !== host);
     const isRestarting = (each: Machine): boolean => each.state !== "down" || !each.isHeldDown;
     this.#cut = this.#hosts.filter((each) => each !== host && !each.isChild && isRestarting(each));

@@ -99,6 +99,13 @@ export class MachineProcess {
     if (this.incarnation.holds && nowUs > this.aheadUs && this.machine.expect(nowUs)) this.aheadUs = nowUs;
   }
 
+  /** Forgets the times after `limitUs`, once the machine has settled. The thread stays blocked until `ownUs`. */
+  rewind(limitUs: number, ownUs: number): void {
+    this.aheadUs = Math.min(this.aheadUs, limitUs);
+    this.#seenUs = Math.min(this.#seenUs, limitUs);
+    if (this.nowUs > limitUs) this.incarnation.busyUntilUs = Math.max(limitUs, ownUs);
+  }
+
   /** Orders a use of the machine's ports after their latest change, which another process may have made ahead. */
   usePorts(isChange: boolean): void {
     this.waitUntil(this.machine.portsChangedUs);

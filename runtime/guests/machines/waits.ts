@@ -30,6 +30,8 @@ export class Waits {
   first: string | null = null;
   /** Called with the description of a wait that has used up the steps of its callback. */
   onEndless: ((wait: string) => void) | null = null;
+  /** The latest time at which a process has written, replaced or removed a file of another living process. */
+  takeoverUs = 0;
   readonly #machine: SharedMachine;
   /** The process that has last changed each existing path. */
   readonly #changers: Map<string, Incarnation> = new Map();
@@ -50,6 +52,10 @@ export class Waits {
     const changes = steps.filter(isChange);
     for (const { verb, args } of changes) {
       const [of, to] = args as [string | { readonly path: string }, string];
+      // A `touch` by path is no takeover, because each new file causes one on its directory.
+      if (verb !== "link" && (verb !== "touch" || typeof of !== "string"))
+        this.#noteTakeover(incarnation, typeof of === "string" ? of : of.path);
+      if (verb === "rename") this.#noteTakeover(incarnation, to);
       if (verb === "unlink" || verb === "rmdir" || verb === "rename") this.#changers.delete(of as string);
       if (verb === "rename" || verb === "link") this.#changers.set(to, incarnation);
       else if (verb !== "unlink" && verb !== "rmdir")
@@ -82,6 +88,11 @@ export class Waits {
     if (most === undefined || most.count < ENDLESS_POLLS_MIN) return false;
     this.onEndless?.(most.description);
     return true;
+  }
+
+  #noteTakeover(taker: Incarnation, path: string): void {
+    const changer = this.#changers.get(path);
+    if (changer?.isAlive && changer !== taker) this.takeoverUs = Math.max(this.takeoverUs, taker.busyUntilUs ?? 0);
   }
 
   #count(owner: Incarnation, key: string | number, subject: string, kind: Poll["kind"]): void {
