@@ -55,10 +55,10 @@ const OBSERVER_FILES = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\
 /** Matches the files through which a built-in scenario reports its own calls and checks. */
 const SCENARIO_REPORTS = /^scenarios\/.*\/observation\.[jt]s$/;
 /**
- * Matches the RPC and journal helpers, which only relay the user's calls. If one is on a stack, no frame of systems/kit
- * counts as code under test.
+ * Matches the RPC and journal helpers, which only relay the user's calls, and Seedbed's own servers. If one is on a
+ * stack, no frame of systems/kit counts as code under test.
  */
-const RELAY_FILES = /^systems\/kit\/(rpc|json-journal)\./;
+const RELAY_FILES = /^(systems\/kit\/(rpc|json-journal)\.|servers\/)/;
 
 /** Returns a predicate for whether a frame of this stack belongs to the code under test. */
 function underTestIn(stack: readonly Frame[]): (frame: Frame) => boolean {

@@ -34,7 +34,8 @@ export async function reproduce(
   const { summary, details } = result;
   if (isAsRecorded && repro.digest !== null && summary.digest !== repro.digest) return { kind: "diverged" };
   if (summary.verdict === "held" || details === null) return { kind: "held" };
-  if (summary.verdict === "unknown") return { kind: "unknown", reason: "its verdict is now unknown" };
+  if (summary.verdict === "unknown")
+    return { kind: "unknown", reason: `its verdict is ${repro.verdict === "unknown" ? "" : "now "}unknown` };
   const property = firstInvalid(details.result);
   if (mustKeepProperty && property !== repro.property) return { kind: "another", property };
   const failing = failingOf(details);
@@ -52,7 +53,7 @@ export function keptFirst(signatures: readonly Signature[], kind: string | undef
 export function unshrunkText(found: Exclude<Reproduced, { kind: "failing" }>, recorded: string | null): string {
   switch (found.kind) {
     case "held":
-      return "the run no longer fails.";
+      return recorded === null ? "the run passes." : "the run no longer fails.";
     case "unknown":
       return `${found.reason}.`;
     case "another":

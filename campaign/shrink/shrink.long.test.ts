@@ -10,7 +10,7 @@ import { type Attempt, replacing, withRetries, trying } from "./attempts.ts";
 import { singleFault } from "./single-fault.ts";
 import { failingOf, sizeOf } from "./failing.ts";
 import { detailsOf, localBatchRunner } from "./local-batch-runner.fixture.ts";
-import { type Reproduced, reproduce } from "./recorded.ts";
+import { type Reproduced, reproduce, unshrunkText } from "./recorded.ts";
 import { everyPass } from "./passes.ts";
 import { type Shrunk, shrink } from "./shrink.ts";
 import { stage } from "./stages.ts";
@@ -184,7 +184,10 @@ test("a recorded failure that is another one now, or runs differently, is not ta
     reproduce(localBatchRunner(execute, subject), AS, { ...repro, ...changed }, isAsRecorded);
   expect(await found({}, true)).toMatchObject({ kind: "failing", signatures: [{ property: "pair" }] });
   expect(await found({ input: { ...result.input, workload } }, false)).toEqual({ kind: "another", property: "alone" });
-  expect(await found({ input: { ...result.input, workload: [] } }, false)).toMatchObject({ kind: "unknown" });
+  const input = { ...result.input, workload: [] };
+  expect(await found({ input }, false)).toEqual({ kind: "unknown", reason: "its verdict is now unknown" });
+  expect(await found({ input, verdict: "unknown" }, false)).toMatchObject({ reason: "its verdict is unknown" });
+  expect(unshrunkText({ kind: "held" }, null)).toBe("the run passes.");
   expect(await found({ digest: "0000000000000000" }, true)).toEqual({ kind: "diverged" });
 });
 

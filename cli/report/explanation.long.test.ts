@@ -169,7 +169,8 @@ test("a system that reports nothing is explained by its messages, with the step 
                            at systems/lessons/stale-read.ts:NN
        2093.774 ms  #21  c1 completes read "v70"
        2093.774 ms  #22  c2 completes read -> null  <- violation
-    Timing matters at 2089.000 ms: 20 of 20 reruns fail if they keep that step, 7 if not."
+    Timing matters at 2089.000 ms: 20 of 20 reruns fail with other timing from just after that step, 7
+      from just before it."
   `);
   const [file, line] = explanation.story!.findLast(({ step }) => step?.source)!.step!.source!.split(":");
   expect(fs.readFileSync(file!, "utf8").split("\n")[Number(line) - 1]).toContain('type: "value"');

@@ -98,6 +98,18 @@ export type Subject = {
  */
 const RARE_SHARE = 0.4;
 
+function isRare({ failed, of }: Share): boolean {
+  return failed < of * RARE_SHARE;
+}
+
+/**
+ * Returns the time up to which all reruns that compare faults repeat the original run. Null if they are reseeded from
+ * the start.
+ */
+export function keptUntilUs({ whole, decision }: Explanation): number | null {
+  return decision && isRare(whole) ? decision.timeUs : null;
+}
+
 /**
  * Share of the rerun budget that the search for the deciding event may use. The search is expensive, and often finds
  * nothing.
@@ -154,7 +166,7 @@ async function explainBy(futures: Futures, { scenario, failing, trace }: Subject
   };
   // Reruns of a rare failure must keep its deciding event, so search for that event first. Removing a fault may delay
   // the deciding event, so the reruns are reseeded at different later events.
-  const early = hasFaults && whole.failed < whole.of * RARE_SHARE ? await search() : null;
+  const early = hasFaults && isRare(whole) ? await search() : null;
   const decided = early === null || early.decision === null ? null : early.decision.event + 1;
   const begin = (i: number): number =>
     decided === null ? 1 : decided + Math.floor((i * (events - decided)) / whole.of);

@@ -37,6 +37,8 @@ export type Report = {
 /** A call site at which the code under test made an observation, sent a message, logged or asserted. */
 export type Site = {
   readonly event: number;
+  /** The host whose code was running. Null if the scenario's own code was. */
+  readonly host: string | null;
   /** The observation or mark made at this call site. Null for messages, log lines and assertions. */
   readonly report: Report | null;
   /** The name of the observation or mark, the type of the message, or else the record's action. */
@@ -217,7 +219,10 @@ function followSites(
     if (found.length > 0 && !calls.has(at)) calls.set(at, found);
     const code = known ?? world.callSite();
     const callers = typeof code === "string" ? code.split(" < ") : [];
-    if (callers.length > 0 || report !== null) sites.push({ event: world.eventCount, report, label, callers });
+    // A host that crashes in its own event no longer counts as running, but its code is still on the stack.
+    const [event, last] = [world.eventCount, sites.at(-1)];
+    const host = world.runningHost ?? (last?.event === event ? last.host : null);
+    if (callers.length > 0 || report !== null) sites.push({ event, host, report, label, callers });
   };
   const dialers = new Map<string, readonly [code: string | undefined, stack: readonly LibraryCall[]]>();
   const tap: Tap = (what, host, value) => {

@@ -3,7 +3,7 @@
  * whether the failure needs it.
  */
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
-import type { Explanation } from "../reruns/explain.ts";
+import { type Explanation, keptUntilUs } from "../reruns/explain.ts";
 import type { Share } from "../reruns/futures.ts";
 import { isConclusive, type Suspect, injectedBeforeFailure } from "../reruns/without.ts";
 import type { Fault } from "../../nemesis/index.ts";
@@ -79,14 +79,16 @@ function effectsOf(fault: number, trace: Trace): TypedRecord[] {
  */
 function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
-  if (suspect === "messages") return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!)}`;
+  const fromUs = keptUntilUs(explanation);
+  if (suspect === "messages")
+    return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!, fromUs)}`;
   const strikes = plannedStrikes(suspect, outcome.trace);
   const texts = strikes.map((strike) => faultText(strike, outcome));
   const advice = strikes.every(({ data }) => data.kind === "clean-close") ? ` ${WITHOUT_PROXY}` : "";
   const part = faults[suspect[0]!]!;
-  if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part)}${advice}`;
+  if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part, fromUs)}${advice}`;
   const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= part.with.failed);
-  const evidence = `${rerunsText(part.with)} fail with all of them, ${redundant.without.failed} with none.`;
+  const evidence = `${rerunsText(part.with, fromUs)} fail with all of them, ${redundant.without.failed} with none.`;
   return `Needs ${isEnough ? "any one" : "at least one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}${advice}`;
 }
 
@@ -176,12 +178,14 @@ export function otherFaultsSentence(
   ].join(" ");
 }
 
-function rerunsText({ failed, of }: Share): string {
-  return `${failed} of ${of} reruns with other timing`;
+/** Describes the failing reruns. `fromUs` is the time up to which all of them repeat the original run, if any. */
+function rerunsText({ failed, of }: Share, fromUs: number | null = null): string {
+  const start = fromUs === null ? "" : ` from various points after ${ms(fromUs)}`;
+  return `${failed} of ${of} reruns with other timing${start}`;
 }
 
-function evidenceText(part: { readonly with: Share; readonly without: Share }): string {
-  return `${rerunsText(part.with)} fail with it, ${part.without.failed} without.`;
+function evidenceText(part: { readonly with: Share; readonly without: Share }, fromUs: number | null): string {
+  return `${rerunsText(part.with, fromUs)} fail with it, ${part.without.failed} without.`;
 }
 
 /**

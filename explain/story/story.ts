@@ -191,7 +191,7 @@ function decisionIn({ recording, evidence, end }: Failure, { decision }: Explana
   // Skip an event before the first message. It only draws a random number, which means nothing to a reader.
   const started = trace.find(({ action }) => action === "net.deliver" || action === "net.data")?.event ?? 0;
   if (call === undefined && event < started) return NO_REMARKS;
-  const shares = `${after.failed} of ${after.of} reruns fail if they keep that step, ${before.failed} if not`;
+  const shares = `${after.failed} of ${after.of} reruns fail with other timing from just after that step, ${before.failed} from just before it`;
   return { texts: [`Timing matters at ${ms(timeUs)}: ${shares}.`], marks: [{ event, text: DECISIVE }] };
 }
 

@@ -14,8 +14,14 @@ export function describeFates(choices: readonly Choice[]): string | null {
 
 /**
  * Returns the links, such as "n1>n2", on which the choices lose or delay messages. A choice's address begins with its
- * flow: "net/n1>n2#0" or "tcp/n1>n2/…".
+ * flow: "net/n1>n2#0" or "tcp/n1>n2/…". Both flows of a connection name its client first, and the server's flow ends
+ * in "/back".
  */
 export function linksOfFates(choices: readonly Choice[]): string[] {
-  return [...new Set(choices.filter(isFate).flatMap(({ at }) => /^\w+\/([^/#]+>[^/#]+)/.exec(at)?.[1] ?? []))];
+  const links = choices.filter(isFate).flatMap(({ at }) => {
+    const [, first, second, back] = /^\w+\/([^/#]+)>([^/#]+)(\/[^/#]+\/back#)?/.exec(at) ?? [];
+    if (first === undefined) return [];
+    return back === undefined ? `${first}>${second}` : `${second}>${first}`;
+  });
+  return [...new Set(links)];
 }

@@ -5,7 +5,8 @@ import { expect, test } from "vitest";
 import { writeStory } from "../../cli/story-file.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
 import { set } from "../../workloads/index.ts";
-import { call, explained } from "./small.fixture.ts";
+import { call, explained, explainedInput } from "./small.fixture.ts";
+import { primary } from "./subjects.fixture.ts";
 
 const project = projects();
 const serverOf = (reply: string) =>
@@ -84,4 +85,9 @@ test("a call that hangs has the request that got no reply, and the connections a
   expect(text).toMatch(/c1 calls add\("e70"\).*c1 to a: GET \/info -> no reply\n.*ECONNRESET.*c1 connects to a:80/s);
   expect(text).not.toContain("a sends no new message");
   expect(follow).toBe("op1");
+});
+
+test("for a stale read, the suggested word is the written value that the read returned", async () => {
+  const input = JSON.parse(fs.readFileSync(new URL("inputs/http-copy-times-out.json", import.meta.url), "utf8"));
+  expect((await explainedInput((await primary()).scenario, input)).follow).toBe("v1");
 });

@@ -58,6 +58,12 @@ const CHECKS: readonly Check[] = [
     ([host, at, event], { trace }) =>
       trace.some((each) => each.host === host && each.timeUs === usOf(at) && each.event === Number(event)),
   ],
+  [
+    /^The label "fault" marks \d+ of the (\d+) lost or delayed/,
+    ([count], { trace }) =>
+      trace.filter(({ action, data }) => action === "net.late" || data?.["reason"] === "choice").length ===
+      Number(count),
+  ],
   [/^The programs report no state/, (_, { trace }) => trace.every(({ action }) => action !== "host.observe")],
 ];
 /** The notes that state nothing about the trace: counts of lines and of reruns, and the code of a script. */

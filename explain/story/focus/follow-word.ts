@@ -22,9 +22,12 @@ export function followWord({ outcome, blamed }: Recording, story: readonly strin
       return trace[from]!.event <= event && (to === from || event <= trace[to]!.event);
     });
   const inHeading = values.filter((value) => /\d/.test(value) && hasName(evidence.lines[0] ?? "", value));
+  // A wrong read often returns a written value, whose steps show the write that came back.
+  const returned = JSON.stringify(trace[end ?? -1]?.data?.["result"] ?? trace[end ?? -1]?.data?.["value"] ?? null);
   const words = [
     ...(evidence.named?.values ?? []),
     ...expected.filter((value) => written.has(value)),
+    ...inHeading.filter((value) => written.has(value) && hasName(returned, value)),
     ...(call === undefined ? [] : [call.name]),
     ...inHeading.filter((value) => !keys.includes(value)),
     ...inHeading,

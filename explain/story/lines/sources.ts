@@ -25,6 +25,8 @@ export type Origin = {
 export type TracedLine = StoryLine & {
   readonly origin?: Origin | undefined;
   readonly at?: number;
+  /** The host that acts in the step. Empty or absent if the step has none. */
+  readonly host?: string;
   /**
    * The library calls that made a file operation. They are stored here because the operation completes after its caller
    * has returned.
@@ -39,9 +41,11 @@ export function withSources(story: readonly TracedLine[], { sites = [] }: Record
     for (const place of callers) labels.set(place, (labels.get(place) ?? new Set<string>()).add(label));
   // A source line that sends or reports several kinds of thing belongs to a helper function, so prefer its caller.
   const isSpecific = (place: string): boolean => labels.get(place)?.size === 1;
-  return story.map(({ origin, ...line }) => {
+  return story.map(({ origin, host, ...line }) => {
     if (line.step === null || origin === undefined) return line;
-    const callers = origin.callers ?? siteOf(origin, byEvent.get(String(line.step.event)) ?? [])?.callers ?? [];
+    // One event can involve several hosts, as when a host loses power during another host's write.
+    const own = byEvent.get(String(line.step.event))?.filter((site) => !host || (site.host ?? host) === host);
+    const callers = origin.callers ?? siteOf(origin, own ?? [])?.callers ?? [];
     const places = callers.filter((place) => !place.includes("node_modules/"));
     const source = places.find(isSpecific) ?? places[0];
     return source === undefined ? line : { ...line, step: { ...line.step, source: source.replace(/^\/app\//, "") } };

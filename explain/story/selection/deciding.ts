@@ -34,7 +34,10 @@ export function startOf(at: number, lines: readonly Line[], causal: CausalTrace)
     return worded ? [worded] : delivering(lines, (each) => each.at === start).slice(-1);
   }
   if (NO_TIMER.test(action) || event === 0 || host === null) return own.slice(0, 1);
-  const text = `${host} runs a timer ${cause === 0 ? "of its first boot or of the scenario" : `that goes back to #${cause}`}`;
+  // Name the cause by its time, because its event may have no line, or be merged into the line of another event.
+  const causeUs = trace.find((record) => record.event === cause)?.timeUs;
+  const origin = causeUs === undefined ? "" : ` that goes back to ${ms(causeUs)}`;
+  const text = `${host} runs a timer${cause === 0 ? " of its first boot or of the scenario" : origin}`;
   return [{ ...lineAt(trace, start, "finding", text), at: start - 0.75 }];
 }
 

@@ -13,7 +13,7 @@ import { nodeRecordsBefore, type CausalTrace, causalTrace } from "../../trace/ca
 import { silenceNote } from "./blamed-call.ts";
 import { choose } from "./choose.ts";
 import { latenessOf } from "./deciding.ts";
-import { faultLinesOf } from "../lines/fault-lines.ts";
+import { faultLinesOf, unmarkedNote } from "../lines/fault-lines.ts";
 import { KINDS_MAX } from "../lines/file-lines.ts";
 import { type Focus, focusOf } from "../focus/focus.ts";
 import { hasName, involves, type Line } from "../lines/line.ts";
@@ -105,11 +105,15 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, responders)];
   if (evidence.sort !== "safety" && !reportsState(failure))
     ends.push(...silenceLines(recording, lines, shown, focus, faults));
-  const notes = notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated);
+  const notes = [
+    ...silenceNote(recording),
+    ...unmarkedNote(outcome, suspects, faults),
+    ...notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated),
+  ];
   return [
     ...shown.map(marked),
     ...ends.map((text): StoryLine => ({ part: "end", text, step: null })),
-    ...[...silenceNote(recording), ...notes].map((text): StoryLine => ({ part: "note", text, step: null })),
+    ...notes.map((text): StoryLine => ({ part: "note", text, step: null })),
   ];
 }
 
@@ -166,15 +170,15 @@ function respondersOf(
 }
 
 export function stepOf(line: Line, mark: string, length?: number): TracedLine {
-  const { at, event, timeUs, origin, source, stack, echoes = [], repeats = [] } = line;
-  const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map(({ host }) => host))})`;
+  const { at, event, timeUs, host, origin, source, stack, echoes = [], repeats = [] } = line;
+  const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map((each) => each.host))})`;
   const lastUs = repeats.at(-1)?.timeUs ?? timeUs;
   const again =
     repeats.length === 0
       ? ""
       : ` (and ${repeats.length} more like it${lastUs === timeUs ? "" : ` until ${ms(lastUs)}`})`;
   const step = { event, timeUs, mark, ...(source && { source }) };
-  return { part: "step", text: line.words(length) + likewise + again, step, origin, at, ...(stack && { stack }) };
+  return { part: "step", text: line.words(length) + likewise + again, step, origin, at, host, ...(stack && { stack }) };
 }
 
 /**
