@@ -206,7 +206,7 @@ test("a job hangs only if the queue claims to survive that, and the summary name
       await run(jobs({}, options), { seed: "1", settings: settings && { ...settings, hasTwoNames: true } })
     ).happened.leftOut.join();
   expect(await leftOut({})).toMatch(
-    /concurrent calls.*edition: "0.10".*hasSilentConnections: true.*hasHangingJobs: true/,
+    /concurrent calls.*edition: "0.11".*hasSilentConnections: true.*hasHangingJobs: true/,
   );
   const all = { edition: "0.9", hasSilentConnections: true, names: ["a", "b"], ...hanging };
   const calm = { hasFaults: false, hasBursts: false };

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { describeScenario } from "../campaign/describe.ts";
 import { compose, rpc, scenario, scripted } from "../index.ts";
+import { CHILD_KINDS } from "../nemesis/kinds/children.ts";
 import { OUTSIDE_KINDS } from "../nemesis/kinds/outside.ts";
 import { KNOWN_KINDS } from "../nemesis/kinds/registry.ts";
 import { isServerKind } from "../nemesis/kinds/servers.ts";
@@ -75,10 +76,11 @@ describe.each(Object.entries(WAYS))("%s", (_, define) => {
     expect(() => define(["upgrade"])).toThrow(/upgrade/);
     const kinds = KNOWN_KINDS.filter((kind) => kind !== "upgrade" && !isServerKind(kind));
     let fitted = await learnTiming(define(kinds));
-    expect(kindWarnings(fitted, {})).toEqual([
+    expect(kindWarnings(fitted, {}).sort()).toEqual([
       `${OUTSIDE_KINDS.join(", ")} cannot be tested on the nodes: only an application calls outside services`,
+      expect.stringMatching(/^kill-child, pause-child cannot be tested on the nodes: a program may start children/),
     ]);
-    let missing = kinds.filter((kind) => !OUTSIDE_KINDS.includes(kind));
+    let missing = kinds.filter((kind) => ![...OUTSIDE_KINDS, ...CHILD_KINDS].includes(kind));
     for (let seed = 1; seed <= SEEDS && missing.length > 0; seed++) {
       if (seed % ROUND === 0) fitted = await learnTiming(define([...new Set([...missing, "kill", "power-loss"])]));
       const input = { seed: `${seed}` };
