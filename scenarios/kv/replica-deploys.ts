@@ -19,8 +19,8 @@ import type { Ledger } from "./replica-ledger.ts";
 
 /** The fields that the releases add to the store's state. */
 type Additions = {
-  /** The version to which the state has been migrated. */
-  schema?: number;
+  /** The version to which the state has been migrated. It is nested, as most of what a migration changes is. */
+  schema: { version: number };
   /** The ids of the probes that threw in this state's history. */
   thrown?: string;
 };
@@ -81,9 +81,9 @@ export class Releases {
     this.#highest.set(host.name, Math.max(version, this.#highest.get(host.name) ?? 0));
     return {
       ...(version > 0 && { version, upgrade: (state, to) => this.#upgrade(host, state as Additions, to) }),
-      initial: () => ({ ...store.initial(), schema: version }),
+      initial: () => ({ ...store.initial(), schema: { version } }),
       apply: (state, command, context) => {
-        const { schema = 0 } = state as Additions;
+        const schema = (state as Additions).schema.version;
         const groupVersion = context?.version ?? 0;
         const details = (): string =>
           `code of version ${version} applies a command at version ${groupVersion} to a state of version ${schema}`;
@@ -95,14 +95,14 @@ export class Releases {
     };
   }
 
-  #upgrade(host: Host, state: Additions, to: number): void {
+  #upgrade(host: Host, { schema }: Additions, to: number): void {
     const { canChange, founders } = this.#ledger;
     // The voters of a group that can change may differ from those at the time of the leader's decision.
     const behind = canChange ? undefined : founders.find((name) => (this.#highest.get(name) ?? 0) < to);
     host.always(behind === undefined, "replica-versions", () => `version ${to} begins, but ${behind} never had it`);
-    host.always(state.schema === to - 1, "replica-versions", () => `version ${to} follows version ${state.schema}`);
+    host.always(schema.version === to - 1, "replica-versions", () => `version ${to} follows version ${schema.version}`);
     host.mark("kv.state-migrated");
-    state.schema = to;
+    schema.version = to;
   }
 
   #probe(state: Additions, id: number, throws: boolean): undefined {

@@ -59,8 +59,12 @@ export function deniesEffect({ code }: Call): boolean {
 }
 
 export function positionOf(state: unknown): Position {
-  const { count = 0, schema = 0, founder = "" } = state as Partial<Position>;
-  return { count, schema, founder };
+  const {
+    count = 0,
+    schema,
+    founder = "",
+  } = state as { count?: number; schema?: { version: number }; founder?: string };
+  return { count, schema: schema?.version ?? 0, founder };
 }
 
 /** Asserts that two values have the same JSON. A violation shows the fields that differ. */

@@ -254,3 +254,12 @@ test("a follower that has missed an acknowledged command gives no backup without
     expect(await hosts.add(leader, 5)).toBe(5);
     expect(await hosts.on(lagging, (it) => it.backup())).toMatchObject({ code: "unavailable" });
   }));
+
+test("a restored group remembers the commands of client ids", () =>
+  withHosts({}, async (hosts) => {
+    const submit = (name: string) => hosts.on(name, (it) => it.submit(5, { client: "a", sequence: 1 }));
+    await hosts.start(["n5"], { members: ["n5"] }, true);
+    expect(await submit("n5")).toBe(5);
+    await hosts.start(THREE, { ...GROUP, restore: await backUp(hosts, "n5") }, true);
+    expect([await submit("n2"), await read(hosts, "n2")]).toEqual([5, 5]);
+  }));
