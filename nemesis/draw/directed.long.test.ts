@@ -22,10 +22,11 @@ function effectsOf(kind: FaultKind, seed: string): Promise<number> {
   });
 }
 
-// The chatter has no streams. The tests of these kinds, of the outside host and of the servers run their plans.
-const ON_STREAMS = ["reader-stall", "reset", "blackhole"];
+// The chatter has no streams and no children. These kinds, those of the outside host and those of the servers have
+// their own tests.
+const ELSEWHERE = ["reader-stall", "reset", "clean-close", "blackhole", "kill-child", "pause-child"];
 
-test.each(KNOWN_KINDS.filter((kind) => !ON_STREAMS.includes(kind) && !kind.startsWith("http-") && !isServerKind(kind)))(
+test.each(KNOWN_KINDS.filter((kind) => !ELSEWHERE.includes(kind) && !kind.startsWith("http-") && !isServerKind(kind)))(
   "the directed plan of %s shows its effect",
   async (kind) => {
     for (const seed of ["a", "b"]) expect(await effectsOf(kind, seed)).toBeGreaterThan(0);

@@ -188,15 +188,18 @@ test.each([
   expect(await echo(faults)).toMatchObject({ opened: 2, broken });
 });
 
-test.each(["reset", "blackhole"])("%s is opt-in, and its directed and drawn faults have an effect", async (kind) => {
-  expect([...FAULT_KINDS, ...EVERY_KIND]).not.toContain(kind);
-  const options = { ...HOSTS, groups: [], targets: [], kinds: [kind], atUs: 0, startUs: 0, endUs: 4e6 };
-  const drawn = Array.from({ length: 30 }, (_, i) => generatePlan(new Random(`${i}`, "plan"), options).faults).flat();
-  expect(drawn.length).toBeGreaterThan(10);
-  for (const fault of [...directedPlan(kind, { ...options, random: new Random("a", "b") }).faults, ...drawn]) {
-    expect((await echo([fault], { quietUs: 5e6, runUs: 6e6 })).stats[kind].effective).toBe(1);
-  }
-});
+test.each(["reset", "clean-close", "blackhole"])(
+  "%s is opt-in, and its directed and drawn faults have an effect",
+  async (kind) => {
+    expect([...FAULT_KINDS, ...EVERY_KIND]).not.toContain(kind);
+    const options = { ...HOSTS, groups: [], targets: [], kinds: [kind], atUs: 0, startUs: 0, endUs: 4e6 };
+    const drawn = Array.from({ length: 30 }, (_, i) => generatePlan(new Random(`${i}`, "plan"), options).faults).flat();
+    expect(drawn.length).toBeGreaterThan(10);
+    for (const fault of [...directedPlan(kind, { ...options, random: new Random("a", "b") }).faults, ...drawn]) {
+      expect((await echo([fault], { quietUs: 5e6, runUs: 6e6 })).stats[kind].effective).toBe(1);
+    }
+  },
+);
 
 test("a reset that refuses lets no new connection in until it ends", async () => {
   const refusal = reset({ hosts: ["n1"], refuses: true, atUs: 1_000, forUs: 9_500 });

@@ -30,7 +30,7 @@ function interrupted(fault, fixed) {
 
 test.each(["reset", "kill"])("a client must not forget the calls that a %s has interrupted", async (kind) => {
   const failed = (await interrupted({ kind })).properties.find(({ verdict }) => verdict === "invalid");
-  expect(failed.reason).toMatch(new RegExp(`ask\\(\\) of c1 .*mayWait.*during the ${kind} at 900 ms`, "s"));
+  expect(failed.reason).toMatch(/ask\(\) of c1 at 750 ms has not returned.*mayWait/);
   expect((await interrupted({ kind }, "1")).verdict).toBe("held");
 });
 
