@@ -102,3 +102,16 @@ test.each([
     expect(stored(cluster)).toEqual(["n1,n2"]);
   }),
 );
+
+test("a node that has returned after forget keeps its backends when it fails again", () =>
+  withDirectories(3, async (cluster) => {
+    cluster.kill("n3");
+    await cluster.run(5 * SECOND);
+    await cluster.call("n2", ({ forget }) => forget("n3"));
+    await cluster.run(SECOND);
+    cluster.boot("n3");
+    await cluster.run(10 * SECOND);
+    cluster.kill("n3");
+    await cluster.run(10 * SECOND);
+    expect(stored(cluster)).toEqual(["n1,n2,n3"]);
+  }));
