@@ -98,6 +98,11 @@ describe("a project that has only seedbed-core", () => {
     expect(await alone.expect("node todo.mjs")).toContain("Shopping list 1 milk true");
   });
 
+  test("relays a document between two records, through a server that knows neither", async () => {
+    alone.write({ "relay.mjs": blockOf("docs/systems/crdt-formats.md", "js relay.mjs") });
+    expect(await alone.expect("node relay.mjs")).toBe("{ text: 'Hello' }\n");
+  });
+
   test("runs the KV store as processes", () => kvOnProcesses(kvExampleIn(alone)), 600_000);
 
   test("serves a replica through membership and the proxy", async () => {
