@@ -18,8 +18,9 @@ function workingFolder(name: string, page: string): Project {
   const example = /^cp -r node_modules\/seedbed\/examples\/(\w+) \. && cd \1$/m.exec(page)?.[1];
   if (example !== undefined) folder.write(exampleFiles(example));
   for (const { info, text } of blocksOf(page)) {
-    const file = /^(?:ts|json) (\S+)$/.exec(info)?.[1];
-    if (file !== undefined) folder.write({ [file]: text });
+    const file = /^(?:ts|js|json) (\S+)$/.exec(info)?.[1];
+    // A block with the name of an example's file shows only a part of it.
+    if (file !== undefined && !(info.startsWith("js ") && folder.has(file))) folder.write({ [file]: text });
   }
   return folder;
 }

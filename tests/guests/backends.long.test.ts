@@ -45,7 +45,7 @@ test.each([
   ["redis", "READONLY"],
   ["sentinel", "lost element"],
   ["redis-lag", "lost element"],
-  ["redis-frozen", "during the redis-switchover"],
+  ["redis-frozen", "never returned"],
 ])("the bug of the client %s is found and replays, and its twin holds", expectFound);
 
 test.runIf(has("mongodb"))("a lost update in MongoDB is found and replays, and its twin holds", () =>
