@@ -69,7 +69,7 @@ test("a pass with everything to report has eight lines, and drops nothing", () =
     "no client was hit",
     "were not run",
     "aimed",
-    "were stopped at half",
+    "were stopped at a quarter",
     "mine: m",
   ])
     expect(text).toContain(part);
