@@ -36,6 +36,8 @@ type Pair = {
    */
   mustReset: boolean;
   activeUs: number;
+  /** The virtual time of the latest attempt to connect. The network times an attempt out, whatever the host's clock says. */
+  attemptUs: number;
 };
 
 type Boot = {
@@ -122,14 +124,14 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     const pair = boot.pairs.get(client);
     if (pair === undefined) return;
     const broken =
-      record.type === "reset" ? this.#checkReset(boot, pair, record, timeUs) : this.#step(boot, pair, record);
+      record.type === "reset" ? this.#checkReset(boot, pair, record, timeUs) : this.#step(boot, pair, record, timeUs);
     if (broken !== null) this.#violate(host, client, broken);
     if (pair.open.size === 0) boot.pairs.delete(client);
   }
 
   /** Applies a socket event to the connection's state. Returns the rule that the event breaks, or null. */
-  #step(boot: Boot, pair: Pair, record: ProxyRecord): Broken | null {
-    if (!("side" in record)) return this.#stepOfConnect(boot, pair, record);
+  #step(boot: Boot, pair: Pair, record: ProxyRecord, timeUs: number): Broken | null {
+    if (!("side" in record)) return this.#stepOfConnect(boot, pair, record, timeUs);
     const from = pair.flows[record.side];
     const into = pair.flows[OTHER[record.side]];
     if (record.type === "data" || record.type === "drain" || record.type === "peer-end") pair.activeUs = record.atUs;
@@ -173,8 +175,8 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     }
   }
 
-  #stepOfConnect(boot: Boot, pair: Pair, record: ProxyRecord): Broken | null {
-    const tookUs = pair.state === "connecting" && boot.pause === null ? record.atUs - pair.activeUs : 0;
+  #stepOfConnect(boot: Boot, pair: Pair, record: ProxyRecord, timeUs: number): Broken | null {
+    const tookUs = pair.state === "connecting" && boot.pause === null ? timeUs - pair.attemptUs : 0;
     if (tookUs > (this.#limits.connectTimeoutUs ?? Infinity) + IDLE_SLACK_US)
       return ["proxy.timeout", `waited ${tookUs} us for a backend; the limit is ${this.#limits.connectTimeoutUs} us`];
     if (record.type === "connect-failed") pair.state = "choosing";
@@ -187,6 +189,7 @@ export class ProxyMonitor implements Monitor<ProxyRecords> {
     const flaw = this.#flawOfAttempt(boot, pair, record.backend);
     pair.state = "connecting";
     pair.activeUs = record.atUs;
+    pair.attemptUs = timeUs;
     pair.tried.push(record.backend);
     if (pair.mustReset) return ["proxy.limit", "was served beyond the limit of connections, or during a drain"];
     return flaw === null ? null : ["proxy.choice", `went to ${record.backend}, which was ${flaw}`];
@@ -248,7 +251,7 @@ type Broken = readonly [property: string, what: string, designRule?: Error];
 function newPair(mustReset: boolean): Pair {
   const flow = (): Flow => ({ pendingBytes: 0, excessBytes: 0, isPaused: false, isSinkFull: false, end: "open" });
   const flows = { client: flow(), backend: flow() };
-  return { flows, tried: [], open: new Set<Side>(["client"]), state: "choosing", mustReset, activeUs: 0 };
+  return { flows, tried: [], open: new Set<Side>(["client"]), state: "choosing", mustReset, activeUs: 0, attemptUs: 0 };
 }
 
 /** Returns the rule that the connection breaks once the proxy has finished handling an event, or null. */
