@@ -2,6 +2,7 @@
  * Finds the current location of a repro's scenario file. A repro stores the path relative to the project in which it
  * was recorded, so that it also works in a copy, on another machine, and from another folder of the project.
  */
+import { toolVersion } from "../../runtime/sources/version.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
@@ -87,8 +88,8 @@ export function changedCode(repro: Repro, tool: Sources, located: ScenarioLocati
   const others: string[] = [];
   for (const name of changedSources(repro.sources, { ...tool, ...located.sources })) {
     const isGone = !Object.hasOwn(located.sources, name) && !Object.hasOwn(tool, name);
-    // A layer that Seedbed has gained since is no part of the user's scenario.
-    if (repro.sources[name] === undefined && Object.hasOwn(tool, name)) continue;
+    // A layer that another version of Seedbed lacked is no part of the user's scenario.
+    if (repro.tool !== toolVersion() && repro.sources[name] === undefined && Object.hasOwn(tool, name)) continue;
     if (repro.sources[name] === undefined)
       others.push(`${name} was not part of the scenario when the failure was recorded`);
     else if (isGone) others.push(`${name} is no longer part of the scenario`);

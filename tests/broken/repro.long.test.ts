@@ -85,9 +85,7 @@ function expectShown(repro: Repro, document: Document): void {
   if (repro.tool !== sound.tool) expect(told).toMatch(/the tool is/);
   if (repro.isValidated === true) expect(told).toMatch(/has no specification/);
   expect(repro.bug).toBeUndefined();
-  // A layer of Seedbed that a repro lacks counts as one that was added later, which is no difference.
-  const files = Object.keys(sound.sources).filter((name) => name.includes("."));
-  for (const name of new Set([...Object.keys(repro.sources), ...files]))
+  for (const name of new Set([...Object.keys(repro.sources), ...Object.keys(sound.sources)]))
     if (repro.sources[name] !== sound.sources[name]) expect(told).toContain(name);
 }
 
