@@ -7,7 +7,7 @@ import { type CostKind, costNamed } from "../../run/costs/kinds.ts";
 import type { Pair } from "./pairs.ts";
 import type { Sample } from "./samples.ts";
 import type { CostRow } from "./cost-report.ts";
-import { chanceOfFewFalls, chanceOfMean, meanOf } from "./significance.ts";
+import { chanceOfFewFalls, chanceOfMean, meanOf, sumOf } from "./significance.ts";
 
 /** Minimum number of seeds for a cost comparison. With fewer, most changes would pass unnoticed. */
 export const SEEDS_MIN = 8;
@@ -51,8 +51,6 @@ export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, limi
 }
 
 const sizeOf = ({ ratio }: CostRow): number => Math.max(ratio, 1 / ratio);
-
-const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
 
 type Measured = {
   readonly row: CostRow;

@@ -30,11 +30,11 @@ export function chanceOfFewFalls(logs: readonly number[]): number {
 
 /** Returns the chance that the weights of the falls add up to at most their actual sum, if a coin decides each sign. */
 function tailOfSigns(isFall: readonly boolean[], weightOf: (index: number) => number): number {
-  const actual = isFall.reduce((sum, falls, index) => sum + (falls ? weightOf(index) : 0), 0);
+  const actual = sumOf(isFall.map((falls, index) => (falls ? weightOf(index) : 0)));
   let chanceOfSum = Array.from({ length: actual + 1 }, (_, sum) => Number(sum === 0));
   for (const index of isFall.keys())
     chanceOfSum = chanceOfSum.map((chance, sum, before) => (chance + (before[sum - weightOf(index)] ?? 0)) / 2);
-  return chanceOfSum.reduce((sum, chance) => sum + chance, 0);
+  return sumOf(chanceOfSum);
 }
 
 /**
@@ -54,5 +54,9 @@ export function tailOfStudent(t: number, freedom: number): number {
 }
 
 export function meanOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
+  return sumOf(values) / values.length;
+}
+
+export function sumOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0);
 }

@@ -109,7 +109,7 @@ export class RealConnection implements Connection {
   reset(): void {
     this.#error = new NetError("ECONNABORTED", "reset by this side");
     if (this.#socket.destroyed) return;
-    // What earlier events wrote is sent before the reset.
+    // Send the data that earlier events wrote, before the reset.
     if (this.#batch === "later") this.#socket.uncork();
     resetSocket(this.#socket);
   }
