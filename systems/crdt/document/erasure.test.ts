@@ -173,6 +173,21 @@ test("an erased key starts empty, and a concurrent erasure of the old value spar
   expect([history.undo(), a.read(), history.redo(), a.read()]).toEqual([true, { notes: {} }, true, b.read()]);
 });
 
+test("a save with an erased key loads after a field was added to the key's record", () => {
+  const notes = (more = {}) => crdtTable(textCodec, crdtRecord({ meta: crdtRecord({ title: fugueText }), ...more }));
+  const fill = ({ notes }) => ["erased", "kept"].map((key) => notes.add(key).meta.title.push(key));
+  const [old, peer] = pair({ notes: notes() }, fill, FORMAT_2);
+  const newer = crdtRecord({ notes: notes({ likes: crdt.pnCounter }) });
+  const behind = CrdtDocument.load(newer, old.save());
+  old.fields.notes.get("erased").meta.title.push("!");
+  old.fields.notes.erase("erased");
+  peer.receive(old.save());
+  behind.receive(old.changesSince(behind.version()));
+  const loaded = [old, peer].map((document) => CrdtDocument.load(newer, document.save()));
+  for (const document of [behind, ...loaded])
+    expect(document.read()).toEqual({ notes: { kept: { likes: 0, meta: { title: "kept" } } } });
+});
+
 test("an erased item can be erased or deleted again, but not read, moved or restored", () => {
   const [{ fields }] = pair({ cards: movableList(fugueText) }, ({ cards }) => cards.push(), FORMAT_2);
   const { cards } = fields;

@@ -13,6 +13,7 @@ import type { MvOp } from "../types/mv-store.ts";
 import type { MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
+import { isStillErased } from "../types/table.ts";
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
 import { erasureRoleOf } from "./erasure.ts";
@@ -198,15 +199,19 @@ function idsOf(shape: Shape, state: unknown): ValueKey[] {
   return [...shape.fields.keys()].filter((field) => (state as RecordState)[field] !== undefined).sort();
 }
 
-/** The shape of a set's member, which has no parts. */
-const MEMBER = { kind: "register" } as Shape;
+/** The shape of a value that has no parts, such as a set's member. */
+const NO_PARTS = { kind: "register" } as Shape;
 
 /** Returns the part of a value that has this name, or null if there is none. */
 function partOf(shape: Shape, state: unknown, id: ValueKey): { shape: Shape; state: unknown } | null {
   if (shape.kind === "causal") return partOf(shape.inner, (state as Causal<unknown>).store, id);
   if (shape.kind === "record") return { shape: shape.fields.get(id as string)!, state: (state as RecordState)[id] };
   const entry = entriesOf(shape, state)?.get(id);
-  return entry === undefined ? null : { shape: "inner" in shape ? shape.inner : MEMBER, state: entry.value };
+  if (entry === undefined) return null;
+  // The empty value of an erased key is not encoded. A reader creates it from its own record, whose fields may have
+  // other positions, so no mark may refer to them.
+  const hasParts = "inner" in shape && !(shape.kind === "table" && isStillErased(tableOf(state).get(id)!));
+  return { shape: hasParts ? shape.inner : NO_PARTS, state: entry.value };
 }
 
 /** Extends a span by the one that follows it. Counters start again from 1 in a key that was erased. */

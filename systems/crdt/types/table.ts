@@ -158,6 +158,11 @@ export function inGeneration<const P extends object>(part: P, generation: number
   return generation === 0 ? part : { ...part, generation };
 }
 
+/** True if the key was erased, and has not been added since. */
+export function isStillErased(entry: Entry): boolean {
+  return generationOf(entry) > 0 && entry.presence.seen.isEmpty;
+}
+
 export function isErasure({ kind, op }: { readonly kind: string; readonly op: unknown }): boolean {
   return kind === "presence" && op === null;
 }
@@ -211,10 +216,11 @@ function readOp(codec: ValueCodec<unknown>, inner: AnyType, reader: ByteReader):
 
 function write(codec: ValueCodec<unknown>, inner: AnyType, writer: ByteWriter, table: AnyTable): void {
   writer.uint(table.size);
-  for (const { key, presence, value, generation = 0 } of sorted(table)) {
+  for (const entry of sorted(table)) {
+    const { key, presence, value, generation = 0 } = entry;
     codec.write(writer, key);
     // The marker's lowest bit says that an erased key is still unused, so that its empty flag and value are omitted.
-    const isUnused = generation > 0 && presence.seen.isEmpty && equalStates(inner, value, inner.create());
+    const isUnused = isStillErased(entry) && equalStates(inner, value, inner.create());
     writeMarker(writer, 2 * generation - Number(isUnused));
     if (isUnused) continue;
     disableWinsFlag.writeState(writer, presence);
