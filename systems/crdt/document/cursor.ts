@@ -15,7 +15,7 @@ import { checkRange } from "../lists/lists.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import type { Span } from "../lists/span.ts";
 import { CrdtError, violation } from "../violation.ts";
-import { checksumOf, generationsOf } from "./erasure.ts";
+import { checksumOfJson, generationsOf } from "./erasure.ts";
 import type { Place } from "./place.ts";
 import type { ListShape } from "./shape.ts";
 
@@ -39,7 +39,7 @@ export function cursorAt(place: Place, position: number, side: CursorSide): Uint
   writer.skip(CHECKSUM_BYTES);
   const generations = checksumOfGenerations(place);
   writer.byte(generations === null ? 1 : 2);
-  writer.u32(checksumOf(place.names()));
+  writer.u32(checksumOfJson(place.names()));
   if (generations !== null) writer.u32(generations);
   writer.byte(SIDE[side]);
   const element = side === "before" ? position : position - 1;
@@ -60,7 +60,7 @@ export function positionOf(place: Place, cursor: Uint8Array | ArrayBuffer): numb
   if (side !== SIDE.before && side !== SIDE.after) reader.failBefore("expected the result of cursorAt().");
   const dot = reader.remaining === 0 ? null : readDot(reader);
   reader.end();
-  if (path !== checksumOf(place.names())) {
+  if (path !== checksumOfJson(place.names())) {
     const message = `the cursor is not one of ${JSON.stringify(place.names())}. Pass it to the field that made it.`;
     throw new CrdtError(violation("foreign-context", message));
   }
@@ -100,5 +100,5 @@ function listAt(place: Place): OriginList<unknown> {
 /** Returns a checksum of the generations on the path to `place`, or null if nothing on that path was ever erased. */
 function checksumOfGenerations(place: Place): number | null {
   const generations = generationsOf(place);
-  return generations.some((generation) => generation > 0) ? checksumOf(generations) : null;
+  return generations.some((generation) => generation > 0) ? checksumOfJson(generations) : null;
 }

@@ -173,6 +173,23 @@ test("an erased key starts empty, and a concurrent erasure of the old value spar
   expect([history.undo(), a.read(), history.redo(), a.read()]).toEqual([true, { notes: {} }, true, b.read()]);
 });
 
+test.each(["changesSince", "save"])("each of two concurrent erasures in a map voids an undo, by %s", (deliver) => {
+  const [a, b] = pair({ map: crdtMap(textCodec, register.store) }, ({ map }) => map.at("k").set("old"), FORMAT_2);
+  const history = new UndoHistory(a);
+  for (let round = 0; round < 3; round++) {
+    a.fields.map.erase("k");
+    b.fields.map.at("k").set("secret");
+    a.receive(b[deliver](a.version()));
+    a.fields.map.delete("k");
+    b.fields.map.erase("k");
+    a.receive(b[deliver](a.version()));
+    expect([history.undo(), a.read()]).toEqual([false, { map: {} }]);
+    sync(a, b);
+  }
+  a.fields.map.at("k").set("new");
+  expect([history.undo(), a.read()]).toEqual([true, { map: {} }]);
+});
+
 test("a save with an erased key loads after a field was added to the key's record", () => {
   const notes = (more = {}) => crdtTable(textCodec, crdtRecord({ meta: crdtRecord({ title: fugueText }), ...more }));
   const fill = ({ notes }) => ["erased", "kept"].map((key) => notes.add(key).meta.title.push(key));

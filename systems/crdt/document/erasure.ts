@@ -4,7 +4,7 @@
  */
 import { ByteWriter } from "../../kit/bytes.ts";
 import { crc32 } from "../../kit/checksum.ts";
-import { Clock } from "../causal/clock.ts";
+import { Clock, type Dot } from "../causal/clock.ts";
 import type { MovableList } from "../lists/movable-state.ts";
 import type { MapOp } from "../types/or-map.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
@@ -25,12 +25,10 @@ export function demandErasable({ format }: Place): void {
 
 /** Erases a key or an item of `parent`, which is a table, a movable list or a map. */
 export function erase(parent: Place, key: unknown): void {
-  const generation = generationAt(parent, key) + 1;
-  if (parent.shape.kind !== "map") parent.emit({ kind: "presence", key, generation, op: null } satisfies Erasure);
-  else {
+  if (parent.shape.kind === "map") {
     const remove = parent.shape.type.remove(parent.get(), key) ?? { kind: "remove", clock: new Clock(), keys: [] };
-    parent.emit({ ...remove, erasure: { actor: erasureActorOf(parent, key), counter: generation } });
-  }
+    parent.emit({ ...remove, erasure: nextErasure(parent, key) });
+  } else parent.emit({ kind: "presence", key, generation: generationAt(parent, key) + 1, op: null } satisfies Erasure);
 }
 
 /** Returns the generation of each level on the path to a place, outermost first. A field always has 0. */
@@ -62,7 +60,7 @@ export function erasureRoleOf(shape: Shape, state: unknown, op: unknown): Erasur
 }
 
 /** Returns a CRC-32 of JSON data, such as a path. */
-export function checksumOf(data: unknown): number {
+export function checksumOfJson(data: unknown): number {
   const writer = new ByteWriter();
   writer.text(JSON.stringify(data));
   return crc32(writer.finish());
@@ -72,7 +70,22 @@ function generationAt(parent: Place, key: unknown): number {
   const { kind } = parent.shape;
   if (kind === "table") return generationOf(parent.get<AnyTable>().get(parent.nameOf(key)));
   if (kind === "movable") return Number(parent.get<MovableList<unknown>>().isErased(key as string));
-  return kind === "map" ? parent.seen().max(erasureActorOf(parent, key)) : 0;
+  if (kind !== "map") return 0;
+  const bounds = parent.seen().within(erasureActorOf(parent, key), 1, Infinity);
+  let count = 0;
+  for (let i = 0; i < bounds.length; i += 2) count += bounds[i + 1]! - bounds[i]! + 1;
+  return count;
+}
+
+/**
+ * Returns the dot for a new erasure of a map's key. Concurrent writes survive an erasure, so concurrent erasures can drop
+ * different values, and each must raise the generation. Each writer therefore counts from a checksum of its own name.
+ */
+function nextErasure(map: Place, key: unknown): Dot {
+  const actor = erasureActorOf(map, key);
+  const first = checksumOfJson(map.actor) + 1;
+  const [low, high] = map.seen().within(actor, first, Infinity);
+  return { actor, counter: low === first ? high! + 1 : first };
 }
 
 /** True if an actor in a map's causal context counts the erasures of a key. */
@@ -85,5 +98,5 @@ export function isErasureActor(actor: string): boolean {
  * key, and the name does not contain the key. No document's actor begins with "~".
  */
 function erasureActorOf(map: Place, key: unknown): string {
-  return `~${checksumOf([...map.names(), map.nameOf(key)]).toString(36)}`;
+  return `~${checksumOfJson([...map.names(), map.nameOf(key)]).toString(36)}`;
 }
