@@ -162,7 +162,8 @@ export class S3 {
     const asked = [...query].flatMap(([name, value]) => (name.startsWith("response-") ? [[name.slice(9), value]] : []));
     const encryption = Object.entries(given).filter(([name]) => name.startsWith("x-amz-server-side-encryption"));
     const added = isExactRead ? shownProperties(object) : this.#isExact && Object.fromEntries(encryption);
-    return { ...response, headers: { ...response.headers, ...added, ...Object.fromEntries(asked) } };
+    const whole = this.#isExact && method === "PUT" ? this.#uploads.withChecksum(call, response) : response;
+    return { ...whole, headers: { ...response.headers, ...added, ...Object.fromEntries(asked) } };
   }
 
   /** Records the object, the part or the upload that a successful write has changed. */
@@ -171,8 +172,8 @@ export class S3 {
     const place = sourceOf(call);
     const source = place && this.buckets.get(place.bucket)?.get(place.key);
     const [first = 0, last = Infinity] = headers["x-amz-copy-source-range"]?.match(/\d+/g)?.map(Number) ?? [];
-    const size = (source?.body.subarray(first, last + 1) ?? call.body).length;
-    const ofUpload = this.#uploads.record(call, response, size, nowMs);
+    const bytes = source?.body.subarray(first, last + 1) ?? call.body;
+    const ofUpload = this.#uploads.record(call, response, bytes, nowMs);
     if (query.has("uploads") || (query.has("uploadId") && method !== "POST")) return;
     await this.#refresh(bucket, key, query.has("uploadId") ? ofUpload : propertiesOf(call, source));
   }

@@ -12,7 +12,8 @@ const DELAY_SECONDS_MAX = 900;
 const ATTRIBUTES_MAX = 10;
 /** Matches the ids of groups, of duplicates and of attempts. */
 const ID = /^[!-~]{1,128}$/;
-const ATTRIBUTE_NAME = /^(?!aws\.|amazon\.|\.|.*\.\.|.*\.$)[\w.-]{1,256}$/i;
+/** Matches the name of a message attribute. SQS also accepts letters outside of ASCII, although it does not say so. */
+const ATTRIBUTE_NAME = /^(?!aws\.|amazon\.|\.|.*\.\.|.*\.$)[\p{L}\p{N}_.-]{1,256}$/iu;
 /** For each attribute of FIFO queues only, its values. */
 const OF_FIFO: { readonly [name: string]: readonly string[] } = {
   ContentBasedDeduplication: ["true", "false"],

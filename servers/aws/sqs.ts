@@ -65,6 +65,8 @@ const BARRED_MS = 60_000;
 const ATTEMPT_MS = 300_000;
 /** The attributes that fauxqs cannot change. They take effect in this file, or concern only quotas. */
 const OWN_ATTRIBUTES = ["DeduplicationScope", "FifoThroughputLimit"];
+/** The boolean attributes. SQS reads their values in any case, such as "True", and fauxqs only in lower case. */
+const BOOLEAN_ATTRIBUTES = ["FifoQueue", "ContentBasedDeduplication", "SqsManagedSseEnabled"];
 const NO_GROUP_ORDER = "other orders among the groups of a FIFO queue (fauxqs serves the oldest group first)";
 const NO_GROUP_BATCHES = "several messages of one FIFO group in a batch (fauxqs returns only the first)";
 const CONTENT_TYPE = { "content-type": "application/x-amz-json-1.0" };
@@ -207,6 +209,8 @@ export class Sqs {
   async #attributesOf(given: QueueAttributes[string]): Promise<Json> {
     const textOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
     const attributes = Object.fromEntries(Object.entries(given ?? {}).map(([name, value]) => [name, textOf(value)]));
+    for (const name of this.#isExact ? BOOLEAN_ATTRIBUTES : [])
+      if (attributes[name] !== undefined) attributes[name] = attributes[name].toLowerCase();
     const [arn, target] = /arn:[\w-]+:sqs:[\w-]*:\d*:([\w.-]+)/.exec(attributes["RedrivePolicy"] ?? "") ?? [];
     if (arn === undefined) return attributes;
     await this.#open(target!);

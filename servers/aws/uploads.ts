@@ -1,4 +1,5 @@
 /** Records the multipart uploads that fauxqs has accepted, because it cannot list them or their parts. */
+import { ALGORITHMS, checksumOf } from "./checksums.ts";
 import { compareKeys, groupOf } from "./listing.ts";
 import type { Call } from "./s3-call.ts";
 import { propertiesIn } from "./s3-reads.ts";
@@ -12,8 +13,8 @@ type Upload = {
   readonly initiated: string;
   /** The headers of CreateMultipartUpload. */
   readonly headers: Headers;
-  /** The XML that ListParts shows for each part, by number. */
-  readonly parts: Map<number, string>;
+  /** For each part, by number: the XML that ListParts shows, and the XML of its checksum, which may be empty. */
+  readonly parts: Map<number, { readonly fields: string; readonly checksum: string }>;
   /** False once the upload has been completed or aborted. It stays recorded, because a listing may continue after it. */
   isOpen: boolean;
 };
@@ -35,16 +36,13 @@ export class Uploads {
     const count = textsOf(xml, "PartNumber").length;
     if (count === 0) return errorResponse(400, "MalformedXML", "The XML you provided lists no part");
     if (textsOf(xml, "ETag").length < count) return errorResponse(400, "InvalidPart", "A part has no entity tag.");
-    const algorithm = algorithmOf(upload) ?? "CRC64NVME";
-    if (algorithm === "CRC64NVME" || textsOf(xml, `Checksum${algorithm}`).length === count) return undefined;
+    const algorithm = algorithmOf(upload);
+    if (!needsPartChecksums(upload) || textsOf(xml, `Checksum${algorithm}`).length === count) return undefined;
     return errorResponse(400, "InvalidRequest", `The request must include the ${algorithm} checksum of each part.`);
   }
 
-  /**
-   * Records a write that has succeeded, and returns the properties of its upload. `size` is the number of bytes of a
-   * part.
-   */
-  record(call: Call, response: Response, size: number, nowMs: number): Headers {
+  /** Records a write that has succeeded, and returns the properties of its upload. `bytes` are those of a part. */
+  record(call: Call, response: Response, bytes: Buffer, nowMs: number): Headers {
     const { method, bucket, key, headers, query } = call;
     const [xml, now] = [response.body.toString(), new Date(nowMs).toISOString()];
     if (query.has("uploads")) {
@@ -54,12 +52,19 @@ export class Uploads {
     const upload = this.#find(call);
     if (upload === undefined) return {};
     if (method === "PUT") {
-      const [PartNumber, algorithm] = [Number(query.get("partNumber")), algorithmOf(upload)];
+      const PartNumber = Number(query.get("partNumber"));
       const ETag = response.headers["etag"] ?? textsOf(xml, "ETag")[0];
-      const checksum = algorithm && { [`Checksum${algorithm}`]: headers[`x-amz-checksum-${algorithm.toLowerCase()}`] };
-      upload.parts.set(PartNumber, elements({ PartNumber, LastModified: now, ETag, Size: size, ...checksum }));
+      const fields = elements({ PartNumber, LastModified: now, ETag, Size: bytes.length });
+      upload.parts.set(PartNumber, { fields, checksum: partChecksumOf(upload, headers, bytes) });
     } else upload.isOpen = false;
     return propertiesIn(upload.headers);
+  }
+
+  /** Returns the response to a recorded write. That of UploadPartCopy gets the part's checksum, which fauxqs omits. */
+  withChecksum(call: Call, response: Response): Response {
+    const checksum = this.#find(call)?.parts.get(Number(call.query.get("partNumber")))?.checksum;
+    if (!checksum) return response;
+    return { ...response, body: Buffer.from(response.body.toString().replace("</CopyPartResult>", `${checksum}$&`)) };
   }
 
   listParts(call: Call): Response {
@@ -73,7 +78,10 @@ export class Uploads {
       ...{ Bucket: upload.bucket, Key: upload.key, ...fieldsOf(upload), MaxParts: limit },
       ...{ PartNumberMarker: marker, NextPartNumberMarker: page.at(-1) ?? 0, IsTruncated: all.length > page.length },
     });
-    return xmlResponse("ListPartsResult", head + page.map((it) => `<Part>${upload.parts.get(it)}</Part>`).join(""));
+    const rows = page
+      .map((it) => upload.parts.get(it)!)
+      .map(({ fields, checksum }) => `<Part>${fields}${checksum}</Part>`);
+    return xmlResponse("ListPartsResult", head + rows.join(""));
   }
 
   /** Serves ListMultipartUploads. The uploads of one key are listed oldest first. */
@@ -116,6 +124,24 @@ export class Uploads {
 
 function algorithmOf({ headers }: Upload): string | undefined {
   return headers["x-amz-checksum-algorithm"]?.toUpperCase();
+}
+
+/**
+ * True if CompleteMultipartUpload must list the checksum of each part. That holds unless the upload's checksum covers the
+ * whole object. It is not checked for an algorithm that is not simulated, whose checksums no response contains.
+ */
+function needsPartChecksums(upload: Upload): boolean {
+  const algorithm = algorithmOf(upload)?.toLowerCase() ?? "";
+  const isOfWhole = algorithm === "crc64nvme" || upload.headers["x-amz-checksum-type"] === "FULL_OBJECT";
+  return ALGORITHMS.includes(algorithm) && !isOfWhole;
+}
+
+/** Returns the XML element of a part's checksum, or "" if it has none. S3 itself computes that of a copied part. */
+function partChecksumOf(upload: Upload, headers: Headers, bytes: Buffer): string {
+  const algorithm = algorithmOf(upload)?.toLowerCase() ?? "";
+  const isComputed = "x-amz-copy-source" in headers && ALGORITHMS.includes(algorithm);
+  const checksum = isComputed ? checksumOf(algorithm, bytes) : headers[`x-amz-checksum-${algorithm}`];
+  return elements({ [`Checksum${algorithmOf(upload)}`]: checksum });
 }
 
 function fieldsOf(upload: Upload): { readonly [name: string]: string | undefined } {

@@ -20,8 +20,9 @@ const campaign = (name: string, ...words: string[]) =>
   outputOf("campaign", `${FILE}#${name}`, "--base", "a", "--workers", "1", ...words);
 
 test.each([
-  ["SQS obeys its options, and rejects invalid calls", "sqs", 5],
+  ["SQS obeys its options, and rejects invalid calls", "sqs", 6],
   ["tus completes an interrupted upload, and listings of uploads have pages", "uploads", 2],
+  ["a copied part has a checksum, and only a composite checksum needs those of the parts", "checksums", 1],
 ])("%s", async (_, name, count) => {
   const { output } = await outputOf("run", `${FILE}#${name}`, "--seed", "1");
   expect(output.match(/check \w+: passed/g), output).toHaveLength(count);

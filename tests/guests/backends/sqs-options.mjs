@@ -93,6 +93,14 @@ const CHECKS = {
     assert.deepEqual(await receive(input), []);
   },
 
+  async spellings() {
+    const { send, receive } = await queue("spellings.fifo", { FifoQueue: "True", ContentBasedDeduplication: "True" });
+    await send({ MessageGroupId: "g", ...attribute("größe", "String", "a") });
+    const [{ MessageAttributes }] = await receive({ MessageAttributeNames: ["All"] });
+    assert.deepEqual(Object.keys(MessageAttributes), ["größe"]);
+    await rejects(send({ MessageGroupId: "g", ...attribute("a§", "String", "a") }), "InvalidParameterValue");
+  },
+
   async orders() {
     const { call } = await queue("orders");
     const ids = [..."abcdefghij"];

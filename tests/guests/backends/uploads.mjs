@@ -1,5 +1,6 @@
-// The S3 store of tus resumes an upload, and a program pages through uploads and parts.
+// The S3 store of tus resumes an upload, and a program pages through uploads and parts, and uses checksums.
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { S3 } from "@aws-sdk/client-s3";
@@ -57,8 +58,34 @@ async function page() {
   );
 }
 
+async function checksums() {
+  async function start(options) {
+    const { UploadId } = await s3.createMultipartUpload({ Bucket, Key: "sum", ...options });
+    const where = { Bucket, Key: "sum", UploadId, PartNumber: 1 };
+    const complete = (part) =>
+      s3.completeMultipartUpload({ ...where, MultipartUpload: { Parts: [{ PartNumber: 1, ...part }] } });
+    return { where, complete };
+  }
+  await s3.putObject({ Bucket, Key: "source", Body: "abc" });
+  const { where, complete } = await start({ ChecksumAlgorithm: "SHA256" });
+  const { ETag, ChecksumSHA256 } = (await s3.uploadPartCopy({ ...where, CopySource: "files/source" })).CopyPartResult;
+  assert.equal(ChecksumSHA256, createHash("sha256").update("abc").digest("base64"));
+  assert.equal((await s3.listParts(where)).Parts[0].ChecksumSHA256, ChecksumSHA256);
+  await assert.rejects(complete({ ETag }), { name: "InvalidRequest" });
+  await complete({ ETag, ChecksumSHA256 });
+
+  // Only an earlier edition accepts these options.
+  for (const options of [
+    { ChecksumAlgorithm: "CRC32", ChecksumType: "FULL_OBJECT" },
+    { ChecksumAlgorithm: "SHA512" },
+  ]) {
+    const { where, complete } = await start(options);
+    await complete({ ETag: (await s3.uploadPart({ ...where, Body: "abc" })).ETag });
+  }
+}
+
 export async function invoke() {
-  for (const check of [resume, page])
+  for (const check of process.env.CHECKSUMS ? [checksums] : [resume, page])
     console.log(
       `check ${check.name}: ${await check().then(
         () => "passed",
