@@ -174,6 +174,7 @@ export async function startReplica<State, Command, Result>(
   const writing = <T>(given: CallOptions | undefined, call: () => Promise<T>): Promise<T> =>
     optionsOf(given) === NO_OPTIONS ? call() : untilHostEnds(host, call, throwEnded);
   await withFolders(host, [settings.folder], () => member.start());
+  member.machine.checkReplay(host);
   member.watchHost();
   const { calls, machine, group, requests, notices } = member;
   const change = (kind: "add" | "remove" | "replace") => (name: string, given?: CallOptions) =>

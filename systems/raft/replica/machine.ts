@@ -7,6 +7,7 @@
  * release 0.10.0 is upgraded, a snapshot has only the user's bytes, preceded by `MAGIC` and the roster from the first
  * membership change on. envelope.ts has the later formats.
  */
+import type { Host } from "../../../sim/host.ts";
 import { ByteReader, concatenate } from "../../kit/bytes.ts";
 import { crc32 } from "../../kit/checksum.ts";
 import { copyOfBytes, demand } from "../../kit/demands.ts";
@@ -26,12 +27,14 @@ import { firstRoster, ROSTER, type Roster } from "./roster.ts";
 import { Sessions } from "./sessions.ts";
 import { isLargerThan } from "./state-size.ts";
 import { Throws } from "./throws.ts";
-import { Versions } from "./versions.ts";
+import { textOf, Versions } from "./versions.ts";
 import { Watchers } from "./watchers.ts";
 
 type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };
 
 const OPENING_BRACE = 0x7b;
+/** Matches the errors that JavaScript throws for the use of a variable that has no value yet. */
+const UNSET_VARIABLE = /before initialization|Cannot read properties of (undefined|null)/;
 const ROSTER_ENTRY = withVersion(1, struct<RosterEntry>({ from: U16, number: U48, roster: ROSTER }));
 const STORED_ROSTER = withVersion(1, ROSTER);
 
@@ -61,6 +64,8 @@ export class Machine<State, Command> implements StateMachine {
   readonly #calls: Calls;
   readonly #encoder = new TextEncoder();
   readonly #decoder = new TextDecoder();
+  /** The first command whose error matches `UNSET_VARIABLE`, or null if there is none. */
+  #unsetUse: { readonly index: number; readonly text: string } | null = null;
 
   /** Creates the initial state. Throws if that state cannot be serialized. */
   constructor(definition: MachineOptions<State, Command, unknown>, calls: Calls) {
@@ -148,10 +153,26 @@ export class Machine<State, Command> implements StateMachine {
       return { result };
     } catch (error) {
       if (this.isCurrent) this.throws.countThrow(index, error);
+      const isBuiltIn = error instanceof ReferenceError || error instanceof TypeError;
+      if (isBuiltIn && UNSET_VARIABLE.test(error.message)) this.#unsetUse ??= { index, text: textOf(error) };
       // Pass the error to the caller instead of crashing. Every member gets the same error, and a crash would repeat at
       // each boot, because the command stays in the log.
       return { error };
     }
+  }
+
+  /**
+   * Logs a warning if `apply` seems to have used its replica during the replay of the log, when the program does not
+   * have it yet. The error may have cut short a command that had succeeded before, and no caller receives that error.
+   */
+  checkReplay(host: Pick<Host, "log">): void {
+    if (this.#unsetUse === null) return;
+    const { index, text } = this.#unsetUse;
+    const message =
+      `options.apply threw for the command at index ${index} while the log was replayed: ${text} If it used the ` +
+      "replica, which does not exist yet during a replay, the state may now lack that command. See " +
+      "docs/simulation/replica-calls.md.";
+    host.log(message, undefined, "warn");
   }
 
   #migrate(state: State, from: number, to: number): void {

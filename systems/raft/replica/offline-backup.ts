@@ -73,6 +73,7 @@ async function replay<State, Command>(
   };
   if (snapshot !== null) machine.restore(decodeImage(snapshot.data).state);
   for (const entry of entries) if (entry.data.length > 0 && entry.isConfiguration !== true) machine.apply(entry);
+  machine.checkReplay(host);
   const group = (await readGroup(host, folder)) ?? null;
   const last = entries.at(-1) ?? snapshot;
   if (last === null || (group !== null && group.origin !== FROM_UPGRADE && !machine.isCurrent))

@@ -42,7 +42,7 @@ export type ReplicaOptions<State, Command, Result> = {
   /**
    * Applies a command by changing the state in place, and returns a result. It must be synchronous and deterministic,
    * so put times and random values in the command. If it throws, its earlier changes remain, so validate the command
-   * first.
+   * first. After a restart, it replays the log before `startReplica` resolves, so it must work without the replica.
    */
   readonly apply: (state: State, command: Command) => Result;
   /**

@@ -1,6 +1,7 @@
 /** Callbacks of a replica that call the replica. Each command must still be applied exactly once. */
 import { expect, test } from "vitest";
-import { type Counter, type Hosts, THREE, withHosts } from "./hosts.fixture.ts";
+import { backUpFolder, startReplica } from "../index.ts";
+import { COUNTER, type Counter, type Hosts, THREE, withHosts } from "./hosts.fixture.ts";
 
 const CALLS: Record<string, (counter: Counter) => unknown> = {
   submit: (counter) => counter.submit(0),
@@ -94,3 +95,31 @@ test("a state codec may call the replica while a snapshot is taken or installed"
     expect(totalsOf(hosts, THREE)).toEqual([30, 30, 30]);
     expect(await hosts.on(leader, () => Promise.all(reads))).toContain(30);
   }));
+
+test.each([
+  { isGuarded: false, total: 0, warnings: 2 },
+  { isGuarded: true, total: 5, warnings: 0 },
+])("a replay warns if apply uses a replica that does not exist yet: %j", ({ isGuarded, ...expected }) =>
+  withHosts({}, async (hosts) => {
+    await hosts.start(["n1"], { members: ["n1"] }, true);
+    await hosts.add("n1", 5);
+    await hosts.add("n1", 0);
+    const outcome = await hosts.on("n1", async (first, own) => {
+      await first.stop();
+      let warnings = 0;
+      const host = Object.create(own, {
+        log: { value: (line: string) => void (warnings += Number(line.includes("while the log was replayed"))) },
+      });
+      let replica: Counter | undefined;
+      const apply = (state: { total: number }, amount: number): number => {
+        if (isGuarded) replica?.status();
+        else replica!.status();
+        return (state.total += amount);
+      };
+      await backUpFolder(host, { ...COUNTER, apply });
+      replica = await startReplica(host, { ...COUNTER, members: ["n1"], apply });
+      return { total: await replica.read((state) => state.total), warnings };
+    });
+    expect(outcome).toEqual(expected);
+  }),
+);
