@@ -107,6 +107,10 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     abort: () => exit(134),
     // Exit hooks signal their own process, to raise a signal again after they have removed their listeners.
     kill: (pid: number, signal: NodeJS.Signals | number = "SIGTERM") => {
+      if (self !== undefined) {
+        requirePid(pid);
+        if (Number(pid) === 0 && signal !== 0) self.killRestOfGroup(signalOf(boot, signal).name);
+      }
       const isOwn = Number(pid) === guest.pid || Number(pid) === 0;
       if (self !== undefined && (!isOwn || self.threadId > 0 || signal === "SIGSTOP")) {
         countStep(STEPS.call);
@@ -250,6 +254,13 @@ function raise(boot: Boot, events: EventEmitter, signal: string | number): void 
     host.exit(name);
     throw new GuestExit(128 + number);
   }
+}
+
+/** Throws Node's error for a pid that is no integer, such as the NaN that `parseInt` finds in an empty lock file. */
+function requirePid(pid: unknown): void {
+  if (pid !== null && Number(pid) === (Number(pid) | 0)) return;
+  const error = new TypeError(`The "pid" argument must be of type number. Received ${inspect(pid)}`);
+  throw Object.assign(error, { code: "ERR_INVALID_ARG_TYPE" });
 }
 
 /** Returns the name and the number of a signal, given either. Throws EINVAL if Linux has no such signal. */

@@ -25,7 +25,7 @@ async function play(file, seed = "1", forUs = 20_000_000) {
 
 test("children, pipes, clusters and threads behave as under real Node, and repeat exactly", async () => {
   const real = execFileSync(process.execPath, [FAMILY], { encoding: "utf8", timeout: 100_000 }).trimEnd().split("\n");
-  expect(real).toHaveLength(15);
+  expect(real).toHaveLength(21);
   for (const seed of ["1", "2", "3", "4"]) expect((await play(FAMILY, seed)).lines).toEqual(real);
   expect((await play(FAMILY)).digest).toBe((await play(FAMILY)).digest);
 }, 200_000);
@@ -54,7 +54,7 @@ test.each([
   await expect(play(file, "1", 1_000_000)).rejects.toThrow(message);
 });
 
-test("a child can log to a file of its parent, and a negative pid ends it with its descendants", async () => {
+test("a child can log to a file of its parent, and a negative pid ends its process group", async () => {
   const file = project({
     "main.cjs": `const fs = require("fs"), log = fs.openSync("/tmp/log", "a");
       const options = { detached: true, stdio: ["ignore", log, log] };

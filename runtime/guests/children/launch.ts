@@ -5,7 +5,7 @@ import type { Boot } from "../boot.ts";
 import { GuestError, GuestExit } from "../errors.ts";
 import { noteMessage } from "../machines/children.ts";
 import type { SharedMachine } from "../machines/machine.ts";
-import { currentProcess, type MachineProcess } from "../machines/process.ts";
+import { currentProcess, type MachineProcess, type Origin } from "../machines/process.ts";
 import { EXIT_UNSETTLED_AWAIT } from "../process.ts";
 import type { Realm, WatchedHost } from "./types.ts";
 
@@ -28,7 +28,7 @@ function startChild(host: Host): void {
 /** Starts a child of the running guest. `optionsOf` returns the options in which the child differs from its parent. */
 export function launch(
   { boot, self, start }: Realm,
-  isThread: boolean,
+  kind: Partial<Omit<Origin, "parent">>,
   optionsOf: (child: MachineProcess) => Boot["options"],
 ): MachineProcess {
   const { machine, incarnation } = self;
@@ -48,11 +48,11 @@ export function launch(
   started.set(machine, count + 1);
   const { stdin: _stdin, machine: { pid: _pid, ...described } = {}, ...inherited } = boot.options;
   const { viewOfChild = (host: Host) => host } = boot.host as WatchedHost;
-  const child = self.spawn(startChild, { isThread });
+  const child = self.spawn(startChild, kind);
   const options = { ...inherited, machine: described, isScript: true, ...optionsOf(child) };
   starts.set(child, (host) => start(viewOfChild(host), options));
   child.onEnd(() => starts.delete(child));
-  if (!isThread) noteMessage(child);
+  if (!kind.isThread) noteMessage(child);
   return child;
 }
 

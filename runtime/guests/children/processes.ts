@@ -23,6 +23,7 @@ type SpawnOptions = {
   readonly cwd?: string | undefined;
   readonly envPairs?: readonly string[] | undefined;
   readonly stdio: readonly StdioRequest[];
+  readonly detached?: unknown;
   readonly uid?: number | undefined;
   readonly gid?: number | undefined;
 };
@@ -31,6 +32,7 @@ type Command = { readonly env: Internal; readonly cwd: string; readonly argv0: s
 
 export function makeProcesses(realm: Realm): Internal {
   const { boot, self, process } = realm;
+  const real = boot.internals.internalBinding("process_wrap");
 
   // A guest ignores the NODE_OPTIONS that the test has given it, and so do its children.
   const rootOptions = boot.options.child === undefined ? (boot.options.env?.["NODE_OPTIONS"] ?? "") : "";
@@ -45,8 +47,10 @@ export function makeProcesses(realm: Realm): Internal {
 
     /** Node 20 passes one object, and later versions pass its fields as arguments. */
     spawn(first: SpawnOptions | string, ...more: unknown[]): number {
-      const [args, cwd, envPairs, stdio, , uid, gid] = more;
-      const options = typeof first === "string" ? { file: first, args, cwd, envPairs, stdio, uid, gid } : first;
+      const [args, cwd, envPairs, stdio, flags, uid, gid] = more;
+      const detached = Number(flags) & real["constants"]?.["kProcessFlagDetached"];
+      const options =
+        typeof first === "string" ? { file: first, args, cwd, envPairs, stdio, detached, uid, gid } : first;
       return this.#spawn(options as SpawnOptions);
     }
 
@@ -64,7 +68,7 @@ export function makeProcesses(realm: Realm): Internal {
 
     protected release(): void {}
 
-    #spawn({ file, args = [], cwd: given, envPairs = [], stdio: requests, uid, gid }: SpawnOptions): number {
+    #spawn({ file, args = [], cwd: given, envPairs = [], stdio: requests, detached, uid, gid }: SpawnOptions): number {
       requireNode(file, args);
       if (uid || gid) throw refusedCall("A child with another user or group", "remove the options uid and gid.");
       const env = Object.fromEntries(envPairs.map((pair) => pair.split(/=(.*)/s, 2)));
@@ -78,7 +82,7 @@ export function makeProcesses(realm: Realm): Internal {
         return boot.errno("ENOENT");
       }
       const own = { env, cwd, argv0: args[0] ?? "node", flags };
-      const child = launch(realm, false, (child) => childOptions(connect(child), own));
+      const child = launch(realm, { isDetached: Boolean(detached) }, (child) => childOptions(connect(child), own));
       const exited = bindContext(() => this.#exited(child));
       child.onEnd(() => child.post(self, exited));
       this.pid = child.pid;
@@ -90,7 +94,7 @@ export function makeProcesses(realm: Realm): Internal {
     }
   }
 
-  return { ...boot.internals.internalBinding("process_wrap"), Process };
+  return { ...real, Process };
 }
 
 /** Returns the options with which a child process boots. */

@@ -81,6 +81,8 @@ export function openStdio(stdio: Stdio): { readonly options: Boot["options"]; pr
     options: { pipes, ...(text !== undefined && { stdin: text }) },
     prepare(given) {
       realm = given;
+      for (const [name, target] of Object.entries({ stdout, stderr }))
+        if (target instanceof LocalEnd) realm.process[name].on("finish", () => target.end());
       let stdin: Internal | undefined;
       const open = (): Internal =>
         input instanceof LocalEnd

@@ -54,7 +54,10 @@ export function makeWorkers(realm: Realm, ports: () => Ports, own: ThreadStart |
       const sharedEnvironment = env === undefined ? process["env"] : undefined;
       const start = { end, flags, limits: this.#limits, name: this.threadName, sharedEnvironment };
       const options = { env: { ...(env ?? process["env"]) }, cwd: process["cwd"](), argv: [] };
-      this.#thread = launch(realm, true, () => ({ ...options, ...threadOptions(realm, start, () => this.#isStarted) }));
+      this.#thread = launch(realm, { isThread: true }, () => ({
+        ...options,
+        ...threadOptions(realm, start, () => this.#isStarted),
+      }));
       const exited = bindContext(() => {
         if (boot.waiting.delete(this.#waiting)) this.onexit?.(this.#thread.status.code ?? EXIT_TERMINATED);
       });

@@ -37,15 +37,20 @@ export class FileEvents {
         for (const [i, { directory, name, node }] of places.entries()) {
           if (directory.entries.get(name) === node) continue;
           // Removing a file changes its count of links first.
-          if (node?.isDirectory === false && !(isMove && i === 0)) this.#report(node, "change");
-          if (node !== undefined) this.#report(node, "rename");
+          const isUnlinked = node?.isDirectory === false && !(isMove && i === 0);
+          if (isUnlinked) this.#report(node, "change");
+          if (node !== undefined && !(isUnlinked && node.isLinked)) this.#report(node, "rename");
           this.#report(directory, "rename", name);
         }
         return result;
       };
+    const link: SystemFiles["link"] = (from, to) => {
+      disk.link(from, to);
+      this.#report(names.node("link", from), "change");
+    };
     return {
       ...disk,
-      ...{ open: naming(disk.open), mkdir: naming(disk.mkdir), link: naming(disk.link) },
+      ...{ open: naming(disk.open), mkdir: naming(disk.mkdir), link: naming(link) },
       ...{ rename: naming(disk.rename, true), unlink: naming(disk.unlink), rmdir: naming(disk.rmdir) },
       write: (file, offset, bytes) => {
         disk.write(file, offset, bytes);

@@ -4,14 +4,18 @@ import { currentProcess, type MachineProcess } from "./process.ts";
 
 /** The unread bytes at which a writer must wait: about Linux's default buffer of a Unix socket. */
 const BUFFER_BYTES = 200 * 1024;
+/** The size of the buffer with which Node reads. A longer message arrives in parts. */
+const READ_BYTES = 64 * 1024;
 
 export type LocalHandlers = ConnectionHandlers & {
   /** Called with the object that was written together with the next bytes, just before `onData`. */
   onAttachment?(attachment: object): void;
 };
 
+type Data = { readonly bytes: Uint8Array; readonly attachment: object | undefined };
+
 /** What an end has received and not yet handed to its reader. */
-type Input = { readonly bytes: Uint8Array; readonly attachment: object | undefined } | "end";
+type Input = Data | "end" | "reset";
 
 /** Returns the two ends of a new stream, one for each of the given owners. */
 export function localStream(one: MachineProcess, other: MachineProcess): [LocalEnd, LocalEnd] {
@@ -38,6 +42,8 @@ export class LocalEnd implements Connection {
   #hasEnded = false;
   #isClosed = false;
   #isScheduled = false;
+  /** True if the last read has filled its buffer. libuv then reads on before it handles other events, such as an exit. */
+  #isReadingOn = false;
 
   constructor(owner: MachineProcess, peer: LocalEnd | null) {
     this.local = { host: owner.host.name, port: 0 };
@@ -92,9 +98,11 @@ export class LocalEnd implements Connection {
     this.#hasEnded = true;
   }
 
+  /** Closes this end. As on Linux, the other end's read fails with ECONNRESET if this end leaves bytes unread. */
   close(): void {
     if (this.#isClosed) return;
-    this.end();
+    if (!this.#hasEnded) this.#send(this.#input.some((each) => typeof each === "object") ? "reset" : "end");
+    this.#hasEnded = true;
     this.#isClosed = true;
     this.#handlers = null;
     this.#input = [];
@@ -149,7 +157,7 @@ export class LocalEnd implements Connection {
     if (this.#isScheduled || !this.#hasWork) return;
     const owner = this.#owner;
     this.#isScheduled = true;
-    owner.receive(() => {
+    const hear = (): void => {
       if (this.#owner !== owner) return;
       this.#isScheduled = false;
       try {
@@ -157,29 +165,41 @@ export class LocalEnd implements Connection {
       } finally {
         this.#wake();
       }
-    });
+    };
+    owner.receive(hear, { isFirst: this.#isReadingOn });
   }
 
-  /** Hands one event to the owner. As on Linux, a read returns all bytes that have arrived, up to the next attachment. */
+  /** Hands one event to the owner. */
   #deliver(handlers: LocalHandlers): void {
     const [first] = this.#input;
     if (this.#isPaused || first === undefined) {
       this.#isWaitingForRoom = false;
-      if (this.isBroken) void handlers.onClose?.(new NetError("ECONNRESET", "the other end has closed"));
-      else void handlers.onDrain?.();
-      return;
+      // A close without an error makes the waiting writes fail with EPIPE.
+      return void (this.isBroken ? handlers.onClose?.(null) : handlers.onDrain?.());
     }
     this.#input.shift();
     if (first === "end") return void handlers.onEnd?.();
-    const parts = [first.bytes];
-    for (let [next] = this.#input; typeof next === "object" && next.attachment === undefined; [next] = this.#input) {
-      parts.push(next.bytes);
-      this.#input.shift();
-    }
-    const bytes = parts.length === 1 ? first.bytes : Buffer.concat(parts);
+    if (first === "reset") return void handlers.onClose?.(new NetError("ECONNRESET", "the other end has closed"));
+    const bytes = this.#read(first);
+    this.#isReadingOn = bytes.length === READ_BYTES;
     this.#peer.#unreadBytes -= bytes.length;
     this.#peer.#wake();
     if (first.attachment !== undefined) handlers.onAttachment?.(first.attachment);
     void handlers.onData(bytes);
+  }
+
+  /** Returns the bytes of one read, from `first` on. As on Linux, it ends at a full buffer or before an attachment. */
+  #read(first: Data): Uint8Array {
+    const parts: Uint8Array[] = [];
+    let room = READ_BYTES;
+    for (let { bytes } = first; ; ) {
+      parts.push(bytes.subarray(0, room));
+      if (bytes.length > room) this.#input.unshift({ bytes: bytes.subarray(room), attachment: undefined });
+      room -= bytes.length;
+      const [next] = this.#input;
+      if (room <= 0 || typeof next !== "object" || next.attachment !== undefined) return Buffer.concat(parts);
+      this.#input.shift();
+      ({ bytes } = next);
+    }
   }
 }

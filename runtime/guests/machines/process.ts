@@ -8,7 +8,12 @@ import type { LocalEnd } from "./local-stream.ts";
 import type { SharedMachine } from "./machine.ts";
 
 /** Who has started a child process or a thread. */
-export type Origin = { readonly parent: MachineProcess; readonly isThread: boolean };
+export type Origin = {
+  readonly parent: MachineProcess;
+  readonly isThread: boolean;
+  /** True if the child leads a new process group. */
+  readonly isDetached: boolean;
+};
 
 /** How a process has ended: with an exit code, or by a signal. */
 export type ExitStatus = { readonly code: number | null; readonly signal: string | null };
@@ -36,6 +41,8 @@ export class MachineProcess {
   readonly incarnation: Incarnation;
   /** The process ID. A thread has that of its process. */
   readonly pid: number;
+  /** The pid of the leader of the process group. Each host of the scenario and each detached child leads one. */
+  readonly groupId: number;
   /** 0 for a main thread. Other threads are numbered from 1 within their process. */
   readonly threadId: number;
   /** The process or thread that has started this one. Null for a host of the scenario. */
@@ -63,6 +70,7 @@ export class MachineProcess {
     this.host = host;
     this.incarnation = host.incarnation!; // The host has just booted.
     this.pid = pid;
+    this.groupId = origin === null || origin.isDetached ? pid : origin.parent.groupId;
     this.parent = origin?.parent ?? null;
     this.main = origin?.isThread ? origin.parent.main : this;
     this.threadId = this.main === this ? 0 : ++this.main.#threadCount;
@@ -123,12 +131,13 @@ export class MachineProcess {
     this.output(() => to.receive(hear));
   }
 
-  /** Like `post`, for a message from the operating system, which is sent now. */
-  receive(hear: () => void): void {
+  /** Like `post`, for a message from the operating system, which is sent now. `isFirst` puts it before all others. */
+  receive(hear: () => void, { isFirst = false }: { readonly isFirst?: boolean } = {}): void {
     if (this.hasEnded) return;
     const { control, random } = this.machine;
     this.#inboxUs = Math.max(this.#inboxUs, control.nowUs + random.between(10, 100) + this.machine.preemptionUs());
-    this.#inbox.push(hear);
+    if (isFirst) this.#inbox.unshift(hear);
+    else this.#inbox.push(hear);
     if (this.#hasStarted) this.#wake();
   }
 
@@ -139,7 +148,10 @@ export class MachineProcess {
   }
 
   /** Adds a child process or a thread to the machine. It starts 10 to 60 ms from now, and is never restarted. */
-  spawn(program: Program, { isThread = false }: { readonly isThread?: boolean } = {}): MachineProcess {
+  spawn(
+    program: Program,
+    { isThread = false, isDetached = false }: Partial<Omit<Origin, "parent">> = {},
+  ): MachineProcess {
     const { machine, main } = this;
     let root: MachineProcess = this;
     while (root.parent !== null) root = root.parent;
@@ -153,7 +165,7 @@ export class MachineProcess {
     };
     const spec = { name: `${root.host.name}.${suffix}`, program: start, sharesWith: this.host };
     const host = machine.control.addHost({ ...spec, isSupervised: false, isChild: true });
-    machine.nextOrigin = { parent: this, isThread };
+    machine.nextOrigin = { parent: this, isThread, isDetached };
     host.boot(false);
     const child = machine.processOn(host)!; // The boot has registered it.
     child.waitUntil(this.nowUs + machine.random.between(10_000, 60_000));
@@ -164,13 +176,10 @@ export class MachineProcess {
   /** Sends a signal, or tests with 0 whether the process exists. Returns false if it does not (ESRCH). */
   kill(pid: number, signal: string | 0): boolean {
     if (pid === INIT_PID) return true;
-    if (pid < -INIT_PID) {
-      // A process group is taken to be its leader with all descendants, as for a child that was started `detached`.
-      const isMember = (each: MachineProcess | null): boolean =>
-        each !== null && (each.pid === -pid || isMember(each.parent));
-      const members = [...this.machine.processes].filter((each) => each.main === each && isMember(each));
-      return members.map((each) => this.kill(each.pid, signal)).includes(true);
-    }
+    if (pid < -INIT_PID)
+      return this.#membersOf(-pid)
+        .map((each) => this.kill(each.pid, signal))
+        .includes(true);
     const target = [...this.machine.processes].find((each) => each.pid === pid && each.main === each);
     // A process that has called process.exit ahead of the world is gone from its own time on.
     if (target === undefined || (!target.incarnation.isAlive && this.nowUs >= target.aheadUs)) return false;
@@ -179,6 +188,11 @@ export class MachineProcess {
     if (signal === 0) this.machine.waits.noteProbe(this, target);
     else this.#afterOutput(() => target.#deliver(signal));
     return true;
+  }
+
+  /** Sends a signal to the other processes of this one's group. */
+  killRestOfGroup(signal: string): void {
+    for (const each of this.#membersOf(this.groupId)) if (each !== this.main) this.kill(each.pid, signal);
   }
 
   /** Ends a process or a thread at this thread's time, as SIGKILL does. */
@@ -211,6 +225,10 @@ export class MachineProcess {
     world.at(Math.max(world.nowUs, this.#inboxUs), { owner: this.incarnation, kind: MESSAGE, a: take });
   }
 
+  #membersOf(groupId: number): MachineProcess[] {
+    return [...this.machine.processes].filter((each) => each.main === each && each.groupId === groupId);
+  }
+
   #afterOutput(act: () => void): void {
     const { control, random } = this.machine;
     this.output(() => control.after(random.between(10, 100), act));
@@ -221,10 +239,13 @@ export class MachineProcess {
     if (signal === "SIGCONT") this.host.resume();
     if (signal === "SIGKILL") this.#endBy(signal);
     else if (signal === "SIGSTOP") this.host.pause();
-    else
-      this.receive(() => {
-        if (this.onSignal?.(signal) !== true && !isIgnoredByDefault(signal)) this.#endBy(signal);
-      });
+    else if (this.#hasStarted) this.receive(() => this.#handle(signal));
+    // A child that is still starting has no listeners, so the signal must not wait for its program.
+    else this.#handle(signal);
+  }
+
+  #handle(signal: string): void {
+    if (this.onSignal?.(signal) !== true && !isIgnoredByDefault(signal)) this.#endBy(signal);
   }
 
   #endBy(signal: string): void {
