@@ -6,7 +6,7 @@ import type { Host } from "../../sim/host.ts";
 import { demand, withFolders } from "../kit/demands.ts";
 import { untilHostEnds } from "../kit/host-end.ts";
 import { demandTransport } from "./replica/addresses.ts";
-import { type CallOptions, NO_OPTIONS, optionsOf, type SubmitOptions } from "./replica/call-options.ts";
+import { type CallOptions, optionsOf, type SubmitOptions } from "./replica/call-options.ts";
 import type { ReplicaBackup } from "./replica/backup.ts";
 import { copyOfResult, ReplicaError } from "./replica/calls.ts";
 import type { ReplicaMember } from "./replica/group.ts";
@@ -167,23 +167,19 @@ export async function startReplica<State, Command, Result>(
   const settings = settingsOf(host, options);
   demandTransport(host, settings);
   const member = new Member(host, settings, options);
-  // These wrappers reject a call with options if the host ends. A write that has begun may still take effect. A call
-  // without options stays pending like the host's own promises, so that closing a host does not crash its caller.
-  const reading = <T>(given: CallOptions | undefined, call: () => Promise<T>): Promise<T> =>
-    optionsOf(given) === NO_OPTIONS ? call() : untilHostEnds(host, call, () => throwEnded(false));
-  const writing = <T>(given: CallOptions | undefined, call: () => Promise<T>): Promise<T> =>
-    optionsOf(given) === NO_OPTIONS ? call() : untilHostEnds(host, call, throwEnded);
-  await withFolders(host, [settings.folder], () => member.start());
+  // These wrappers reject a call if the host ends. A write that has begun may still take effect.
+  const reading = <T>(call: () => Promise<T>): Promise<T> => untilHostEnds(host, call, () => throwEnded(false));
+  const writing = <T>(call: () => Promise<T>): Promise<T> => untilHostEnds(host, call, throwEnded);
+  await reading(() => withFolders(host, [settings.folder], () => member.start()));
   member.machine.checkReplay(host);
   member.watchHost();
   const { calls, machine, group, requests, notices } = member;
   const change = (kind: "add" | "remove" | "replace") => (name: string, given?: CallOptions) =>
-    writing(given, () => requests.change({ kind, name }, optionsOf(given)));
+    writing(() => requests.change({ kind, name }, optionsOf(given)));
   return {
-    submit: (command: Command, given?: SubmitOptions) =>
-      writing(given, () => machine.submit(command, optionsOf(given))),
+    submit: (command: Command, given?: SubmitOptions) => writing(() => machine.submit(command, optionsOf(given))),
     read: <T>(query: (state: State) => T, given?: CallOptions) =>
-      reading(given, () => calls.read(() => query(machine.state), optionsOf(given))),
+      reading(() => calls.read(() => query(machine.state), optionsOf(given))),
     leader: () => member.status().leader,
     transferLeadership: (to) => {
       const seat = machine.roster.seats.find(({ name, isLeaving }) => name === to && !isLeaving);
@@ -192,10 +188,10 @@ export async function startReplica<State, Command, Result>(
     },
     readLocal: (query) => {
       demand(typeof query === "function", "query", "a function", query);
-      if (member.localProblem !== null) throw new ReplicaError("unavailable", member.localProblem);
+      if (member.problem !== null) throw new ReplicaError("unavailable", member.problem);
       return copyOfResult(query(machine.state), true);
     },
-    backup: () => reading({}, () => member.backup()),
+    backup: () => reading(() => member.backup()),
     status: () => member.status(),
     health: () => healthOf(member, host.clock.monotonicUs()),
     subscribe: (listener) => notices.subscribe(listener),

@@ -93,12 +93,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   get problem(): string | null {
-    return this.#stopped === null && this.#host.lifetime?.hasEnded === true ? HOST_ENDED : this.localProblem;
-  }
-
-  /** The reason why `readLocal` is refused, or null. Unlike other calls, it does not need a running host. */
-  get localProblem(): string | null {
     if (this.#stopped !== null) return STOPPED;
+    if (this.#host.lifetime?.hasEnded === true) return HOST_ENDED;
     if (this.machine.isHalted) return this.machine.versions.problem;
     if (this.affiliation.refusal !== null) return this.affiliation.refusal;
     if (this.node === null) return this.#absence.problem;

@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { openHost } from "../../../runtime/real/index.ts";
 import { stablePort } from "../../../tests/ports.ts";
@@ -24,12 +23,11 @@ function outcomesOf(calls: readonly Promise<unknown>[]): Promise<string[]> {
   return Promise.all(calls.map((call) => call.then(() => "resolved").catch(({ code }) => code)));
 }
 
-test("after the host has ended, calls with options settle, and the listeners learn that the replica is stopped", async () => {
-  const { host, ended, replica } = await open();
-  const limit = { timeoutUs: 60_000_000 };
+test("after the host has ended, every call settles, and the listeners learn that the replica is stopped", async () => {
+  const { host, ended, options, replica } = await open();
   const roles: string[] = [];
   replica.subscribe(({ role }) => roles.push(role));
-  const callAll = () => [replica.submit(1, limit), replica.read(() => 1, limit), replica.addMember("other", limit)];
+  const callAll = () => [replica.submit(1), replica.read(() => 1), replica.addMember("other")];
   const pending = callAll();
   const raced = Promise.race([pending[0], ended]);
   host.exit("on purpose");
@@ -37,22 +35,11 @@ test("after the host has ended, calls with options settle, and the listeners lea
   expect(await raced).toMatchObject({ reason: "on purpose" });
   expect(roles).toEqual(["leader", "stopped"]);
   expect(await outcomesOf(pending)).toEqual(["indeterminate", "unavailable", "indeterminate"]);
-  const late = [...callAll(), replica.removeMember("a", limit), replica.replaceMember("a", limit), replica.backup()];
+  const late = [...callAll(), replica.removeMember("a"), replica.replaceMember("a"), startReplica(host, options)];
   expect(new Set(await outcomesOf(late))).toEqual(new Set(["unavailable"]));
+  expect(() => replica.readLocal((state) => state)).toThrow("ended");
   expect(await new Promise((resolve) => replica.subscribe(resolve))).toMatchObject({ role: "stopped" });
   expect(await replica.stop()).toBeUndefined();
-});
-
-test("after the host has ended, calls without options stay pending, and readLocal has the last state", async () => {
-  const { host, close, options, replica } = await open();
-  const callAll = () => [replica.submit(0), replica.read(() => 1), replica.addMember("other")];
-  const pending = callAll();
-  host.exit("on purpose");
-  await close();
-  const late = [...callAll(), startReplica(host, { ...options, folder: "/other" })];
-  await replica.backup().catch(() => undefined);
-  expect(await Promise.race([...pending, ...late, sleep(1, "pending")])).toBe("pending");
-  expect(replica.readLocal((state) => state.total)).toBe(1);
 });
 
 test("a command that was applied just before the host ended still reaches onApplied", async () => {
@@ -69,7 +56,7 @@ test("a command that was applied just before the host ended still reaches onAppl
 
 test("a stop that is in progress resolves when the host ends, and an ignored call crashes nothing", async () => {
   const { close, replica } = await open();
-  void replica.submit(1, { timeoutUs: 60_000_000 });
+  void replica.submit(1);
   const stopped = replica.stop();
   await close();
   expect(await stopped).toBeUndefined();
