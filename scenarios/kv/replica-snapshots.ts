@@ -28,10 +28,7 @@ export function replicaRaftOptions(settings: KvContext["settings"]): RaftOptions
     ...(random.chance(SIZE_LIMIT_PER_MILLION) && { snapshotBytesMax: random.pick(SIZES) }),
     // With this threshold, a restarted member replays its whole log.
     ...(random.chance(OPTION_PER_MILLION) && { snapshotThresholdEntries: REPLICA_DEFAULTS.snapshotThresholdEntries }),
-    ...(random.chance(OPTION_PER_MILLION) && {
-      snapshotThresholdBytes: random.pick(SIZES),
-      hasGrowingSnapshotThreshold: false,
-    }),
+    ...(random.chance(OPTION_PER_MILLION) && { snapshotThresholdBytes: random.pick(SIZES) }),
     ...(random.chance(OPTION_PER_MILLION) && { hasCommitNotices: false }),
     ...(random.chance(OPTION_PER_MILLION) && { hasInstantElection: true }),
     ...(random.chance(OPTION_PER_MILLION) && { readsMax: 2 }),

@@ -65,7 +65,7 @@ test("a client waits for the first election, stores a large value, and refuses b
   }));
 
 test("a server that was down catches up with a large state, whose snapshots fail no write", () => {
-  const store = { ...STORE, raft: { snapshotThresholdBytes: 3_000_000, hasGrowingSnapshotThreshold: false } };
+  const store = { ...STORE, raft: { snapshotThresholdBytes: 3_000_000 } };
   return withStore(store, async (run, control) => {
     const value = "x".repeat(500_000);
     await control.run(2 * SECOND);

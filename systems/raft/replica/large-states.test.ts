@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
-import { raftOptionsOf } from "./options.ts";
 
 const MB = 1_000_000;
 /** The time for which a state of 100 MB in small records blocks a real process. */
@@ -144,15 +143,11 @@ test("a leader that crashes during its announced pause is replaced", () =>
     expect(hosts.leader()).toBeDefined();
   }));
 
-test("a threshold of bytes that the user sets still grows with the state", () => {
-  expect(raftOptionsOf({ snapshotThresholdBytes: 400_000 }).hasGrowingSnapshotThreshold).toBe(true);
-});
-
 test.each([
   { raft: {}, count: 1 },
   { raft: { snapshotThresholdEntries: 10_000 }, count: 2 },
-  { raft: { snapshotThresholdBytes: 400_000, hasGrowingSnapshotThreshold: false }, count: 2 },
-])("thresholds grow with the state, unless the user fixes them: %j", ({ raft, count }) =>
+  { raft: { snapshotThresholdBytes: 400_000 }, count: 2 },
+])("thresholds grow with the state, unless the user sets them: %j", ({ raft, count }) =>
   withHosts({}, async (hosts) => {
     const { pauses } = await found(hosts, ["n1"], { raft, bytes: 8 * MB, blockUs: 0 });
     await submitMany(hosts, 23_000);

@@ -150,13 +150,14 @@ export const REPLICA_DEFAULTS: RaftOptions = {
 const SNAPSHOT_BYTES_PER_ENTRY = 256;
 
 /**
- * Returns the defaults that suit the user's Raft options. `snapshotThresholdEntries` grows with the state only if the
+ * Returns the defaults that suit the user's Raft options. A threshold of snapshots grows with the state only if the
  * user has not set it, and chunks in datagrams stay small, because one lost fragment loses the whole chunk.
  */
 function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
   return {
     ...REPLICA_DEFAULTS,
     ...(given?.snapshotThresholdEntries === undefined && { snapshotBytesPerEntry: SNAPSHOT_BYTES_PER_ENTRY }),
+    ...(given?.snapshotThresholdBytes !== undefined && { hasGrowingSnapshotThreshold: false }),
     ...(given?.transport === "datagrams" && { chunkBytes: RAFT_DEFAULTS.chunkBytes }),
   };
 }
