@@ -171,7 +171,7 @@ const CORRECTIONS = {
       correctsBrokers: "RabbitMQ, S3 and SQS reject the calls that the real ones reject, and obey more options.",
       // Behaviours of workloads.
       crashesJointly: "Some runs of a durable `replicas` crash the servers and all participants together.",
-      namesWayToChildren: "A guest's refusal of a child process or thread says how a test can allow it.",
+      namesWayToChildren: "The refusal of a guest's child, thread or Unix socket says how a test can allow it.",
       hasEdition011: 'The edition "0.11" has its own checks and draws. Otherwise it runs as "0.10" does.',
     },
   },

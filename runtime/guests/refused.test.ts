@@ -1,12 +1,16 @@
 import { expect, test } from "vitest";
 import { withNodeEngine } from "../engine/engine.ts";
+import { behavioursOf, carrying } from "../../sim/behaviours.ts";
 import { Control } from "../../sim/control.ts";
 import { guest } from "./guest.ts";
 
 /** What is reported of the first boot of a program that does one thing, and what it printed. */
-async function troubleOf(action: string): Promise<{ readonly trouble: string; readonly printed: string }> {
+async function troubleOf(
+  action: string,
+  options: { readonly behaviours?: object } = {},
+): Promise<{ readonly trouble: string; readonly printed: string }> {
   return withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed: "1", engine });
+    const control = new Control({ seed: "1", engine, ...options });
     control.addHost({ name: "n1", program: guest("./fixtures/refused.js", { argv: [action] }) });
     control.boot("n1", true);
     await control.run(1_000_000);
@@ -25,6 +29,11 @@ test.each([
   ["socket", /a Unix socket cannot run in a simulation: let the program listen on a port/],
 ])("a program that does %s is told why it cannot", async (action, message) => {
   expect((await troubleOf(action)).trouble).toMatch(message);
+});
+
+test("an older repro keeps the refusal of a Unix socket, which its program may have stored", async () => {
+  const { trouble } = await troubleOf("socket", { behaviours: carrying(behavioursOf({ hasFixes07: true })) });
+  expect(trouble).toMatch(/: let the program listen on a port\.$/);
 });
 
 test("output beyond a limit is cut once, and the program goes on", async () => {

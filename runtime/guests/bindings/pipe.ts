@@ -1,4 +1,5 @@
 /** The simulated handle behind Unix sockets. A socket is a file on the disk, and a connection is a local stream. */
+import { behavioursOn } from "../../../sim/behaviours.ts";
 import { type SystemFiles, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import { keepingContexts } from "../../../sim/net/contexts.ts";
@@ -13,10 +14,13 @@ import type { MachineProcess } from "../machines/process.ts";
 import { type Bindings, type Request, type SentHandle, StreamHandle } from "./stream-handle.ts";
 
 const ALLOW = 'let the program listen on a port, or set edition: "0.11" or `machines` in the test.';
+/** The advice in repros of 0.10.0 and earlier. A program can store or send an error's message, so it affects the run. */
+const USE_PORT = "let the program listen on a port.";
 
 export function makePipes(boot: Boot, bindings: Bindings): Internal {
   const real = boot.internals.internalBinding("pipe_wrap");
-  if (boot.process === undefined) return { ...real, Pipe: refusing("a Unix socket", ALLOW) };
+  const advice = behavioursOn(boot.host).namesWayToChildren ? ALLOW : USE_PORT;
+  if (boot.process === undefined) return { ...real, Pipe: refusing("a Unix socket", advice) };
   const self = boot.process;
   class Pipe extends PipeHandle {
     constructor() {
