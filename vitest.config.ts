@@ -36,12 +36,14 @@ const guests = runsGuests(process.versions.node)
  */
 const isolated = [
   "cli/commands/!(check|corpus|init).test.ts",
-  "runtime/{engine/barrier,packages/packages,real/**/*}.test.ts",
+  "runtime/{engine/barrier,packages/packages}.test.ts",
   "sim/machine.test.ts",
-  "systems/{kit/host-end,raft/replica/real-host}.test.ts",
   "tests/{engines/invariants,guards/*}.test.ts",
   "tla/runner/*.test.ts",
 ];
+
+/** These use the production host, which needs a process without the guards. They share such processes. */
+const real = ["runtime/real/**/*.test.ts", "systems/{kit/host-end,raft/replica/real-host}.test.ts"];
 
 /**
  * These share processes of their own: guests set promise hooks and engine flags, which slow down other code. They test
@@ -95,15 +97,21 @@ const config: ViteUserConfig = defineConfig({
         test: {
           name: "shared",
           include: [`${folders}/**/*.test.ts`],
-          exclude: [foreign, long, ...isolated, ...hosting, ...others, ...guests],
+          exclude: [foreign, long, ...isolated, ...real, ...hosting, ...others, ...guests],
           ...sharing,
           setupFiles: ["tests/setup/guards.ts"],
         },
       },
       {
         extends: true,
-        test: { name: "hosting", include: hosting, exclude: [foreign, long, ...isolated, ...guests], ...sharing },
+        test: {
+          name: "hosting",
+          include: hosting,
+          exclude: [foreign, long, ...isolated, ...real, ...guests],
+          ...sharing,
+        },
       },
+      { extends: true, test: { name: "real", include: real, exclude: [foreign, long], ...sharing } },
       {
         extends: true,
         test: { name: "others", include: others, exclude: [foreign, long, ...isolated, ...guests], ...sharing },

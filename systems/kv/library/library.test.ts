@@ -1,39 +1,9 @@
 import { expect, test } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine/engine.ts";
-import { Control } from "../../../sim/control.ts";
-import type { Host } from "../../../sim/host.ts";
-import { createKvAdmin, createKvClient, type KvOptions, kvServer } from "../index.ts";
+import { createKvAdmin, createKvClient, kvServer } from "../index.ts";
+import { OK, SECOND, STORE, withStore } from "./store.fixture.ts";
 
-const SECOND = 1_000_000;
-const STORE = { members: ["n1", "n2", "n3"], raftPort: 7000, clientPort: 7001 };
-const OK = { type: "ok", value: null };
 const put = (value: string) => ({ f: "put", key: "k", value }) as const;
 const GET = { f: "get", key: "k" } as const;
-
-/** Runs a program on a new client host, and returns its result. */
-type Run = <T>(program: (host: Host) => Promise<T>) => Promise<T>;
-
-function withStore(options: KvOptions, body: (run: Run, control: Control) => Promise<void>): Promise<void> {
-  return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
-    const control = new Control({ seed: "library", engine });
-    control.isSupervising = false;
-    for (const name of options.members) control.addHost({ name, program: kvServer(options) });
-    for (const name of options.members) control.boot(name, true);
-    let clients = 0;
-    const run: Run = async (program) => {
-      const results = [];
-      const name = `c${++clients}`;
-      control.addHost({ name, program: async (host) => void results.push(await program(host).catch(String)) });
-      control.boot(name, true);
-      for (let i = 0; i < 400 && results.length === 0; i++) await control.run(control.nowUs + SECOND);
-      expect(results).toHaveLength(1);
-      return results[0];
-    };
-    await body(run, control);
-    const { uncaught, violations } = control.world.properties;
-    expect([...uncaught, ...violations]).toEqual([]);
-  });
-}
 
 test.each([
   [{ members: [] }, "options.members: expected from 1 to 64 names"],
@@ -63,29 +33,6 @@ test("a client waits for the first election, stores a large value, and refuses b
     });
     expect(outcomes).toEqual([OK, ...bad.map(() => "RangeError"), true]);
   }));
-
-test("a server that was down catches up with a large state, whose snapshots fail no write", () => {
-  const store = { ...STORE, raft: { snapshotThresholdBytes: 3_000_000 } };
-  return withStore(store, async (run, control) => {
-    const value = "x".repeat(500_000);
-    await control.run(2 * SECOND);
-    control.kill("n3");
-    const outcomes = await run(async (host) => {
-      const client = createKvClient(host, store);
-      const outcomes = [];
-      for (let i = 0; i < 24; i++) outcomes.push(await client.invoke({ f: "put", key: `k${i}`, value }));
-      return outcomes;
-    });
-    expect(outcomes).toEqual(Array(24).fill(OK));
-    control.boot("n3");
-    await control.run(control.nowUs + 20 * SECOND);
-    control.kill("n1");
-    control.kill("n2");
-    const only = { ...store, members: ["n3"] };
-    const outcome = await run((host) => createKvClient(host, only).invoke({ f: "get", key: "k23", isStaleOk: true }));
-    expect(outcome.value === value).toBe(true);
-  });
-});
 
 test("an idle client keeps its session while others write", () =>
   withStore(STORE, async (run) => {

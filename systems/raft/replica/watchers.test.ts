@@ -39,23 +39,6 @@ test("a listener gets each command once and in order, with copies that it may ch
     ]);
   }));
 
-test("a stalled listener delays no other, and gets a notice in place of the commands beyond its backlog", () =>
-  inProgram(async (host) => {
-    const replica = await startReplica(host, { ...LIST, apply: () => null });
-    await replica.read(() => null);
-    let resume = (): void => {};
-    const stall = new Promise<void>((resolve) => (resume = resolve));
-    const slow: AppliedEvent<unknown, null>[] = [];
-    let count = 0;
-    replica.onApplied(({ index, isSnapshot }) => slow.push({ index, isSnapshot } as never) && stall);
-    replica.onApplied(() => count++);
-    for (let i = 0; i < 12; i++) await replica.submit("x".repeat(8_388_608));
-    expect([slow.length, count]).toEqual([1, 12]);
-    resume();
-    await host.timers.sleep(1_000);
-    expect(slow.slice(9)).toEqual([{ index: replica.status().applied, isSnapshot: true }]);
-  }));
-
 test("a listener can mirror the state of a member that catches up through a snapshot", () =>
   withHosts({ members: THREE, raft: { snapshotThresholdEntries: 5, snapshotKeepEntries: 1 } }, async (hosts) => {
     await hosts.start(THREE, {}, true);

@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { inProgram } from "../../kit/program.fixture.ts";
+import { type AppliedEvent, startReplica } from "../index.ts";
 import { type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
 
 const MB = 1_000_000;
@@ -225,4 +227,21 @@ test("an oversized snapshot is not sent, and the member that lags catches up whe
     await hosts.add("n1", -8_000);
     await hosts.wait(35);
     expect(await hosts.add(absent, 1)).toBe(31);
+  }));
+
+test("a stalled listener delays no other, and gets a notice in place of the commands beyond its backlog", () =>
+  inProgram(async (host) => {
+    const replica = await startReplica(host, { members: ["n1"], port: 1, initial: () => [], apply: () => null });
+    await replica.read(() => null);
+    let resume = (): void => {};
+    const stall = new Promise<void>((resolve) => (resume = resolve));
+    const slow: AppliedEvent<unknown, null>[] = [];
+    let count = 0;
+    replica.onApplied(({ index, isSnapshot }) => slow.push({ index, isSnapshot } as never) && stall);
+    replica.onApplied(() => count++);
+    for (let i = 0; i < 12; i++) await replica.submit("x".repeat(8_388_608));
+    expect([slow.length, count]).toEqual([1, 12]);
+    resume();
+    await host.timers.sleep(1_000);
+    expect(slow.slice(9)).toEqual([{ index: replica.status().applied, isSnapshot: true }]);
   }));
