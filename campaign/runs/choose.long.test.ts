@@ -43,6 +43,11 @@ test("without a scenario the default ones share a fixed number of runs; one that
   expect(new Set((await drawnRuns([], 7)).values())).toEqual(new Set([7]));
 });
 
+test("with --nemesis an invalid setting is a usage error that names --set", async () => {
+  const choice = { scenarios: ["lesson-stale-read"], isAll: false, seeds: null, settings: { clients: "two" } };
+  await expect(chooseRuns({ ...choice, kinds: ["loss"] }, null, () => {})).rejects.toThrow(/^--set: setting clients/);
+});
+
 test("with --nemesis a run has the plan that its seed gives with those kinds alone, and no workload", async () => {
   const { runs, selected } = await chooseRuns(
     {

@@ -6,6 +6,7 @@ import { learnTiming } from "../../run/execute.ts";
 import { resolvePlan } from "../../run/resolve.ts";
 import type { RunInput } from "../../run/result.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
+import { SettingError } from "../../run/settings.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { installGuards } from "../../runtime/guards/guards.ts";
 import { coveringRuns, withAddedSeeds } from "./added-seeds.ts";
@@ -285,14 +286,14 @@ export function demand(entry: Cataloged, input: RunInput, planFile: string | und
 }
 
 /**
- * Generates a plan with the restricted fault kinds. If the scenario throws, returns no plan, so that the run reports
- * the error.
+ * Generates a plan with the restricted fault kinds. If the scenario throws or a setting is invalid, returns no plan, so
+ * that the run or `demand` reports the error.
  */
 function drawnPlan(entry: Cataloged, open: RunInput): { readonly plan?: unknown } {
   try {
     return { plan: resolvePlan(entry.scenario, open) };
   } catch (error) {
-    if (error instanceof ScenarioError) return {};
+    if (error instanceof ScenarioError || error instanceof SettingError) return {};
     throw error;
   }
 }
