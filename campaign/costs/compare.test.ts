@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { compareCosts } from "./compare.ts";
+import { renewalCommand } from "./renewal.ts";
 import { chanceOfFewFalls, tailOfStudent } from "./significance.ts";
 import { SAMPLES_MAX, Samples } from "./samples.ts";
 
@@ -91,4 +92,12 @@ test("a campaign keeps its first seeds in any order of results, and no aimed, fa
     samples.add(each);
   expect(samples.of("s").map(({ seed }) => seed)).toEqual(seeds.slice(0, SAMPLES_MAX));
   expect(samples.of("s")[0].costs).toEqual({ "marks own": 2 });
+});
+
+test.each([
+  [["1", "2", "3"], "1..3"],
+  [["1", "2", "3", "1/cover/7"], "1..3"],
+  [["1/0", "1/1", "1/cover/7"], "3"],
+])("a baseline of the seeds %j is renewed with --seeds %s", (seeds, value) => {
+  expect(renewalCommand("costs.json", seeds, {})).toContain(` --seeds ${value} `);
 });

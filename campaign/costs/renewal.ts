@@ -30,7 +30,12 @@ export function renewalCommand(baselinePath: string, seeds: readonly string[], f
   ].join(" ");
 }
 
-/** Returns a value for `--seeds`: the same range if the seeds were numbered from 1, and otherwise their count. */
+/**
+ * Returns a value for `--seeds`: the same range if the seeds were numbered from 1, and otherwise their count. The seeds
+ * that a campaign adds to such a range begin with "1/", and the new campaign adds them again.
+ */
 function seedsLike(seeds: readonly string[]): string {
-  return seeds.every((seed, i) => seed === String(i + 1)) ? `1..${seeds.length}` : String(seeds.length);
+  const range = seeds.filter((seed) => !seed.startsWith("1/"));
+  const isRange = range.length > 0 && range.every((seed, i) => seed === String(i + 1));
+  return isRange ? `1..${range.length}` : String(seeds.length);
 }
