@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { loadUserFile } from "../campaign/load-file.ts";
 import { run } from "../run/execute.ts";
-import { scripted } from "../index.ts";
+import { LATENCIES, scripted } from "../index.ts";
 import { sweep } from "../tests/sweep.ts";
 
 const systems = await loadUserFile(fileURLToPath(new URL("fixtures/correct.scenario.mjs", import.meta.url)));
@@ -19,6 +19,12 @@ test.each(Object.keys(systems))(
   },
   900_000,
 );
+
+test("the calls of replicas do not time out without a fault, even at the highest latency", async () => {
+  const settings = { hasFaults: false, latencyUs: LATENCIES.internet.max };
+  for (const seed of ["b/10", "1", "2", "3"])
+    expect((await run(systems.replicas, { seed, settings })).verdict).toBe("held");
+}, 120_000);
 
 test("replicas adds no removed item again after a restart, and a script's edit calls edit", async () => {
   const results = [];
