@@ -97,7 +97,7 @@ test("a campaign keeps its first seeds in any order of results, and no aimed, fa
 test.each([
   [["1", "2", "3"], "1..3"],
   [["1", "2", "3", "1/cover/7"], "1..3"],
-  [["1/0", "1/1", "1/cover/7"], "3"],
+  [["1/0", "1/1", "1/cover/7"], "1..3"],
 ])("a baseline of the seeds %j is renewed with --seeds %s", (seeds, value) => {
   expect(renewalCommand("costs.json", seeds, {})).toContain(` --seeds ${value} `);
 });

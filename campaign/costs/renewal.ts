@@ -31,11 +31,12 @@ export function renewalCommand(baselinePath: string, seeds: readonly string[], f
 }
 
 /**
- * Returns a value for `--seeds`: the same range if the seeds were numbered from 1, and otherwise their count. The seeds
- * that a campaign adds to such a range begin with "1/", and the new campaign adds them again.
+ * Returns a range for `--seeds`: the same one if the seeds were numbered from 1, and otherwise one with as many seeds.
+ * The seeds that a campaign adds to such a range begin with "1/", and the new campaign adds them again. A count instead
+ * of a range would include aimed runs, which could leave too few seeds for a baseline.
  */
 function seedsLike(seeds: readonly string[]): string {
   const range = seeds.filter((seed) => !seed.startsWith("1/"));
   const isRange = range.length > 0 && range.every((seed, i) => seed === String(i + 1));
-  return isRange ? `1..${range.length}` : String(seeds.length);
+  return `1..${(isRange ? range : seeds).length}`;
 }
