@@ -73,8 +73,8 @@ export type Operation = {
   /** The time of the completion, in microseconds; -1 if the operation is pending or the format has no times. */
   readonly returnUs: number;
   /**
-   * The time at which the operation ended in `fail`. Only the proof of a violation has such an operation, which has no
-   * result and is therefore also marked as pending.
+   * The time at which the operation completed with the status `fail`, in microseconds. Failed operations appear only in
+   * the evidence for a violation. They have no result, so they are also marked as pending.
    */
   readonly failedUs?: number;
 };

@@ -74,7 +74,10 @@ export type CampaignArguments = BudgetFlags & {
   readonly monitors: boolean;
   readonly designRules?: boolean | undefined;
   readonly validate?: string | false | undefined;
-  /** Set by `seedbed start` for its default seeds, and not by a flag. See `RunChoice`. */
+  /**
+   * If true, the campaign adds runs for the values of settings that none of its seeds draws. No flag sets this:
+   * `seedbed start` does, for its default seeds.
+   */
   readonly coversSettings?: true | undefined;
 };
 

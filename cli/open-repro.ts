@@ -52,8 +52,9 @@ export type OpenedRepro = {
 };
 
 /**
- * Reads a repro and loads its scenario. The callback receives the changes since the recording twice: those known before
- * the scenario is loaded, and then those of its specification and variables. Throws UsageError.
+ * Reads a repro and loads its scenario. The callback is called twice with what has changed since the repro was
+ * recorded: first before the scenario is loaded, and then with the changes of its TLA+ specification and environment
+ * variables. Throws UsageError.
  */
 export async function openRepro(
   target: string,

@@ -101,7 +101,10 @@ const SEE = "docs/simulation/faults.md lists the kinds and their fields.";
 const SEE_UPGRADES = "docs/services/upgrades.md shows how to add an old version.";
 const FILL = "Add a value, or omit the field.";
 
-/** If the first issue is a missing field of a fault that lacks further fields, complains about all of them at once. */
+/**
+ * Reports all missing fields of a fault in one error. It does so only if the first validation issue is a missing field,
+ * and the same fault lacks further fields.
+ */
 function checkComplete(issues: readonly z.core.$ZodIssue[], json: unknown, complain: Complain): void {
   const place = issues[0]!.path.slice(0, 2);
   const fault = Object(at(json, place)) as Fault;

@@ -30,7 +30,9 @@ export type Extension = {
   readonly setUp?: (run: Run) => void;
   /** In an upgrade test, returns the old program that a node runs until it is upgraded to the scenario's program. */
   readonly oldProgram?: (node: string, context: ScenarioContext) => Program | undefined;
-  /** Returns an earlier host with which the named host shares its machine. */
+  /**
+   * Returns a host that has already been created on the same machine as the named host, or undefined if there is none.
+   */
   readonly sharesWith?: (host: string) => Machine | undefined;
   /** Wraps the program of each host. */
   readonly program?: (program: Program, context: ScenarioContext) => Program;

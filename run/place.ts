@@ -55,8 +55,9 @@ const OBSERVER_FILES = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\
 /** Matches the files through which a built-in scenario reports its own calls and checks. */
 const SCENARIO_REPORTS = /^scenarios\/.*\/observation\.[jt]s$/;
 /**
- * Matches the RPC and journal helpers, which only relay the user's calls, and Seedbed's own servers. If one is on a
- * stack, no frame of systems/kit counts as code under test.
+ * Matches the source files of the RPC and journal helpers, which only relay the user's calls, and those of Seedbed's
+ * own servers. If a stack has a frame in one of these files, none of its frames in systems/kit counts as code under
+ * test.
  */
 const RELAY_FILES = /^(systems\/kit\/(rpc|json-journal)\.|servers\/)/;
 

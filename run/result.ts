@@ -109,7 +109,9 @@ export type Happened = {
    * that did not resolve.
    */
   readonly notes?: readonly string[];
-  /** Set if one of Seedbed's servers refused a request, which ended the run. No other field is then set. */
+  /**
+   * Set if the run ended because a simulated server does not support one of its requests. No other field is then set.
+   */
   readonly wasRefused?: true;
   readonly connectionBroke?: boolean;
   readonly clientWasHit?: boolean;

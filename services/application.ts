@@ -205,7 +205,10 @@ export function application(definition: Application): Scenario {
   });
 }
 
-/** Gives each host a machine of its own, on which it may start children, unless the run is a repro of an older release. */
+/**
+ * Returns an empty value for the scenario's `machines`, which gives each host a machine of its own and lets it start
+ * child processes. Returns null in a repro of an older release, which had no child processes.
+ */
 function ownMachines({ settings }: Pick<ScenarioContext, "settings">): Record<string, never> | null {
   return behavioursOf(settings).hasEdition011 ? {} : null;
 }

@@ -188,7 +188,10 @@ export type Behaviour = { [Name in SettingName]: keyof Corrections[Name]["behavi
  * release, or if the scenario does not declare its setting.
  */
 export type Behaviours = { readonly [Name in Behaviour]: boolean } & {
-  /** The scenario's field of this name, if the run has `hasEdition011`. Only a world and its hosts carry it. */
+  /**
+   * True if the scenario sets `hasStrictServers` and the run has the setting `hasEdition011`. This field is set only in
+   * the behaviours of a `World` and of its hosts.
+   */
   readonly hasStrictServers?: true;
 };
 

@@ -223,7 +223,10 @@ export class SimulatedHost {
     });
   }
 
-  /** Calls `report` now or, on a shared machine, once the world has reached the time of the program's thread. */
+  /**
+   * Calls `report` immediately. On a shared machine, it waits until the simulation's time has reached the program's own
+   * time, which blocking calls may have advanced.
+   */
   #inTime(report: () => void): void {
     if (!this.incarnation.holds?.(report)) report();
   }

@@ -30,8 +30,9 @@ export type Incarnation = {
    */
   deferred?: (() => void)[] | undefined;
   /**
-   * Set on a shared machine. If the program's thread is ahead of the world, this keeps `release` until the world has
-   * caught up, and returns true. Everything that leaves the program passes through it.
+   * Postpones the program's output on a shared machine, where blocking calls advance a thread's own time beyond the
+   * simulation's. If the thread is ahead, this returns true, and calls `release` when the simulation has caught up. All
+   * packets, prints and results of the program pass through it.
    */
   holds?: (release: () => void) => boolean;
   /** True if the incarnation's sockets behave as on Linux, rather than as those of the production Host. */

@@ -53,7 +53,10 @@ export type SharingHooks = {
   isSystemUp(): boolean;
   /** Returns true if the program's exit must wait. The hook then calls `exit` later. */
   delaysExit(exit: () => void): boolean;
-  /** Blocks the program in the middle of a callback. Returns false if the machine does not hold its later output. */
+  /**
+   * Pauses the program for `forUs` in the middle of a callback, by advancing its own time. Returns false, and does
+   * nothing, if the machine cannot postpone the rest of the callback's output.
+   */
   suspends(forUs: number): boolean;
   /** Called before the process is killed or loses power, even if it is down. */
   beforeEnd(how: "kill" | "power-loss"): void;

@@ -42,9 +42,12 @@ export type Edition = CallChecks & {
   readonly hasCleanCloses: boolean;
   /** If true, most plans get additional faults of the kinds that the definition names. */
   readonly favoursNamedKinds: boolean;
-  /** If true, some small runs have only a very unreliable network. */
+  /** If true, some short runs have no faults except very frequent loss and delay of messages. */
   readonly hasUnreliableRuns: boolean;
-  /** If true, every host is a machine with processes, as with a scenario's `machines`. */
+  /**
+   * If true, guests can start child processes and threads, watch files and use Unix sockets, as in a scenario with
+   * `machines`.
+   */
   readonly hasProcesses: boolean;
 };
 

@@ -32,7 +32,10 @@ const firstRuns = ({ small, medium, full }: RunSizes): FirstRuns => ({
   startsOnDemand: { 0: false, 1: true, 2: false, 7: true, 17: true },
 });
 
-/** Returns the workload's settings, with the edition's classes of runs and fixed values for a campaign's first runs. */
+/**
+ * Returns the workload's settings with two additions: the settings that select the edition's kinds of runs, and the
+ * fixed values that a campaign uses in its first runs.
+ */
 export function withFirstRuns(
   definition: Pick<Definition<never>, "edition">,
   sizes: RunSizes,
@@ -56,7 +59,7 @@ export function unselected(definition: Definition<never>, ofStress: LeftOut): Le
   const { checksCalls } = editionOf(definition);
   const calm = "errors and hangs without faults";
   const drawn = ofStress.flatMap(({ what, unless }) => {
-    // No seed draws a bulk in a test that fixes the number of calls.
+    // If the test sets `calls`, no seed draws a run with a bulk of extra writes, so advising more seeds would not help.
     const how = unless === "hasBulk" && definition.calls !== undefined ? "remove calls" : "more seeds";
     return stress && unless !== undefined ? { what: `${what} (${how}, or --set ${unless}=true)`, unless } : [];
   });

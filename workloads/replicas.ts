@@ -99,7 +99,10 @@ const UPDATES_ITEMS = {
   about: "replicas update items that can be removed",
 } as const;
 
-/** The setting `hasJointCrashes`, which selects the fault pattern "joint-crashes". */
+/**
+ * The definition of the setting `hasJointCrashes`. Runs with this setting crash all servers and participants at the
+ * same instant.
+ */
 const JOINT_CRASHES = {
   kind: "boolean",
   truePerMillion: 250_000,

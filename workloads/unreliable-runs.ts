@@ -23,7 +23,8 @@ export function withUnreliableRuns(
       hasFaults: [true],
       healing: ["all"],
       runSize: [medium],
-      // The run has no storm, so it must not be drawn if `--set` asks for one.
+      // Require that the setting `storm` is not given. This kind of run has no other faults, so it must not be drawn if
+      // `--set` asks for a storm of faults.
       storm: [],
       ...("hasVolleys" in settings && { hasVolleys: [true] }),
       ...("hasBulk" in settings && { hasBulk: [false] }),

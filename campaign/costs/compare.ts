@@ -27,14 +27,14 @@ export function compareCosts(pairsOf: ReadonlyMap<string, readonly Pair[]>, limi
     return [...names].sort().flatMap((cost) => measure(scenario, cost, pairs) ?? []);
   });
   const tested = all.filter(({ logs }) => logs.length >= DIFFERENCES_MIN);
-  // Only a cost whose seeds moved this far, in either direction, can exceed the limit. The selection ignores the signs
-  // of the changes, so it does not make chance look like a rise.
+  // A cost can exceed the limit only if the mean absolute change of its seeds does. Select these costs. The selection
+  // ignores the signs of the changes, so it does not bias the significance tests towards an increase.
   const far = tested.filter(({ logs, row }) => sumOf(logs.map(Math.abs)) / row.seeds >= Math.log(limit));
   const ratioMin = Math.min(RATIO_MIN, limit);
   const isSignificant = (measured: Measured): boolean => {
     const { logs, grain, row } = measured;
-    // Bonferroni's correction: each test is another chance of a false report. All costs share one half of the risk, and
-    // those that moved far share the other half. Each cost divides its part between two tests.
+    // Bonferroni's correction divides the accepted rate of false reports among all tests. One half is divided among all
+    // costs, and the other half among the costs in `far`. Each cost divides its part between its two tests.
     const share = (1 / tested.length + (far.includes(measured) ? 1 / far.length : 0)) / 2;
     const level = (ERROR_MAX * share) / 2;
     const hasRisen = sumOf(logs) / row.seeds >= Math.log(ratioMin);
@@ -56,7 +56,10 @@ type Measured = {
   readonly row: CostRow;
   /** The clamped log ratios of the seeds whose cost has changed. A change may affect only some seeds. */
   readonly logs: readonly number[];
-  /** The mean uncertainty of those ratios that is due to small counts. */
+  /**
+   * The mean rounding uncertainty of the log ratios in `logs`. It is high if the cost is a small count, such as 2
+   * messages.
+   */
   readonly grain: number;
   readonly isNew: boolean;
 };

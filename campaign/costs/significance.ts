@@ -16,19 +16,23 @@ export function chanceOfMean(logs: readonly number[], deviationMin: number): num
 }
 
 /**
- * Returns the chance that so few seeds fall, however much the rises vary. It is the smaller p-value of two exact,
- * one-sided tests, doubled because there are two. The sign test counts the falls. Wilcoxon's signed-rank test weights
- * each fall by the rank of its size, and so tolerates more falls if they are small.
+ * Returns the p-value for the hypothesis that a cost has increased, from how few seeds show a decrease. It is the
+ * smaller p-value of two exact, one-sided tests, doubled because there are two. The sign test counts the decreases.
+ * Wilcoxon's signed-rank test weights each decrease by the rank of its size, and so tolerates more decreases if they
+ * are small.
  */
 export function chanceOfFewFalls(logs: readonly number[]): number {
-  // Among equal sizes, falls get the higher ranks, which errs towards chance.
+  // Break ties by giving decreases the higher ranks, which makes the p-value conservative.
   const bySize = [...logs].sort((x, y) => Math.abs(x) - Math.abs(y) || y - x);
   const isFall = bySize.map((log) => log < 0);
   const chances = [tailOfSigns(isFall, () => 1), tailOfSigns(isFall, (index) => index + 1)];
   return Math.min(1, 2 * Math.min(...chances));
 }
 
-/** Returns the chance that the weights of the falls add up to at most their actual sum, if a coin decides each sign. */
+/**
+ * Returns the probability that the weights of the decreases add up to at most their observed sum, if each seed is
+ * equally likely to increase or decrease.
+ */
 function tailOfSigns(isFall: readonly boolean[], weightOf: (index: number) => number): number {
   const actual = sumOf(isFall.map((falls, index) => (falls ? weightOf(index) : 0)));
   let chanceOfSum = Array.from({ length: actual + 1 }, (_, sum) => Number(sum === 0));

@@ -7,9 +7,9 @@ import { escapeControls } from "../../runtime/text/printable.ts";
 import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
 /**
- * What a control run showed about a failure. With `disk`, the run passes on a disk with those options. With
- * `needsCleanClose`, it passes with resets in place of its clean closes. With neither, it also violates `properties`
- * without any fault.
+ * The result of repeating a failed run under milder conditions. If `disk` is set, the run passes on a disk with those
+ * options. If `needsCleanClose` is set, it passes once each "clean-close" fault is replaced by a reset. If neither is
+ * set, it violates `properties` even without any fault.
  */
 export type ControlFinding = {
   readonly scenario: string;

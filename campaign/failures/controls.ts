@@ -37,7 +37,10 @@ const LENIENT_DISKS: readonly (readonly [HostDiskOptions, RegExp])[] = [
   [{ tearPerMillion: 0 }, /^disk\.torn-sector$/],
 ];
 const SERIAL_CALLS_MAX = 2_000;
-/** Maximum number of kinds of failure that one control retries. A check may give every failure its own kind. */
+/**
+ * Maximum number of kinds of failure that are repeated under each milder condition. A user's check may give every
+ * failure its own kind.
+ */
 const KINDS_MAX = 20;
 /**
  * Suffixes of the extra seeds that confirm a control run, which may avoid a failure by luck. With these seeds, the same
@@ -177,9 +180,10 @@ export class Controls {
   }
 
   /**
-   * Compares a failure with the same run under the milder conditions of `runMilder`. Returns undefined unless the milder
-   * run holds, and never fails alike with OTHER_SEEDS. Otherwise returns whether one of those seeds fails under the
-   * original conditions, which shows that the difference is no chance.
+   * Repeats a failed run under the milder conditions of `runMilder`, with its own seed and with OTHER_SEEDS. Returns
+   * undefined if the first of these runs does not pass, or if another one shows the same failure. Otherwise returns
+   * whether one of OTHER_SEEDS fails under the original conditions, which shows that the conditions make the
+   * difference.
    */
   async #compare(
     as: RunsAs,

@@ -88,7 +88,8 @@ export function changedCode(repro: Repro, tool: Sources, located: ScenarioLocati
   const others: string[] = [];
   for (const name of changedSources(repro.sources, { ...tool, ...located.sources })) {
     const isGone = !Object.hasOwn(located.sources, name) && !Object.hasOwn(tool, name);
-    // A layer that another version of Seedbed lacked is no part of the user's scenario.
+    // Another version of Seedbed may not have had this folder of its own sources. That is no change of the user's
+    // scenario.
     if (repro.tool !== toolVersion() && repro.sources[name] === undefined && Object.hasOwn(tool, name)) continue;
     if (repro.sources[name] === undefined)
       others.push(`${name} was not part of the scenario when the failure was recorded`);

@@ -1,6 +1,6 @@
 /**
- * Detects a scenario that throws the same error for most seeds, in which no operation ever succeeds, or whose first runs
- * a server all refuses. Further runs of such a scenario would show nothing new.
+ * Detects a scenario that is not worth further runs. It throws the same error for most seeds, or none of its operations
+ * ever succeeds, or a simulated server refuses a request in each of its first runs.
  */
 import { SETUP_US } from "../../run/timeline.ts";
 import { UNANSWERED } from "../../run/verdict/connections.ts";

@@ -61,7 +61,10 @@ export type Repro = {
   readonly programs?: { readonly [name: string]: string };
   /** The version, file count and hash of each package that the run's guests loaded. Absent before 0.10.0. */
   readonly packages?: RunOutcome["packages"];
-  /** For each environment variable that the user's code read, whether it was set. Absent if none, and before 0.11.0. */
+  /**
+   * For each environment variable that the user's code read, whether it was set. The field is absent if the code read
+   * no variable, and in repros from before 0.11.0.
+   */
   readonly variables?: Variables | undefined;
   readonly shrunk?: ShrinkRecord;
   readonly bug?: { readonly id: string; readonly patch: string };
@@ -94,7 +97,10 @@ export type InputSize = {
   /** The number of individual messages that the input's `choices` drop or delay. Absent if zero. */
   readonly messages?: number;
   readonly operations: number;
-  /** The number of calls between the chaos phase and the violation, if the violation names one of them. */
+  /**
+   * The number of calls between the end of the chaos phase and the violation, such as the final reads. It is set only
+   * if the violation involves one of these calls.
+   */
   readonly closingCalls?: number;
   readonly clients: number;
   readonly nodes: number;
@@ -225,7 +231,8 @@ function sortedKeys(value: Record<string, unknown>): [string, unknown][] {
 export function editedParts(repro: Repro): string[] {
   if (repro.recorded === undefined) return [];
   const now = hashParts(repro);
-  // A removed part counts as edited. A part that was undefined at the recording has the hash of null.
+  // Compare the keys of both sides, so that a field which the user has deleted from the repro counts as edited. A field
+  // that was undefined when the repro was recorded has the hash of null.
   return Object.keys({ ...now, ...repro.recorded })
     .filter((part) => (now[part] ?? hashJson(null)) !== repro.recorded![part])
     .map((part) => (part === "scenario" || part === "digest" ? part : `input.${part}`));

@@ -68,7 +68,10 @@ export type RunChoice = {
   readonly isExhaustive?: boolean;
   /** True to run only seeds, and neither the corpus nor episodes. */
   readonly isSeedsOnly?: boolean;
-  /** True if a range of seeds also gets runs for the settings that it lacks, as counted seeds always do. */
+  /**
+   * If true, a campaign over a range such as `--seeds 1..10` adds runs for the values of settings that none of its
+   * seeds draws. A campaign with a count, such as `--seeds 10`, always adds them.
+   */
   readonly coversSettings?: boolean;
   /** Restricts the campaign to the runs of this shard. */
   readonly shard?: Shard;

@@ -63,8 +63,9 @@ export class RunOrder {
   }
 
   /**
-   * Alternates between rounds of the corpus search and of the planned runs. The planned runs get `PLAN_FACTOR` times
-   * as much time. Without a time limit, they get that many rounds instead, so that the order does not depend on a clock.
+   * Alternates between rounds of variations of the corpus's entries, and rounds of the campaign's own seeds. The seeds
+   * get `PLAN_FACTOR` times as much time. Without a time limit, they get that many times as many rounds, so that the
+   * order does not depend on a clock.
    */
   *#turns(): Generator<Iterable<Task>> {
     const { search, timeLimit, isStopped } = this.#parts;

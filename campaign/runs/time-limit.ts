@@ -1,6 +1,6 @@
 /** Divides the time limit of a campaign between the corpus search, the seeds, and shrinking. */
 
-/** The planned runs get this many times as much of a campaign as the variations of corpus entries. */
+/** A campaign's own seeds get this many times as much time as the variations of its corpus entries. */
 export const PLAN_FACTOR = 3;
 /** Maximum fraction of the time limit for variations of corpus entries. */
 const SEARCH_SHARE = 1 / (1 + PLAN_FACTOR);

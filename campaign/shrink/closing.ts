@@ -17,21 +17,24 @@ function closingCallsIn({ input, details }: Failing): HistoryEvent[] {
   );
 }
 
-/** Returns how many of the calls in the violation's proof are closing calls. */
+/** Returns how many of the calls that prove the violation were made after the chaos phase, such as the final reads. */
 export function closingCallsInProof({ input, details }: Failing): number {
   return proofOf(details).filter(({ callUs }) => callUs > chaosEndUs(input.settings)).length;
 }
 
-/** Returns the number of closing calls up to the violation, or 0 if the violation names none of them. */
+/**
+ * Returns the number of calls between the end of the chaos phase and the violation. Returns 0 if the violation involves
+ * none of these calls.
+ */
 export function closingCallCount(failing: Failing): number {
   const untilUs = closingCallsInProof(failing) === 0 ? 0 : failedUs(failing);
   return closingCallsIn(failing).filter(({ timeUs }) => timeUs <= untilUs).length;
 }
 
 /**
- * Returns a pass that turns the closing calls into operations of the input if `isNeeded`, and then runs `afterwards`.
- * It applies only to the history checks of ready workloads, which declare their `writes`. Their calls are valid at any
- * time, whereas the final operations of another scenario may rely on a quiet system.
+ * Returns a shrinking pass that, if `isNeeded`, turns the calls after the chaos phase into ordinary operations of the
+ * input. It then runs `afterwards`, which can remove them. The pass applies only to the history checks of ready
+ * workloads, whose calls are valid at any time. The final operations of another scenario may rely on a quiet system.
  */
 export function adoptingClosingCalls(
   { floors, checks }: Scenario,
@@ -44,7 +47,8 @@ export function adoptingClosingCalls(
     const applies = floors?.writes !== undefined && failing.input.hasClosingCalls !== false && isOfCheck(failing);
     if (!applies || closingCallsInProof(failing) === 0 || !isNeeded(failing)) return [];
     const all = closingCallsIn(failing);
-    // If a check keeps the final reads, their copies can change the kind of failure. So also try without any reads.
+    // Some checks still make their own final reads. Moving copies of those reads into the input can then change the
+    // kind of failure, so also try moving only the writes.
     return [all, all.filter(({ f }) => floors.writes!.includes(f))].map((calls) => adopted(failing, calls));
   });
   return (failing, then) => adopt(failing, (left) => (left === failing ? then(left) : afterwards(left, then)));
@@ -63,7 +67,8 @@ function adopted(failing: Failing, calls: readonly HistoryEvent[]): WholeInput {
     ...(key !== undefined && { key }),
     value,
   }));
-  // Healing ended the faults, so they must now end at that time by themselves.
+  // The end of the chaos phase used to end all faults. That phase is now longer, so give each fault the old end
+  // explicitly.
   const faults = input.plan.faults.flatMap((fault) =>
     fault.struck ? { ...fault, forUs: Math.min(fault.forUs, Math.max(1, endUs - fault.struck.timeUs)) } : [],
   );

@@ -7,21 +7,27 @@ import { type Attempt, type Pass, replacing } from "./attempts.ts";
 import { costOf } from "./cost.ts";
 import { type Failing, withFaults } from "./failing.ts";
 
-/** If the run fails under this many other schedules in a row, the earlier attempts have shown its faults to be needed. */
+/**
+ * The number of other random schedules under which the unchanged run is tried first. If it fails under all of them, its
+ * failure does not depend on timing, and the earlier passes have already removed every needless fault.
+ */
 const CONTROLS = 2;
 /** The number of schedules under which each fault's removal is tried, as far as `COST_MAX` allows. */
 const SCHEDULES = { min: 4, max: 24 };
-/** The limit on the cost of all these attempts, in the unit of cost.ts (events). */
+/** The limit on the total cost of all attempts to remove a fault under other schedules, in simulated events. */
 const COST_MAX = 60_000;
 /** A run with more faults than this is still far from its smallest form, and is left to the other passes. */
 const FAULTS_MAX = 6;
 /**
- * The fractions of the run's events that keep their random draws, used in turn. A rare failure may need the original
- * start.
+ * For successive attempts, the fraction of the run's events that keep their original random draws. Only the rest of the
+ * run is reseeded, because a rare failure may need the original beginning.
  */
 const KEPT_SHARES = [0, 0, 1 / 2, 0, 0, 7 / 8];
 
-/** Returns the input under the schedule `number`. The seeds are those with which `explain` reruns a failure. */
+/**
+ * Returns the input with new random draws after its first `keptEvents` events. `number` selects the new seed, which is
+ * one of those that `explain` uses for its reruns.
+ */
 function withSchedule(input: WholeInput, number: number, keptEvents: number): WholeInput {
   const own = { atEvent: 1 + Math.floor(keptEvents), seed: `future/${number}` };
   return { ...input, reseeds: [...input.reseeds.filter(({ atEvent }) => atEvent < own.atEvent), own] };
@@ -40,7 +46,10 @@ const removals = replacing(
   },
 );
 
-/** Returns the pass. It continues with `afterwards` if it has removed a fault. */
+/**
+ * Returns the shrinking pass that removes faults which only shift the timing. If the pass has removed a fault, it
+ * continues with `afterwards`.
+ */
 export function needlessFaults(afterwards: Pass): Pass {
   return (failing, then) => {
     const removed = (left: Failing): Attempt | null => (left === failing ? then(left) : afterwards(left, then));

@@ -65,8 +65,9 @@ const uncalled = trying("operations", (failing) => {
 });
 
 /**
- * Returns a pass that removes the operations that the chaos phase did not invoke. If the failure needs some, because the
- * catch-up phase invoked them, it moves the closing calls into the chaos phase instead.
+ * Returns a shrinking pass that removes the operations which were not invoked before the chaos phase ended. The failure
+ * may need some of them, because they were invoked later. The pass then extends the chaos phase to include those later
+ * calls.
  */
 function withoutUncalled(scenario: Scenario): Pass {
   const hasUncalled = (failing: Failing): boolean => calledIn(failing).length < failing.input.workload.length;
@@ -244,7 +245,8 @@ export function everyPass(scenario: Scenario): Pass {
   const ofFaults = inTurn([
     stage("first", usual),
     (failing, then) => (isReadable(failing) ? then(failing) : ofLarge(failing, then)),
-    // A single closing call in the proof only observes what the operations did, so it is left in place.
+    // Shrink the calls after the chaos phase only if the violation involves several. A single one, such as a final
+    // read, merely observes what the earlier operations did.
     stage(
       "usual",
       adoptingClosingCalls(scenario, (failing) => closingCallsInProof(failing) > 1, fewerCalls),

@@ -65,7 +65,10 @@ class Search {
   readonly #nowMs: () => number;
   readonly #lastStageMs: number;
   readonly #refused: Set<string> = new Set();
-  /** The keys of the rejected attempts that kept the length of the chaos phase, computed without that length. */
+  /**
+   * The hashes of the shrinking attempts that did not reproduce the failure. Each hash leaves out the length of the
+   * chaos phase, so that an attempt is recognized again after that length has changed.
+   */
   readonly #refusedAtSomeLength: Set<string> = new Set();
   readonly #tried: Record<string, { attempts: number; smaller: number }> = {};
   /** The last run whose failure was fully verified, followed by the smaller, unverified runs accepted since. */

@@ -51,7 +51,10 @@ export type UnknownReport = {
   readonly property: string;
   /** Why the verdict is unknown, as reported by the group's first run. */
   readonly reason: string;
-  /** Set if Seedbed or one of its servers refused the runs. The later lines of `reason` then say what to change. */
+  /**
+   * Set if Seedbed or a simulated server ended the runs because it does not support a request. The lines of `reason`
+   * after the first then say what to change.
+   */
   readonly wasRefused?: true;
   readonly runs: number;
   /** The total wall-clock time of the runs in this group. */
@@ -131,7 +134,7 @@ export type ScenarioReport = {
    * Things that could have happened but did in no run, such as a monitor checking something. Absent if there are none.
    */
   readonly never?: NeverReport;
-  /** The fault kinds that the test of a ready workload names. Absent if it names none. */
+  /** The fault kinds that the user has explicitly listed in the workload's `faults`. Absent if there are none. */
   readonly requestedKinds?: readonly string[];
   /** Advisory remarks from the scenario's runs, the most frequent first. Absent if there are none. */
   readonly remarks?: readonly RemarkReport[];
@@ -140,7 +143,7 @@ export type ScenarioReport = {
    * ever succeeded, or a server refused its first runs.
    */
   readonly hasRepeatedError?: true;
-  /** Set if a server refused each of the scenario's first runs. */
+  /** Set if each of the scenario's first runs ended with a request that a simulated server does not support. */
   readonly wasRefused?: true;
   /**
    * Warnings from the runs, such as a fraction passed to a random stream, or a message that its codec cannot encode.

@@ -161,7 +161,10 @@ function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioRe
   return isBuiltIn && never?.monitors === undefined ? rest : report;
 }
 
-/** Adds the fault kinds that the test of a ready workload names, so that the summary can list each of them. */
+/**
+ * Adds to the report the fault kinds that the user has explicitly listed in the workload's `faults`, so that the
+ * summary can show each of them.
+ */
 function withRequestedKinds(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
   const { faults } = entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
   if (faults?.impliedKinds === undefined) return report;

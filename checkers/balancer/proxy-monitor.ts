@@ -36,7 +36,10 @@ type Pair = {
    */
   mustReset: boolean;
   activeUs: number;
-  /** The virtual time of the latest attempt to connect. The network times an attempt out, whatever the host's clock says. */
+  /**
+   * The time of the proxy's latest attempt to connect to a backend. It is in global virtual time, because the simulated
+   * network measures the connect timeout in that time, not on the host's clock.
+   */
   attemptUs: number;
 };
 

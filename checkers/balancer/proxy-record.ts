@@ -47,7 +47,7 @@ export type ProxyRecords = {
   readonly "proxy.listed": readonly ListedBackend[];
   /** The proxy was asked to stop. The value is the monotonic time from which it may reset its connections. */
   readonly "proxy.stop": number;
-  /** The result of a call of `connections`. */
+  /** The number of open connections, as returned by a call of the proxy's `connections` method. */
   readonly "proxy.connections": number;
   /** The proxy's `drain` has resolved. */
   readonly "proxy.drained": null;

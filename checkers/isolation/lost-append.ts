@@ -1,6 +1,7 @@
 /**
- * Detects a missing append behind an anomaly of a list-append history, to give a simpler explanation. The append may be
- * lost or only late. This changes no verdict, because many models allow a stale final read.
+ * Detects whether an anomaly in a list-append history comes from an acknowledged append that the final read lacks,
+ * which is a simpler explanation. The append may be lost or only late. The checker's verdict does not change, because
+ * many consistency models allow a stale final read.
  */
 import { show } from "../history.ts";
 import { type Named, namedLoss } from "../verdict.ts";

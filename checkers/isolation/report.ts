@@ -70,7 +70,10 @@ function headingOf(analysis: Analysis, types: readonly string[], words: CycleWor
   return first ?? `${types[0]}: a cycle exists in a component of the graph.`;
 }
 
-/** Returns the element, the key and the transactions that the heading names, if its anomaly concerns one element. */
+/**
+ * Returns the list element, the key and the transactions involved in the anomaly in the report's heading, `types[0]`.
+ * Returns undefined unless that anomaly concerns a single element.
+ */
 function namedIn({ findings, records }: Analysis, types: readonly string[]): Named | undefined {
   const finding = findings.get(types[0]!)?.cases[0];
   if (finding === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * Checks what nodes publish about themselves, as the other nodes see it. Listed tags come from the member's current
- * boot and only advance. A map holds only registered backends, and loses only those that were removed.
+ * Checks the tags and backends that nodes publish, as the other nodes see them. The tags listed for a member must come
+ * from its current boot, and never revert to older ones. Each node's replica of the key-value map must hold only
+ * registered backends, and may lose only those that were removed.
  */
 import type { HostRecords, Listeners, Monitor, Violation } from "../monitor.ts";
 import { compareText } from "../values.ts";
@@ -10,16 +11,22 @@ type Boot = {
   readonly instance: Instance;
   /** All tags that this boot has set, in order. */
   readonly tags: Tags[];
-  /** For each member, the epoch of its record, and the position of its listed tags, or -1 until any have arrived. */
+  /**
+   * For each member that this node lists: the epoch of its membership record, and the index of its listed tags in the
+   * sequence of tags that it has set. The index is -1 until any tags have arrived.
+   */
   readonly listed: Map<string, { readonly epoch: number; position: number }>;
   registered: readonly string[];
-  /** The backends in the node's map at the previous poll. */
+  /** The backends in the node's replica of the key-value map, when the monitor last polled the node. */
   stored: readonly string[];
   /** The time of the first call of `withdraw`, or null. */
   withdrawnUs: number | null;
 };
 
-/** The time without writes after which the maps count as settled. It exceeds the longest `pollUs` of the runs. */
+/**
+ * The time without writes after which the replicas of the key-value map count as settled. It exceeds the longest
+ * polling interval (`pollUs`) of a service directory in any run.
+ */
 const QUIET_US = 600_000;
 
 export class PublishedMonitor implements Monitor<TurnoverRecords> {
@@ -54,16 +61,25 @@ export class PublishedMonitor implements Monitor<TurnoverRecords> {
   readonly #boots: Map<string, Boot> = new Map();
   /** The tags that each boot has set, keyed by `machine incarnation`. */
   readonly #tags: Map<string, readonly Tags[]> = new Map();
-  /** The boots that have used an epoch, keyed by `name epoch`. There can be several after a disk was lost. */
+  /**
+   * The boots that have used each epoch of a node's membership record, keyed by `name epoch`. Several boots can use the
+   * same epoch if the node has lost its disk.
+   */
   readonly #owners: Map<string, Set<string>> = new Map();
   /** Every backend that was ever registered, with the first boot that did so. */
   readonly #known: Map<string, { readonly boot: Boot; wasRemoved: boolean }> = new Map();
-  /** The names that have left or were forgotten at some time. Any node may remove their backends. */
+  /**
+   * The names of the nodes that have ever left the cluster or been passed to `forget`. Any node may remove their
+   * backends.
+   */
   readonly #gone: Set<unknown> = new Set();
   #lastDownUs = -1;
   #lastWriteUs = -QUIET_US;
 
-  /** Describes a map that still changes, or whose backends of live and left nodes are not the registered ones. */
+  /**
+   * Returns why the replicas of the key-value map have not converged yet, or null if they have. Writes must have
+   * stopped, and each replica must hold exactly the registered backends, ignoring those of failed or unlisted members.
+   */
   pending(timeUs: number): Violation | null {
     if (timeUs - this.#lastWriteUs < QUIET_US) return { message: "the directories keep writing to the map" };
     const boots = [...this.#boots.values()];
@@ -94,7 +110,10 @@ export class PublishedMonitor implements Monitor<TurnoverRecords> {
     boot.withdrawnUs ??= timeUs;
   }
 
-  /** Checks that the node and some other node have none of the backends that only this boot has registered. */
+  /**
+   * Checks a `withdraw` call that returned true. The backends that the node's current boot was the first to register
+   * must be gone from its own key-value map, and from the map of at least one other node.
+   */
   #checkWithdrawal(host: string): void {
     const boot = this.#boots.get(host)!;
     const remaining = ({ instance }: Boot): Violation | null => {
@@ -114,7 +133,7 @@ export class PublishedMonitor implements Monitor<TurnoverRecords> {
     boot.stored = sorted(stored());
     const expected = sorted([...boot.stored.filter((it) => this.#known.has(it)), ...lasting]);
     this.#report(host, "backends-are-registered", mismatch(`the map of ${name}`, boot.stored, expected));
-    // After `leave`, the list no longer follows the records.
+    // After a node calls `leave`, its member list is frozen, so skip the check of its tags.
     if (members().some((it) => it.name === name && it.status === "left")) return;
     for (const { name: member, tags } of members()) {
       const allowed = this.#allowedTags(boot, member, tags);
@@ -127,7 +146,7 @@ export class PublishedMonitor implements Monitor<TurnoverRecords> {
     const known = listed.get(member);
     if (known === undefined || (known.position < 0 && Object.keys(tags).length === 0)) return tags;
     const owners = [...this.#owners.get(`${member} ${known.epoch}`)!];
-    // A boot publishes its initial tags before it reports them.
+    // A booting node publishes its initial tags before it reports them to this monitor, so accept any tags until then.
     if (owners.some((owner) => !this.#tags.has(owner))) return tags;
     const all = owners.flatMap((owner) => this.#tags.get(owner)!);
     const from = owners.length > 1 ? 0 : known.position;

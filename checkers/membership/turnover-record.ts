@@ -1,4 +1,7 @@
-/** The records with which the nodes of the turnover scenario report their use of the member list and the directory. */
+/**
+ * The events that nodes report to the monitors in the turnover scenario, where nodes leave and are replaced. They
+ * describe each node's use of the member list and the service directory.
+ */
 import { compare } from "../differences.ts";
 import type { Violation } from "../monitor.ts";
 import type { BoundaryRecord } from "./protocol/boundary.ts";
@@ -11,11 +14,14 @@ export type Member = { readonly name: string; readonly status: string; readonly 
 export type Instance = {
   readonly name: string;
   members(): readonly Member[];
-  /** Returns the backends in the node's map, each as `node service host:port*weight`. */
+  /** Returns the backends in the node's replica of the key-value map, each as `node service host:port*weight`. */
   stored(): readonly string[];
 };
 
-/** A call of the library. `isRefused` is true if the documentation requires that it throws and changes nothing. */
+/**
+ * A call of the membership or directory API. `isRefused` is true if the documentation requires the call to throw and
+ * change nothing.
+ */
 export type Call = { readonly name: string; readonly argument?: unknown; readonly isRefused?: boolean };
 
 export type TurnoverRecords = Pick<MembershipRecords, "membership.record" | "membership.kv-taken"> & {
@@ -25,10 +31,13 @@ export type TurnoverRecords = Pick<MembershipRecords, "membership.record" | "mem
   readonly "membership.confirmed": { readonly call: "leave" | "withdraw"; readonly peer: string };
   readonly "turnover.started": { readonly instance: Instance; readonly tags: Tags };
   readonly "turnover.called": Call;
-  /** `result` is the returned value, or the name of the thrown error. */
+  /** An API call has completed. `result` is the returned value, or the name of the thrown error. */
   readonly "turnover.returned": { readonly call: Call; readonly result: unknown };
   readonly "turnover.notified": { readonly listener: number; readonly members: readonly Member[] };
-  /** The valid backends that the directory's callback `own` returns from now on, in the form of `Instance.stored`. */
+  /**
+   * The node has changed the backends that it offers to the service directory. Lists the valid ones, each as
+   * `node service host:port*weight`.
+   */
   readonly "turnover.registered": readonly string[];
   readonly "turnover.polled": null;
 };

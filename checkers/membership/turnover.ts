@@ -9,7 +9,10 @@ import { byName, type Call, type Instance, type Member, mismatch, type TurnoverR
 type Boot = {
   readonly instance: Instance;
   readonly openCalls: Set<Call>;
-  /** When this boot accepted each version of a membership record, and when it trimmed it (infinity if it has not). */
+  /**
+   * For each version of a membership record: when this boot accepted it, and when this boot removed it as expired
+   * (Infinity if it has not).
+   */
   readonly heard: Map<string, { readonly about: string; readonly atUs: number; trimmedUs: number }>;
   /** The record that this boot holds for each member, by member name. */
   readonly held: Map<string, MembershipRecord>;
@@ -71,7 +74,8 @@ export class TurnoverMonitor implements Monitor<TurnoverRecords> {
 
   /**
    * Describes why the member lists of the given machines have not converged yet, or returns null. Exactly the running
-   * nodes must be alive, with their latest tags. All nodes must agree on the others, or list none after a day.
+   * nodes must be listed as alive, with their latest tags. All nodes must agree on the failed and departed members, and
+   * list none of them once the run is older than `dayUs`, the lifetime of a membership record.
    */
   pending(machines: readonly string[], timeUs: number): Violation | null {
     const absent = machines.find((machine) => !this.#boots.has(machine));
@@ -87,7 +91,7 @@ export class TurnoverMonitor implements Monitor<TurnoverRecords> {
     this.#agreedUs = fault === null ? (this.#agreedUs ?? timeUs) : null;
     if (fault !== null) return fault;
     if (timeUs - this.#agreedUs! >= this.#limits.calmUs) this.#checkExpiry(boots, timeUs);
-    // The tags of a node that is gone may not have reached every node.
+    // Ignore the tags of failed and departed members, because their last tags may not have reached every node.
     const departed = (members: readonly Member[]): Member[] =>
       members.flatMap((member) => (isAlive(member) ? [] : { ...member, tags: {} }));
     const all = boots.flatMap(({ instance }) => departed(instance.members()));
@@ -98,7 +102,8 @@ export class TurnoverMonitor implements Monitor<TurnoverRecords> {
     const { host: name, about, epoch, clock, removed } = record;
     const boot = this.#boots.get(host);
     const version = versionOf(record);
-    // With one record per message, a node that is itself leaving can confirm a leave.
+    // Normally only a node that stays may confirm another's leave. If messages hold only one record, a node that is
+    // itself leaving may too, because its own leave record travels in a separate message.
     const isStaying = this.#limits.recordsPerMessageMax === 1 || boot?.held.get(name)?.clock !== LEFT_CLOCK;
     if (clock === LEFT_CLOCK && about !== name && isStaying) this.#handedOver.add(version);
     const isNew = !this.#madeUs.has(version);

@@ -156,7 +156,8 @@ async function conclude(
   const isUnexplained =
     !isSame && repro.digest !== null && before.length === 0 && !hasEditedCode(repro, outcome.packages);
   if (isUnexplained && entry.ref.file !== null && !isInspected(args)) await printVariables(terminal, opened);
-  // With other variables or another tape, the recorded digest is no reference, so compare the run with a repetition.
+  // If environment variables or the tape of recorded choices may have changed, a digest other than the recorded one
+  // proves no nondeterminism. The run is then compared with a repetition of itself.
   const mayHaveOtherInput =
     changedVariables(repro).length > 0 ||
     editedParts(repro).includes("input.tape") ||

@@ -21,7 +21,7 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
     ...given,
     scenarios: isCore ? CORE_SYSTEMS.flatMap(({ scenarios }) => scenarios) : given.scenarios,
     seeds,
-    // Few seeds miss some CRDT types and modes, so the campaign adds a run for each of those.
+    // The few default seeds do not draw every CRDT type and mode, so let the campaign add a run for each missing one.
     coversSettings: (isCore && !hasSeeds) || undefined,
     base: given.base ?? (isExact || given.resume !== undefined ? undefined : BASE),
   };

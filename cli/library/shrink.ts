@@ -80,7 +80,10 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
   return shrinkOpened(target, await openReproFile(target, options), options);
 }
 
-/** Shrinks an opened repro. With `hasDefaultBudget`, it has the processor time of a campaign, and not `timeLimitMs`. */
+/**
+ * Shrinks an opened repro. With `hasDefaultBudget`, it ignores `timeLimitMs`, and may use as much processor time as a
+ * campaign gives to shrinking a failure.
+ */
 export async function shrinkOpened(
   target: string,
   opened: OpenedRepro,

@@ -35,7 +35,8 @@ export async function buildCore(root: string, dist: string, out: string): Promis
   for (const file of files) {
     const isTypes = file.endsWith(".d.ts");
     const built = fs.readFileSync(path.join(dist, file), "utf8");
-    // Editors show the comments of the declarations. Those of the code would only double the size.
+    // Keep the comments in declaration files, because editors show them. Strip them from the code, whose size they
+    // would double.
     const text = isTypes ? built : (await transform(built)).code;
     write(path.join("dist", file), text);
     for (const [, specifier = ""] of text.replace(/\/\*[\s\S]*?\*\//g, "").matchAll(IMPORT)) {

@@ -183,8 +183,8 @@ function cut(line: string): string {
 }
 
 /**
- * Selects the faults to print, in their original order. Of the faults with an effect, it prefers the last one of each
- * kind of a server, then of each disruptive kind, and then the most recent faults.
+ * Selects the faults to print, in their original order. Among the faults that had an effect, it first takes the last
+ * fault of each server-specific kind, then the last fault of each disruptive kind, and then the most recent faults.
  */
 function mainFaults<T extends FaultWindow>(faults: readonly T[]): T[] {
   const effective = faults.filter(({ isIdle }) => !isIdle).reverse();
@@ -222,7 +222,8 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
   const hidden = before.length - shown.length;
   const areEarlier = before[hidden] === shown[0];
   const later = windows.filter(({ startUs, isKeptDown }) => startUs > violationUs && !isKeptDown);
-  // A proof may rest on a later read that it does not list. If no fault precedes the proof, name the later ones.
+  // A violation may depend on a later read that its report does not list, so later faults can matter too. Name their
+  // kinds if no fault precedes the violation.
   const kinds = before.length > 0 ? "" : ` (${listed(later.map(({ kind }) => kind))})`;
   const fates = describeFates(choices);
   const parts = [

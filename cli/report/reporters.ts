@@ -71,7 +71,10 @@ export function makeReporters(names: readonly ReporterName[], terminal: Terminal
   return names.map((name) => make[name]());
 }
 
-/** How long the work after the last seed may take before the first failure is printed ahead of the summary. */
+/**
+ * If a campaign is still busy this long after its last seed, for example with shrinking, its first failure is printed
+ * without waiting for the summary.
+ */
 const PREVIEW_MS = 15_000;
 
 /** Returns a reporter that prints a campaign's progress, but no summary. */

@@ -178,7 +178,8 @@ function testedLine(scenario: ScenarioReport): string {
 function faultsLine(scenarios: readonly ScenarioReport[]): string[] {
   const counts = faultCounts(scenarios);
   const requested = scenarios.flatMap(({ requestedKinds = [] }) => requestedKinds);
-  // A requested kind may be in no plan. Without any fault, the summary already says that none was injected.
+  // List a requested fault kind even if no plan had it. Skip this if no fault at all was injected, which the summary
+  // already says.
   if (counts.size > 0)
     for (const kind of requested) if (!counts.has(kind)) counts.set(kind, { injected: 0, effective: 0 });
   const rank = (kind: string): number => Number(requested.includes(kind) || isServerKind(kind));

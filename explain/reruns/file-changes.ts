@@ -35,7 +35,8 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
   const fileCalls: FileCall[] = [];
   const changes: FileChange[] = [];
   const callers = new Map<string | undefined, Caller>();
-  // On a shared machine, an operation takes effect outside the events of its process, so its site names the host.
+  // On a shared machine, a file operation takes effect later, outside the events of its process. So record the calling
+  // host together with the call site.
   const locate = (isShared: boolean): string => {
     const host = isShared ? world.runningHost : null;
     const code = world.callSite();
@@ -48,7 +49,7 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
   };
   const sizeOf = (change: Change | Read): number => ("bytes" in change ? (change.bytes?.length ?? 0) : 0);
   let bytes = 0;
-  // A child process is added during the run, and shares the disk of the host whose name its own begins with.
+  // A child process such as "n1.1002" is added during the run, and shares the disk of its parent "n1".
   const isNamed = (host: string): boolean => [...names].some((name) => name === host || name?.startsWith(`${host}.`));
   for (const machine of hosts.filter(({ name }) => isNamed(name))) {
     const siteNow = (): string => locate(machine.sharing !== null);

@@ -55,7 +55,10 @@ type JournalStep = Report & { readonly fields: Fields };
 
 export type Moment = { readonly event: number; readonly timeUs: number };
 
-/** The call of a participant's function that fails `calls-return`, or that fails `calls-succeed` and has an `end`. */
+/**
+ * The call of a participant's function that violated a property. It either never returned (`calls-return`), or threw an
+ * unexpected error (`calls-succeed`). Only a call that threw has an `end`.
+ */
 export type BlamedCall = {
   readonly host: string;
   /** The function with its arguments, such as `add("e1")`. */
@@ -175,7 +178,8 @@ function listen(
   };
   for (const kind of kinds) world.onObservation(kind, (host, _boot, value) => add(host, kind, value, fieldsOf(value)));
   const started = new Set<string>();
-  // The mark for faults of children belongs to the scenario's host. Record which process did what to which child.
+  // Adds a step in which a process starts a child or writes to it. The trigger point behind this step names only the
+  // scenario's host, so look up the actual process and its child.
   const addChildStep = (root: string): void => {
     const child = childrenIn.get(control)?.(root).latest?.name;
     const verb = child === undefined || started.has(child) ? "writes to" : "starts";
@@ -192,8 +196,9 @@ function listen(
 }
 
 /**
- * Returns the library calls that lead to a write. If they do not reach the user's code, as when a driver writes from
- * its own queue, the calls of further libraries are taken from the stacks that scheduled this one.
+ * Returns the library calls on the stack of a network write. That stack may not reach the user's code, as when a driver
+ * writes from its own queue. The result then also has the calls of other libraries from the stacks that scheduled the
+ * write.
  */
 function sendingCalls(): readonly LibraryCall[] {
   const near = libraryCalls();

@@ -25,7 +25,10 @@ export const BROKER_FAULTS: Pattern = {
       }),
 };
 
-/** Chance that a plan gets a long fault, drawn separately for each AWS fault kind. Runs on AWS are slow, and so few. */
+/**
+ * The chance that a plan gets a long fault, drawn separately for each AWS fault kind. It is high because runs with the
+ * AWS SDK are slow, so a campaign has few of them.
+ */
 const AWS_CHANCE_PER_MILLION = 500_000;
 
 export const AWS_FAULTS: Pattern = {
@@ -33,13 +36,15 @@ export const AWS_FAULTS: Pattern = {
   needs: ({ hasStrictServers }: Stage) => hasStrictServers,
   draw: (random, stage) => {
     const { startUs, endUs } = whileBusy(stage);
-    // Without a learned profile, nothing tells which host serves AWS. A fault without hosts goes to every server.
+    // If no trial run has profiled the hosts, it is unknown which one serves AWS. Leave out `hosts` then, so that the
+    // fault applies to every server.
     const candidates = stage.isLearned ? candidatesOf(stage) : stage.kinds.map((kind) => ({ kind, hosts: undefined }));
     return candidates
       .filter(({ kind }) => AWS_KINDS.some((each) => each === kind) && random.chance(AWS_CHANCE_PER_MILLION))
       .map(({ kind, hosts }) => {
         const atUs = startUs + random.below(Math.ceil((endUs - startUs) / 10));
-        // The SDK tries three times, so a higher rate of SlowDown would fail many calls that other faults need.
+        // Use a lower rate for SlowDown. The SDK gives up after three attempts, so a higher rate would fail many calls
+        // before other faults could affect them.
         const perMillion = kind === "s3-slow-down" ? 250_000 : 500_000;
         return { kind, ...(hosts && { hosts }), perMillion, atUs, forUs: endUs - atUs } as Fault;
       });

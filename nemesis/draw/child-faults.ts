@@ -9,10 +9,16 @@ import type { Fault } from "../plan.ts";
 import { isAllowed } from "./fitted/hosts.ts";
 import type { Stage } from "./stage.ts";
 
-/** The range of the share of messages that a fault follows, unless the test gives a share. */
+/**
+ * The range of the chance that a message to a child process is followed by a fault. Each plan draws a value, unless the
+ * test sets `childKillsPerMillion`.
+ */
 const PER_MILLION = { min: 30_000, max: 500_000 };
 const FAULTS_MAX = 6;
-/** Faults follow only this many first messages of a boot, because a later trigger would rarely fire. */
+/**
+ * Only this many of the first messages to a host's children can trigger a fault. Few runs have more messages, so a
+ * later trigger would rarely fire.
+ */
 const MESSAGES_MAX = 24;
 /** The range of the time between the message and the fault. It covers a child's start, and a typical task. */
 const DELAY_US = { min: 100, max: 200_000 };
@@ -26,7 +32,8 @@ export function childFaults(random: Random, stage: Stage): Fault[] {
       const given = kind === "kill-child" ? stage.childKillsPerMillion : undefined;
       const perMillion = given ?? draws.logarithmic(PER_MILLION.min, PER_MILLION.max);
       const counts = Array.from({ length: MESSAGES_MAX }, (_, i) => i + 1).filter(() => draws.chance(perMillion));
-      // Half of the plans skip some of the work, so that late messages are hit too.
+      // In half of the plans, start counting messages only at a later time, so that messages late in the run are hit
+      // too.
       const afterUs = stage.startUs + (draws.chance(500_000) ? 0 : draws.below(stage.busyUntilUs - stage.startUs) >> 1);
       const { minUs, maxUs } = KINDS[kind].frequency;
       return counts.slice(0, FAULTS_MAX).map((count): Fault => {

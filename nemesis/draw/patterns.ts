@@ -168,7 +168,8 @@ export const PATTERNS: readonly Pattern[] = [
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
   STRANDED_BULK,
-  // This row follows the patterns that displace all others, because a campaign on AWS has few runs.
+  // Keep this pattern after those that remove all earlier faults from a plan. A campaign with AWS has few runs, so its
+  // faults must stay in every plan that draws them.
   AWS_FAULTS,
 
   // `faults.episodes.lastLoss`. This row follows all patterns whose faults must end before the loss.

@@ -36,14 +36,14 @@ export type GenerateOptions = {
   readonly points?: Partial<Points>;
   /** If true, `kill` faults also target client hosts. Default: false. */
   readonly killsClients?: boolean;
-  /** The share of the messages to child processes that a `kill-child` fault follows. Default: drawn for each plan. */
+  /** The chance that a message to a child process is followed by a `kill-child` fault. Default: drawn for each plan. */
   readonly childKillsPerMillion?: number;
   /** The fault kinds that are drawn for clients. Default: none. */
   readonly clientKinds?: readonly FaultKind[];
   readonly spared?: Spared;
   /** If true, a failover of Redis may leave the old primary frozen, and faults of AWS may last long. Default: false. */
   readonly hasStrictServers?: boolean;
-  /** The fault kinds of which most plans get additional faults. Default: none. */
+  /** Fault kinds that should be frequent: most plans get additional faults of these kinds. Default: none. */
   readonly favouredKinds?: readonly FaultKind[];
   /** If set, faults are drawn from this learned profile of the programs (see fitted.ts), instead of by the swarm. */
   readonly fitting?: Fitting;

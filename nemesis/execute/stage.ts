@@ -28,7 +28,10 @@ export type FaultStage = {
   nowUs(): number;
   schedule(atUs: number, callback: () => void): void;
   stateOf(host: string): MachineState;
-  /** Returns the same name for all hosts that share a disk and a clock. Absent where each host has its own. */
+  /**
+   * Returns the name of the host's machine, which is the same for all hosts that share a disk and a clock. The method
+   * is absent if no hosts share them.
+   */
   machineOf?(host: string): string;
   /**
    * Returns the program version that the host's next boot runs, or null if the host has only one version. Absent where

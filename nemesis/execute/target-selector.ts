@@ -126,7 +126,10 @@ export class TargetSelector {
     return resource === null || !this.#resourceHolders.has(resource);
   }
 
-  /** Returns the key of the resource that the fault holds. A disk or a clock is one resource for its whole machine. */
+  /**
+   * Returns a key for the resource that the fault occupies on this host, such as its disk or its clock, or null if it
+   * occupies none. Hosts on one machine share a disk and a clock, and so get the same key.
+   */
   #resourceKeyOf({ kind }: Fault, host: string): string | null {
     const isOfMachine = familyOf(kind) === "disk" || familyOf(kind) === "clock";
     return resourceKeyOf(kind, isOfMachine ? (this.#stage.machineOf?.(host) ?? host) : host);

@@ -51,7 +51,10 @@ function draw(random: Random, context: DrawContext, allPerMillion: number): OnCo
   return { ...scope, ...(loses === null ? {} : { loses }), pick: random.below(PICKS) };
 }
 
-/** Draws a proxy without a backend, or else one that closes a connection, often in the middle of a message. */
+/**
+ * Draws the fields of a "clean-close" fault. It acts either like a proxy without a backend, which closes each new
+ * connection at once, or like a proxy that closes an open connection, often in the middle of a message.
+ */
 function drawClose(random: Random, context: DrawContext): ConnectionFaults["clean-close"] {
   if (random.chance(350_000)) return { ...draw(random, context, 1_000_000), refuses: true };
   const fields = draw(random, context, 150_000);
@@ -92,7 +95,10 @@ const ofConnections = {
   inject,
 } as const;
 
-/** The kinds that break connections without a proxy between the hosts. */
+/**
+ * The fault kinds that break TCP connections in any deployment. "clean-close" is not among them, because it models a
+ * proxy between the hosts.
+ */
 export const CONNECTION_KINDS = ["reset", "blackhole"] as const;
 
 export const connectionKinds: RecordsOf<ConnectionFaults> = {

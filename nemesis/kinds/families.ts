@@ -5,7 +5,10 @@ import { type FaultKind, familyOf, KNOWN_KINDS } from "./registry.ts";
 
 const CLOCK_KINDS: readonly FaultKind[] = KNOWN_KINDS.filter((kind) => familyOf(kind) === "clock");
 
-/** The fault kinds that each word stands for. No word is also the name of a kind. */
+/**
+ * The fault kinds that each family name of `--nemesis` selects, such as "crash" or "clock". No family has the name of a
+ * fault kind.
+ */
 export const FAMILY_WORDS: ReadonlyMap<string, readonly FaultKind[]> = new Map([
   ["crash", ["kill", "power-loss", "group-crash"]],
   ["clock", CLOCK_KINDS],

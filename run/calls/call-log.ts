@@ -251,7 +251,8 @@ export class CallLog {
   end(call: LoggedCall, how: Ending): void {
     const { f, boot, startUs } = call;
     const { control } = this.run;
-    // On a shared machine, a call ends at the time of its thread, which may be ahead of the world.
+    // On a shared machine, blocking calls advance a thread's own time beyond the simulation's. A call ends at the
+    // thread's time.
     const { incarnation } = control.host(boot.host);
     const timeUs = Math.max(control.nowUs, incarnation?.holds ? (incarnation.busyUntilUs ?? 0) : 0);
     call.end = { how, timeUs, event: control.world.eventCount, number: this.endedCount++ };

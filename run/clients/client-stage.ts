@@ -37,8 +37,8 @@ export type ClientStage = {
    */
   interruptionOf?(host: string): () => boolean;
   /**
-   * If a fault has paused the host during the running callback, or its thread on a shared machine is ahead of the world,
-   * returns true and calls `again` when the host runs again.
+   * Returns true if the host cannot run now, and then calls `again` once it can. That is the case if a fault has paused
+   * the host during the running callback, or if its thread on a shared machine is still blocked.
    */
   defers?(host: string, again: () => void): boolean;
   isDown?(host: string): boolean;

@@ -240,7 +240,10 @@ function sharedFields(parts: readonly Part[], composition: Definition, refuse: R
   return fields;
 }
 
-/** Merges the machines of the parts. A part's clients have other names in a composition, so only nodes can be listed. */
+/**
+ * Merges the `machines` fields of the scenarios that are being composed. These fields may list only nodes, because
+ * composition renames the clients.
+ */
 function composeMachines(parts: readonly Part[], refuse: Refuse): Scenario["machines"] {
   return (context) => {
     const layouts = parts.map((part) => layoutOf(part.scenario, part.context(context))).filter((it) => it !== null);

@@ -84,8 +84,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /**
-   * The fault kinds of which most plans get additional faults, with `timing: "auto"`. A ready workload with the edition
-   * "0.11" sets it to the kinds that the test names.
+   * Fault kinds that should be frequent: with `timing: "auto"`, most plans get additional faults of these kinds. A
+   * ready workload with the edition "0.11" sets this to the kinds that its `faults` lists explicitly.
    */
   readonly favouredKinds?: readonly FaultKind[];
   /** If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */

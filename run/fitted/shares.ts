@@ -48,8 +48,9 @@ export type Shared = {
 };
 
 /**
- * The relative numbers of runs in each class. In `sizes`, the largest size includes the long runs, and runs with a bulk
- * are not counted. `shares` is the sum of the shares of the classes that the test can have.
+ * The relative numbers of a campaign's runs in each class of `SHARES`. `sizes` has a weight for each run size: the
+ * largest includes the long runs, and none includes the runs with a bulk of writes. `shares` is the sum of the
+ * percentages of those classes that the test can have.
  */
 type Weights = LongChances & {
   readonly sizes: Map<number, number>;

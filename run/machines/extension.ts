@@ -39,10 +39,11 @@ export function machines(scenario: Scenario): Extension | null {
     sharesWith: (host) => all?.sharesWith(host),
     findings: () => ({ undecided: wait === null ? undefined : undecidedBy(wait) }),
     outcome(_run, take) {
-      // Check the last calls against the disk too.
+      // Apply the file calls that are still pending, which also checks their predicted results against the disk.
       for (const { timeline } of all?.all ?? []) timeline?.flush();
       const outcome = take();
-      // A wait with a deadline gives up, and the program then fails for a reason that Linux would not have given it.
+      // A synchronous loop that waits for another process may give up at a deadline, because no other process can run
+      // during it. On Linux the wait could have succeeded, so a failure after such a wait is reported as unknown.
       const expired = all?.all.find(({ waits }) => waits.first !== null)?.waits.first;
       if (outcome.result.verdict !== "failed" || expired == null) return outcome;
       wait = expired;

@@ -2,12 +2,15 @@
 import type { MachineLayout } from "../../runtime/guests/machines/machines.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
 
-/** Returns the machines of a run, or null if its hosts are no processes of machines. */
+/** Returns which hosts share each machine in this run, or null if the scenario does not use `machines` in this run. */
 export function layoutOf({ machines }: Scenario, context: ScenarioContext): MachineLayout | null {
   return (typeof machines === "function" ? machines(context) : machines) ?? null;
 }
 
-/** Returns what is wrong with a layout, or null. A numbered host may be listed although only larger runs have it. */
+/**
+ * Returns what is wrong with a scenario's `machines`, or null. A host such as "n5" may be listed even if only some runs
+ * have that many nodes.
+ */
 export function problemWithLayout(layout: MachineLayout, nodeNames: readonly string[] | undefined): string | null {
   const isHost = (name: string): boolean =>
     nodeNames?.includes(name) || (nodeNames ? /^c[1-9]\d*$/ : /^[nc][1-9]\d*$/).test(name);

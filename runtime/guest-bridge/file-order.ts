@@ -9,5 +9,5 @@ export const reordersByDefault: WeakMap<Host["boot"], boolean> = new WeakMap();
 
 export const FILE_ORDER = 'overlapping file calls in another order (edition: "0.11")';
 
-/** What a run leaves out if a guest watches files, but is no process of a machine. */
+/** The report's entry for untested behaviour, if a guest watches files in a test where file watchers never fire. */
 export const SILENT_WATCH = 'file changes, because fs.watch and fs.watchFile never fire (edition: "0.11", or machines)';

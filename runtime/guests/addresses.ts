@@ -12,7 +12,10 @@ export function isNumbered(hostName: string): boolean {
   return Number(NAME.exec(hostName)?.[2]) <= 65_535;
 }
 
-/** Returns the name of the scenario's host that has started a child process or thread: n1 for n1.1002 and for n1. */
+/**
+ * Returns the name of the scenario's host from which a child process or thread descends. For example, the result is
+ * "n1" for the child "n1.1002", and also for "n1" itself.
+ */
 export function rootOf(hostName: string): string {
   return hostName.replace(/\.\d{4,}(?:\.t\d+)?$/, "");
 }

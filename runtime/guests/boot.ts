@@ -84,7 +84,10 @@ export type Boot = {
   readonly host: Host;
   readonly options: GuestOptions & { readonly pipes?: Pipes; readonly child?: Child };
   readonly internals: Internals;
-  /** The guest as a process of a machine. Undefined in a test without `machines` or the edition "0.11". */
+  /**
+   * The guest's entry in the process table of its simulated machine. Undefined if the test has neither `machines` nor
+   * the edition "0.11".
+   */
   readonly process: MachineProcess | undefined;
   /**
    * True if the guest gets the behaviour that matches Linux. False in repros of 0.4.0, which keep their recorded

@@ -1,11 +1,14 @@
 /**
- * Attributes a write on a socket that is still connecting to the code that wrote, for traces with contents. Node
- * repeats such a write when the connection opens, on the stack of the call of `connect`.
+ * Makes traces attribute a write on a socket that is still connecting to the code that called `write`. Node repeats
+ * such a write when the connection opens, so its stack would otherwise be that of the call of `connect`.
  */
 import { eventHooks, type HeldStack } from "../engine/event-hooks.ts";
 import type { Internal } from "./internals.ts";
 
-/** Saves the stack of each early write, and restores it when Node repeats the write. `prototype` is that of Socket. */
+/**
+ * Saves the stack of each write on a socket that is still connecting, and restores that stack when Node repeats the
+ * write. `prototype` is `net.Socket.prototype`.
+ */
 export function followEarlyWrites(prototype: Internal): void {
   const { holdStack } = eventHooks();
   if (holdStack === undefined) return;

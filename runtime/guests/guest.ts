@@ -59,7 +59,10 @@ export function exportsOf({ exports }: { readonly exports: { readonly default?: 
   return Object.keys(exports!).length === 1 ? inner : { ...inner, ...exports };
 }
 
-/** Lets an emulator list what it leaves untested. The emulator exports nothing if it has exited during its start. */
+/**
+ * Gives an emulated server the function with which it reports behaviour that it leaves untested. `exports` are the
+ * emulator's exports, which are undefined if it has exited during its start.
+ */
 function connectUntested(exports: unknown): void {
   const { seedbedUntested = {} } = (exports ?? {}) as { seedbedUntested?: object };
   Object.assign(seedbedUntested, { report: (what: string) => current()?.leaveOut?.(what) });

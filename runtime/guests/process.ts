@@ -156,7 +156,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
   );
   Object.defineProperties(guest, Object.getOwnPropertyDescriptors({ ...methods, ...own }));
   if (self !== undefined) {
-    // A process whose parent has ended belongs to init.
+    // As on Linux, a process whose parent has ended reports init as its parent.
     const ppid = (): number => (self.main.parent?.main.hasEnded === false ? self.main.parent.pid : INIT_PID);
     Object.defineProperty(guest, "ppid", { get: ppid, enumerable: true, configurable: true });
     self.onSignal = (name) => {
@@ -175,14 +175,18 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     endWhenIdle(boot, guest);
     return true;
   });
-  /** Ends a child after an uncaught error, which is for its parent to handle. Returns false if the run must hear of it. */
+  /**
+   * Ends a child process or thread after an uncaught error, and leaves the failure for its parent to handle. Returns
+   * false, and does nothing, if the error must fail the run instead.
+   */
   const crash = (error: unknown, code: number): boolean => {
     const { child } = options;
     if (noteUncaught(error) || child === undefined) return false;
     if (child.isClusterWorker && (host as WatchedHost).failsByCrash?.(error)) return false;
     const log = (): void => host.log(`uncaught ${error instanceof Error ? stackForReport(error) : inspect(error)}`);
     const end = (): void => exit(code);
-    // A getter of the error or an "exit" listener may throw, and so does `exit` itself. Its second call emits no event.
+    // Each step may throw: a getter of the error, an "exit" listener, and `exit` itself. `end` is called twice, in case
+    // a listener interrupts the first call. The second call emits no event.
     for (const step of [log, () => child.report(error), end, end])
       try {
         if (!boot.hasExited) step();
@@ -337,7 +341,8 @@ function output({ print, process: self }: Boot, name: "stdout" | "stderr", fd: n
       done();
     },
   });
-  // `pipe` leaves only the real standard streams open at the end of its source, so remove the listener that it has added.
+  // At the end of its source, `pipe` closes any destination except the real standard streams. This simulated stream
+  // must stay open too, so remove the listener with which `pipe` would close it.
   const keepOpen = (source: Readable): void => {
     const listener = source.listeners("end").at(-1) as (() => void) | undefined;
     if (listener?.name === "onend") source.off("end", listener);

@@ -48,7 +48,8 @@ export function timerDurationsOn(hostName: string): readonly number[] {
  * internal/timers.
  */
 export function trackTimers(boot: Boot, timers: Internal): void {
-  // A child's view of its host may have the name of its parent.
+  // Take the name from the running host, because in a child process `boot.host` may be a wrapper that has its parent's
+  // name.
   const { hostName } = current()!;
   reportDurations(timers);
   current()?.listTimersWith?.(() => [...eachTimer(timers)].map((timer) => timer["_idleTimeout"] * 1000));

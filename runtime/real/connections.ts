@@ -30,7 +30,10 @@ export class RealConnection implements Connection {
   #isClosed = false;
   #isPaused = false;
   #wantsDrain = false;
-  /** Which events have written in the current iteration of the event loop: none, only the first, or later ones too. */
+  /**
+   * Which events have written to this socket in the current iteration of the event loop: no event, only one, or
+   * several. `#cork` uses this to decide when to flush.
+   */
   #batch: "none" | "first" | "later" = "none";
   /** Handler calls that are deferred until the connection resumes. Incoming data is buffered by Node itself. */
   readonly #held: (() => void)[] = [];

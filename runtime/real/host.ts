@@ -111,7 +111,8 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
       net.close();
       void closeDisk().then(() => {
         releaseLock();
-        // Resolve `ended` first, so that it wins in a program that races a library's call with it.
+        // Resolve `ended` before the libraries reject their pending calls. A program that awaits both with
+        // `Promise.race` then sees the end of the host, and not the rejection.
         resolve(ending);
         onReleased();
       });

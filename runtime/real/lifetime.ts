@@ -2,9 +2,15 @@
 import type { Lifetime } from "../../sim/host.ts";
 import type { Life } from "./life.ts";
 
-/** Delay of a callback that is added after the end, so that a caller that retries in a loop does not spin. */
+/**
+ * The delay of an `afterEnd` callback that is added when the host has already ended. It keeps a caller that retries in
+ * a loop from spinning.
+ */
 const LATE_DELAY_MS = 10;
-/** Number of those delays that keep the process alive. A loop that retries forever must not prevent the exit. */
+/**
+ * How many timers for late `afterEnd` callbacks keep the process alive. Further timers do not, so that a loop that
+ * retries forever cannot prevent the exit.
+ */
 const HELD_DELAYS = 100;
 
 /** Returns the lifetime of a boot, and the function to call once the boot's ports, files and lock are released. */

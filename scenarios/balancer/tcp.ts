@@ -49,7 +49,7 @@ const PROXY_PORT = 80;
 const BACKEND_PORT = 9001;
 /** A port on which nothing listens, so connections to it are refused. */
 const CLOSED_PORT = 9002;
-/** The interval at which a draining proxy is examined. */
+/** The interval at which the scenario checks whether the proxy's `drain` should have resolved by now. */
 const DRAIN_POLL_US = 50_000;
 
 export const balancerTcp: Scenario = scenario({
@@ -142,7 +142,10 @@ function startNode(host: Host, context: Context): void {
   });
 }
 
-/** Drains the proxy, which must resolve soon after its last connection has ended or its time limit has passed. */
+/**
+ * Drains the proxy and exits. Checks that `drain` resolves soon after the last connection has ended, or the time limit
+ * has passed.
+ */
 async function drainAndExit(host: Host, proxy: TcpProxy): Promise<void> {
   const withinUs = host.random.pick([0, 20_000, 200_000, 600_000]);
   const endUs = host.clock.monotonicUs() + withinUs;
@@ -159,8 +162,9 @@ async function drainAndExit(host: Host, proxy: TcpProxy): Promise<void> {
 }
 
 /**
- * Simulates an operator, and returns the proxy's `backends` callback. Every 20 to 600 ms, it redraws which backends are
- * drained, removed or unreachable, and whether the callback throws. It calls `inspect` before each later change.
+ * Simulates an operator, and returns the proxy's `backends` callback. Every 20 to 600 ms, the operator randomly chooses
+ * which backends are drained, removed or unreachable, and whether the callback throws. `inspect` is called before each
+ * change except the first.
  */
 function operate(host: Host, { nodes }: Context, inspect: () => void): () => readonly ProxyBackend[] {
   let backends: readonly ProxyBackend[] | null = null;

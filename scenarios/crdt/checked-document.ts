@@ -1,6 +1,6 @@
 /**
- * A document whose every call is checked: its result and value against a prediction, and its events, patches and
- * snapshots against that value.
+ * Wraps a CRDT document and checks every call on it. The call's result and the document's new value must match a
+ * model's prediction. The document's events, patches and snapshots must agree with that value.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
@@ -9,7 +9,10 @@ import { type Call, EditorCalls, type Entry, outcomeOf, type Untyped, viewOf } f
 import { applyPatch, isSame, pathText } from "./plain-copy.ts";
 
 export type Document = crdt.CrdtDocument<crdt.RecordFields>;
-/** The field to edit, the `focus` of the edits in it, and the source of their choices. */
+/**
+ * The parameters of random edits: the field to edit, a number (`focus`) that selects the key or item that most edits go
+ * to, and the random generator.
+ */
 export type Target = { readonly field: string; readonly focus: number; readonly random: HostRandom };
 type Cause = { readonly origin: unknown; readonly isLocal: boolean };
 
@@ -17,15 +20,24 @@ export class CheckedDocument {
   readonly name: "main" | "second";
   readonly document: Document;
   readonly expect: Expect;
-  /** The changes of the events that the node's other document has not received yet. */
+  /**
+   * The encoded changes from this document's events that have not yet been passed to the other document on the same
+   * node.
+   */
   readonly unsent: Uint8Array[] = [];
   readonly #host: Host;
   readonly #store: crdt.SnapshotStore<crdt.RecordFields>;
-  /** Plain copies that follow the patches. There are two, because each observer may keep and modify its values. */
+  /**
+   * Plain copies of the document's value, each kept current by an observer that applies the patches. There are two, to
+   * check that an observer can modify the values in its patches without affecting another observer.
+   */
   readonly #copies: readonly Untyped[];
   #events: crdt.DocumentEvent[] = [];
   #patchEvents: crdt.PatchEvent[] = [];
-  /** The snapshot at the latest call of the document's first observer, and of the store's listener. */
+  /**
+   * The snapshots that two callbacks saw when they were last called: the document's first observer, and the listener of
+   * the snapshot store. Both must equal the current snapshot.
+   */
   readonly #seen: { observer: unknown; listener: unknown };
 
   constructor(host: Host, name: "main" | "second", document: Document) {
@@ -92,14 +104,20 @@ export class CheckedDocument {
     return crdt.equalBytes(version, document.version()) ? null : model.calls;
   }
 
-  /** Receives bytes, and returns the outcome. */
+  /**
+   * Passes bytes to the document's `receive`, and returns its result or a description of its error. `what` names the
+   * bytes in reports.
+   */
   receive(what: string, bytes: Uint8Array | ArrayBuffer): unknown {
     const origin = { what };
     const receive = (): boolean => this.document.receive(bytes, { origin });
     return this.call(() => `receive(${what})`, { origin, isLocal: false }, receive);
   }
 
-  /** Makes a call whose events must have this `cause`, and returns its outcome.  */
+  /**
+   * Runs `call` on the document, and checks the resulting events, patches and snapshot. The events must have the
+   * `origin` and `isLocal` of `cause`. Returns the call's result, or a description of its error.
+   */
   call(text: () => string, cause: Cause, call: () => unknown): unknown {
     const { document, value: before } = this;
     const version = document.version();
@@ -133,7 +151,10 @@ export class CheckedDocument {
     return outcome;
   }
 
-  /** Checks that the copies from patches and the snapshot agree with a field's editor. */
+  /**
+   * Checks that a field has the same value in the document, in its snapshot, and in the copies that are maintained from
+   * patches.
+   */
   #checkField(field: string): void {
     const editor = (this.document.fields as Untyped)[field];
     const read = editor.read();

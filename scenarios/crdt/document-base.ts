@@ -14,7 +14,7 @@ export type NodeOptions = {
   readonly nodes: readonly string[];
   readonly logBytesMax: number;
   readonly isAwkward: boolean;
-  /** A number that is the same on all nodes of a run. */
+  /** A seed for random choices on which all nodes of a run must agree. */
   readonly choiceSeed: number;
   /** Returns a random stream of this boot that, unlike `host.random`, is the same in a rerun with other timing. */
   streamOf(name: string): Random;
@@ -27,7 +27,7 @@ type Family = {
   start(host: Host, options: NodeOptions): Promise<DocumentNode>;
   /** The names of the operations. Repeat a name to make it likelier. Default: only "edit". */
   readonly calls?: readonly string[];
-  /** True if a node's summary has the edits of the operation `id`. */
+  /** True if `summary`, a node's document as a string, contains the edits of the client operation `id`. */
   isKept?(summary: string, id: number): boolean;
   monitors?(): Parameters<typeof watchMonitors>[3];
 };

@@ -1,6 +1,7 @@
 /**
- * The second document on each node of `crdt-document`, in format 2. The node is upgraded and rolled back at random among
- * three versions of its record, and sometimes works offline for longer than its log of updates lasts.
+ * Tests schema changes with an extra document, in binary format 2, on each node of the scenario `crdt-document`. Each
+ * node is upgraded and rolled back at random among three versions of the document's record type. It sometimes makes
+ * more offline edits than the document's log of recent updates can hold.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
@@ -12,7 +13,7 @@ import { reject, reportCall } from "./observation.ts";
 import { mismatch } from "./plain-copy.ts";
 
 const PORT = 7104;
-/** The longest absence. It is well below the time that the nodes have to converge. */
+/** The longest time that a node stays offline. It is well below the time that the nodes are given to converge. */
 const AWAY_US_MAX = 2_500_000;
 const NEVER_WRITES = { random: { uint32: (): number => 0 } };
 
@@ -31,7 +32,7 @@ export class DeployedDevice {
     const device = new DeployedDevice(host, options);
     const current = (): Notes => device.#document;
     const files = { folder: "/notes", name: "notes", bytesMax: 6000, snapshot: () => [current().save()] };
-    // The journal may have been written by any version of the record.
+    // The journal may have been written with any version of the document's record type.
     device.#journal = await Journal.open(host, { ...files, absorb: (bytes) => current().receive(bytes) });
     const peer = {
       version: () => current().version(),
@@ -81,7 +82,7 @@ export class DeployedDevice {
     return this.#stored;
   }
 
-  /** Returns an empty document with a random version of the record. */
+  /** Returns an empty document with a randomly chosen version of the record type, as after an upgrade or a rollback. */
   #deploy(): Notes {
     const random = this.#options.streamOf(`deploy ${++this.#deploys}`);
     const { logBytesMax } = this.#options;
@@ -97,7 +98,10 @@ export class DeployedDevice {
     });
   }
 
-  /** Checks that the document's save has every edit that its facts name, and that the document shows its part of them. */
+  /**
+   * Checks that the saved document contains every edit that is logged in its `facts` field. Also checks that the live
+   * document agrees with the saved one on the fields that this node's version knows.
+   */
   #check(): void {
     const whole = crdt.CrdtDocument.load(ALL_FIELDS, this.#withoutErased(this.#document.save()), NEVER_WRITES);
     const { actual, expected } = tallyOf(whole);

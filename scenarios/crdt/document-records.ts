@@ -1,6 +1,7 @@
 /**
- * The three versions of the record that `document-deploys.ts` deploys, their random edits, and their invariants. Each
- * edit also adds a fact to a field that all versions have, so the other fields can be checked against the facts.
+ * The three versions of the document's record type that `document-deploys.ts` deploys, with their random edits and
+ * invariants. Each edit is also logged in the field `facts`, which all versions have, so the other fields can be
+ * checked against that log.
  */
 import type { HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
@@ -9,7 +10,7 @@ import { bytesOfArray } from "../../systems/kit/byte-string.ts";
 const { crdtRecord, fugueText, movableList, pnCounter, textCodec } = crdt;
 const KEYS = ["a", "b", "__proto__"];
 
-/** A record of one edit. `of` is the id of a card, a tag, or a key. */
+/** A log entry that describes one edit. `of` is the card id, the tag or the key that was edited. */
 type Fact = { kind: "card" | "erase" | "vote" | "label" | "tag" | "note"; of: string; operation: number };
 type Text = crdt.OriginListType<string>;
 type Counts = ReturnType<typeof crdt.crdtMap<string, ReturnType<typeof crdt.counter.store.create>, crdt.MvOp<number>>>;
@@ -30,21 +31,24 @@ const COMMON = {
 const [tags, notes] = [crdt.orSet(textCodec), crdt.crdtTable(textCodec, fugueText)];
 const CARD = { text: fugueText, votes: pnCounter, labels: crdt.crdtMap(textCodec, crdt.counter.store) };
 
-/** The fields of all versions together. No device has this record. */
+/** A record type with the fields of all versions. Only the checks use it: no node is deployed with it. */
 export const ALL_FIELDS: crdt.RecordType<Fields> = crdtRecord({
   ...COMMON,
   cards: movableList(crdtRecord(CARD)),
   tags,
   notes,
 });
-/** The second version adds two fields. The third adds two more, and drops `tags`. */
+/**
+ * The three versions of the record type, oldest first. The second adds two fields. The third adds two more, and drops
+ * `tags`.
+ */
 export const RECORDS: readonly crdt.RecordType[] = [
   crdtRecord({ ...COMMON, cards: movableList(crdtRecord({ text: CARD.text })) }),
   crdtRecord({ ...COMMON, cards: movableList(crdtRecord({ text: CARD.text, votes: CARD.votes })), tags }),
   crdtRecord({ ...COMMON, cards: movableList(crdtRecord(CARD)), notes }),
 ];
 
-/** A document of any version. Its editors of the fields that the version lacks are undefined. */
+/** A document with any version of the record type. In its `fields`, those that the version lacks are undefined. */
 export type Notes = crdt.CrdtDocument<Fields>;
 
 const secretOf = (id: string): string => `<secret of ${id}>`;
@@ -95,7 +99,10 @@ export function typeNotes(document: Notes, random: HostRandom, count: number): v
   }
 }
 
-/** Returns the values that a document with all fields has, and those that its facts imply. */
+/**
+ * Returns a summary of the document's actual values, and the summary that its log of edits (`facts`) implies. The
+ * document must have the fields of all versions.
+ */
 export function tallyOf(document: Notes): { readonly actual: unknown; readonly expected: unknown } {
   const { facts, text, typed, cards, tags, notes } = document.read();
   const named = (kind: Fact["kind"]): string[] => facts.flatMap((fact) => (fact.kind === kind ? [fact.of] : []));

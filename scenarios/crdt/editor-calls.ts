@@ -1,6 +1,7 @@
 /**
- * A record with every kind of field, and a model of its editors. The model draws calls, valid or not, and predicts their
- * effect on a plain value, which has the form of a snapshot. It recognizes an editor's kind by its methods.
+ * A record type with every kind of CRDT field, and a reference model of the fields' editing API (their editors). The
+ * model makes random calls, valid or not, and predicts their effect on a plain value in the form of a document's
+ * snapshot. It recognizes the kind of an editor by its methods.
  */
 import type { HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
@@ -19,7 +20,7 @@ type Refusal = readonly [method: string, args: readonly unknown[], code: string]
 
 export type EditOptions = {
   readonly random: HostRandom;
-  /** Selects the key, item and inner field that most edits go to, so that they meet each other. */
+  /** Selects the key, item and inner field that most edits go to, so that edits often conflict. */
   readonly focus: number;
   /** True to insert capital letters, which then identify this user's text. */
   readonly isCapital: boolean;
@@ -28,7 +29,10 @@ export type EditOptions = {
 const KEYS = ["__proto__", "a", "\ud83d"];
 const TEXTS = ["", "a", "bcd", "😀"];
 
-/** Returns the record, with `nowUs` as the clock of its last-writer-wins register. Each item has a field `text`. */
+/**
+ * Returns a record type with every kind of CRDT field. `nowUs` is the clock of its last-writer-wins register. Every
+ * item of its tables and movable lists has a field `text`.
+ */
 export function recordOf(nowUs: () => number): crdt.RecordType {
   const { crdtMap, crdtRecord, fugueText, integerCodec, movableList, textCodec } = crdt;
   const [register, set] = [crdt.mvRegister(integerCodec), crdt.orSet(integerCodec)];
@@ -91,7 +95,10 @@ export class EditorCalls {
     this.#options = options;
   }
 
-  /** Makes a random edit in the value `before` of `editor`, and returns the value that it must give. */
+  /**
+   * Makes a random edit through `editor`, whose current value is `before`. Returns the value that the model predicts
+   * after the edit.
+   */
   edit(editor: Untyped, before: Untyped, path: readonly string[]): Untyped {
     const random = this.#random;
     if ("erase" in editor) return this.#editEntries(editor, before, path);
@@ -115,7 +122,7 @@ export class EditorCalls {
     return { ...before, [field]: this.edit(editor[field], before[field], [...path, field]) };
   }
 
-  /** Calls a method, and notes a flaw unless it has the outcome `expected`. */
+  /** Calls a method of `editor`, and records a mismatch in `flaw` unless the call's result or error is `expected`. */
   expect(editor: Untyped, path: readonly string[], method: string, args: readonly unknown[], expected: unknown): void {
     const outcome = outcomeOf(() => editor[method](...args));
     if (outcome !== expected) this.flaw ??= mismatch(textOf({ path, method, args }), outcome, expected);
@@ -198,7 +205,8 @@ export class EditorCalls {
       const move: Choice = ["move", [name, position], others.toSpliced(position, 0, entry!)];
       return this.#choose(editor, before, path, [move], [["move", [name, before.length], "out-of-range"]]);
     }
-    // The value of a table's absent key is not predicted, because the key may have been deleted with any value.
+    // Adding an absent key to a table restores the value that it had when it was deleted, so read that value instead of
+    // predicting it.
     const inner = "at" in editor ? editor.at(name) : entry ? editor.get(name) : this.#call(editor, path, "add", name);
     const old = entry?.value ?? ("at" in editor ? emptied(viewOf(inner)) : viewOf(inner));
     const value = this.edit(inner, old, [...path, name]);
@@ -206,7 +214,10 @@ export class EditorCalls {
     return isUnwritten ? before : withValue(value);
   }
 
-  /** Deletes or erases an entry, and checks what it then refuses. Returns true if the entry is then added again. */
+  /**
+   * Deletes or erases an entry, and checks that later calls on that entry are refused. Sometimes adds the entry again,
+   * and returns true if so.
+   */
   #remove(editor: Untyped, path: readonly string[], method: "delete" | "erase", name: string): boolean {
     const text = "get" in editor && editor.has(name) ? editor.get(name).text : null;
     const cursor = text?.cursorAt(0);
@@ -227,7 +238,7 @@ function textOf({ path, method, args }: Call): string {
   return `${pathText(path)}.${method}(${shown.join(", ")})`;
 }
 
-/** Returns the value with which a value of the same type starts. */
+/** Returns the initial (empty) value of the type that `value` has. */
 function emptied(value: Untyped): unknown {
   if (Array.isArray(value)) return [];
   if (typeof value !== "object") return { string: "", number: 0, boolean: false }[typeof value as string];

@@ -1,4 +1,6 @@
-/** Short scripts for two users of a document, besides those for undo in undo-model.ts. */
+/**
+ * Short test scripts in which two users edit replicas of a CRDT document. The scripts for undo are in undo-model.ts.
+ */
 import { UndoHistory } from "../../systems/crdt/index.ts";
 import { bytesOfArray } from "../../systems/kit/byte-string.ts";
 import type { CheckedDocument, Target } from "./checked-document.ts";
@@ -6,7 +8,7 @@ import type { Untyped } from "./editor-calls.ts";
 import { applyPatch, pathText } from "./plain-copy.ts";
 import { call, type Pair } from "./undo-model.ts";
 
-/** The size up to which a catch-up is never too large. */
+/** The changes that bring a peer up to date always pass the size check if they have at most this many bytes. */
 const SMALL_BYTES = 600;
 
 /** Both users make several concurrent edits of one field. The next exchange must give them the same value. */
@@ -14,7 +16,10 @@ export function diverge({ own, peer }: Pair, target: Target): void {
   for (const user of [own, peer, own, peer]) user.update(target, undefined, 4);
 }
 
-/** In format 2, a peer that lacks one edit may neither fetch nor report anything like a whole save. */
+/**
+ * Checks that synchronization in binary format 2 is incremental. For a peer that lacks one edit, the changes that it is
+ * sent and the event that it emits must be much smaller than the whole saved document.
+ */
 export function catchUp({ own, peer }: Pair, target: Target): void {
   if (own.document.format === 1 || peer.document.format === 1) return;
   own.update({ ...target, field: "score" }, undefined, 1);
@@ -26,7 +31,10 @@ export function catchUp({ own, peer }: Pair, target: Target): void {
   peer.expect("document-sync", "the size of a catch-up or its event", bytes, Math.min(bytes, bytesMax));
 }
 
-/** An observer undoes and redoes the edit that it is called for, adds another observer in between, and throws. */
+/**
+ * Checks edits from inside an observer. The observer undoes the edit that triggered it, adds another observer, redoes
+ * the edit, and throws.
+ */
 export function editInListener({ own }: Pair): void {
   const { document, value: before } = own;
   const history = new UndoHistory(document);
@@ -47,8 +55,9 @@ export function editInListener({ own }: Pair): void {
 }
 
 /**
- * One user erases a secret in a table, a map or a movable list, at any depth. The other has edited and deleted it, perhaps
- * concurrently, and then undoes that. No save, catch-up or event may have the secret afterwards.
+ * Checks that erased content does not leak. One user erases a secret in a table, a map or a movable list, at any depth.
+ * The other user has edited and deleted the secret, perhaps concurrently, and then undoes that. Afterwards no result of
+ * `save` or `changesSince`, and no event, may contain the secret.
  */
 export function eraseSecret({ own, peer, exchange }: Pair, { random }: Target): void {
   if (own.document.format === 1) return;
@@ -71,7 +80,8 @@ export function eraseSecret({ own, peer, exchange }: Pair, { random }: Target): 
     container.get?.(name).text.push(secret);
     container.delete(name);
   });
-  // A concurrent delete names its key, so a secret key is erased only after that delete has arrived.
+  // A delete operation contains its key. If the key is the secret itself, deliver the peer's delete before erasing, or
+  // the delete would leak it.
   if (name === secret || random.chance(500_000)) exchange();
   edit(own, `erase "${name}"`, (container) => container.erase(name));
   const events: Uint8Array[] = [];

@@ -16,20 +16,24 @@ import { call, USER, undoAlone, undoOwn, undoTogether } from "./undo-model.ts";
 
 const PORT = 7106;
 const PROPERTY = "document-sync";
-/** The fields of records that are incompatible with that of the scenario. */
+/** Field sets for record types that are incompatible with the scenario's own. A document must refuse their bytes. */
 const INCOMPATIBLE: readonly crdt.RecordFields[] = [
   { title: crdt.pnCounter },
   { tags: crdt.orSet(crdt.textCodec) },
   { unknown: crdt.fugueText },
 ];
-/** The fields with more kinds of edit are listed several times. */
+/**
+ * The field names from which each script draws one to edit. Fields with more kinds of edit are repeated, so that they
+ * are drawn more often.
+ */
 const FIELDS = [...Object.keys(recordOf(() => 0).fields), ..."title labels notes notes cards cards cards".split(" ")];
 
 export const crdtEditors: Scenario = documentScenario("crdt-editors", { start });
 
 async function start(host: Host, { nodes, logBytesMax, choiceSeed, streamOf }: NodeOptions): Promise<DocumentNode> {
   const create = (random: Random): Document => {
-    // A run stays in format 1, moves to format 2, or starts in it. The clocks jump back and forth.
+    // Depending on the run, the documents use binary format 1, a mix that migrates to format 2, or only format 2. Their
+    // last-writer-wins clocks are random, and so jump back and forth.
     const format = random.chance([0, 200_000, 1_000_000, 1_000_000][choiceSeed % 4]!) ? 2 : 1;
     return new crdt.CrdtDocument(
       recordOf(() => random.below(1000)),
@@ -50,7 +54,7 @@ async function start(host: Host, { nodes, logBytesMax, choiceSeed, streamOf }: N
     stored = journal.append(changes);
   });
   channels.keepAsking(nodes);
-  // This history lasts for the whole boot, so that its steps meet the later edits of all nodes.
+  // This undo history lasts for the whole boot, so that it undoes steps after other nodes have made further edits.
   const history = new crdt.UndoHistory(document, { origins: [USER], stepsMax: 8 });
   const act = (random: Random): void => {
     const loaded = create(random);
@@ -85,7 +89,10 @@ async function start(host: Host, { nodes, logBytesMax, choiceSeed, streamOf }: N
   };
 }
 
-/** Gives `to` the changes of `from` in one of the documented ways, sometimes after bytes that it must refuse. */
+/**
+ * Delivers the changes of `from` to `to`, by a randomly chosen one of the documented methods. Sometimes it first
+ * delivers damaged and incompatible bytes, which `to` must refuse.
+ */
 function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): void {
   const receive = (what: string, bytes: Uint8Array | ArrayBuffer, expected: unknown): void =>
     to.expect(PROPERTY, `the outcome of receive(${what})`, to.receive(what, bytes), expected);

@@ -1,6 +1,7 @@
 /**
- * Reports the calls on documents as the steps of an explanation, and the checks that reject them. An explanation skips
- * the frames of a file with this name, so it gives the place of the check itself.
+ * Reports calls on CRDT documents, and failed checks of those calls, for the explanation of a failed run. An
+ * explanation skips the stack frames of any file with this name, so it shows the source location of the check instead
+ * of these helpers.
  */
 import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import type { Host } from "../../sim/host.ts";
@@ -18,13 +19,13 @@ export function reportCall(host: Host, text: () => string): void {
   host.observe("document.call", text);
 }
 
-/** Fails the property if `flaw` is not null. */
+/** Reports a violation of `property`, with `flaw` as its description. Does nothing if `flaw` is null. */
 export function reject(host: Host, property: string, flaw: string | null): void {
   if (flaw !== null) host.observe("document.rejected", () => flaw);
   host.always(flaw === null, property, () => ({ flaw }));
 }
 
-/** Returns an `Expect` whose messages start with `prefix`. */
+/** Returns a function that asserts on this host that two values are equal. Its failure messages start with `prefix`. */
 export function expectOn(host: Host, prefix: string): Expect {
   return (property, what, found, expected) => {
     if (!isSame(found, expected)) reject(host, property, mismatch(prefix + what, found, expected));

@@ -1,4 +1,7 @@
-/** Checks an `UndoHistory` against two stacks of plain values, and the undos of two users' concurrent edits. */
+/**
+ * Checks an `UndoHistory` against a model that keeps undo and redo stacks of plain values. Also checks the result when
+ * two users undo concurrent edits.
+ */
 import { Random } from "../../sim/random.ts";
 import { UndoHistory } from "../../systems/crdt/index.ts";
 import type { CheckedDocument, Target } from "./checked-document.ts";
@@ -20,7 +23,10 @@ const LISTS = ["title", "lines", "text"];
 const CONTAINERS = ["notes", "cards", "parts"];
 const SETS_AND_MAPS = ["tags", "labels", "counts", "groups"];
 
-/** Edits one field, undoes and redoes. Meanwhile the peer, or an origin that is not recorded, edits another field. */
+/**
+ * Randomly edits one field, undoes and redoes, and checks each result against a model. Meanwhile another field is
+ * edited, by the peer or with an `origin` that the undo history does not track.
+ */
 export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
   const { field, random } = target;
   const { format, fields } = own.document as Untyped;
@@ -35,7 +41,10 @@ export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
   const push = (stack: Step[], step: Step): unknown => stack.push(step) > stepsMax && stack.shift();
   let isOpen = false;
 
-  /** Returns false if the model cannot predict the undo of the edit. */
+  /**
+   * Makes a random edit, and records it on the model's undo stack. Returns false if the model cannot predict the undo
+   * of that edit.
+   */
   const edit = (): boolean => {
     const step = now();
     const calls = own.update(target, USER, 3);
@@ -48,7 +57,8 @@ export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
         for (const each of stacks.undo) each.value = without(each.value, [...path.slice(1), args[0] as string]);
     const isOfRegister = ({ path }: Call): boolean => ["colour", "owner"].includes(path.at(-1)!);
     if (format === 2 || !calls.some(isOfRegister) || (field !== "cards" && step.value !== undefined)) return true;
-    // Format 1 keeps the first write of a register outside a map, and undoes the rest of the step.
+    // Binary format 1 cannot unset a register outside a map. So an undo leaves the register's first write in place, and
+    // reverts the rest of the step.
     const rest = (value: unknown): string => JSON.stringify(value, (key, inner) => (key === "colour" ? null : inner));
     const earlier = rest(stacks.undo.at(-1)!.value);
     if (field !== "cards") own.expect(PROPERTY, "the outcome of undo", call(own, history, "undo"), "throws TypeError");
@@ -57,7 +67,10 @@ export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
     return false;
   };
 
-  /** Returns false if a step without a visible effect was on top, because the history may or may not skip it. */
+  /**
+   * Calls undo or redo, and checks the result against the model. Returns false if the top step had no visible effect:
+   * the history may or may not skip such a step, so the model cannot go on.
+   */
   const revert = (method: Method): boolean => {
     const [before, step, from] = [own.value, now(), stacks[method]];
     const outcome = call(own, history, method);
@@ -151,16 +164,19 @@ export function undoTogether({ own, peer, exchange }: Pair, target: Target): voi
     if (isOverwritten) own.expect(PROPERTY, "after the undo of an overwritten write, the value", afterFirst, merged);
     return;
   }
-  // Text that both users have deleted appears twice.
+  // If both users delete the same text and undo that, the text appears twice, so skip the checks.
   if (both(({ method, path }) => method === "delete" && LISTS.includes(path.at(-1)!))) return;
-  // After a redo, a map's new key may stay, empty.
+  // If an edit that created a map key was redone and undone again, the key may remain with an empty value.
   if (!isRedone || !SETS_AND_MAPS.includes(field))
     own.expect(PROPERTY, "after both undos, the value", own.value, before);
   if (!both(({ method }) => method === "move") && !second.calls.some(keepsNoTrace))
     own.expect(PROPERTY, "after the first undo, the value", afterFirst, second.value);
 }
 
-/** Undoes a step, whatever has happened since. That must keep the letters which the other user has put in the title. */
+/**
+ * Undoes the user's last step, and checks that this removes none of the letters that the other user has typed into the
+ * title.
+ */
 export function undoOwn(user: CheckedDocument, history: UndoHistory): void {
   const others = (): number => user.value.title.replace(user.name === "main" ? /[^A-Z]/g : /[^a-z]/g, "").length;
   const before = others();
@@ -169,7 +185,10 @@ export function undoOwn(user: CheckedDocument, history: UndoHistory): void {
   user.expect(PROPERTY, "after undo, the number of the other user's letters", others(), Math.max(before, others()));
 }
 
-/** True for a write of the last-writer-wins register, and for a delete in a set or a map. */
+/**
+ * True if the merged state keeps no record of this call next to a concurrent edit. That holds for a write of the
+ * last-writer-wins register, and for a delete in a set or a map.
+ */
 function keepsNoTrace({ method, path }: Call): boolean {
   return path[0] === "owner" || (method === "delete" && path.some((name) => SETS_AND_MAPS.includes(name)));
 }

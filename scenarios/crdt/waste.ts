@@ -1,7 +1,7 @@
 /**
- * Records a mark for each delta, operation or object that a replica receives although it already has it, and for each
- * whole state that it sends where its buffered deltas would do. A comparison of costs can then detect redundant traffic
- * that is too small to show in the message counts.
+ * Counts redundant replication traffic: each delta, operation or object that a replica receives although it already has
+ * it, and each full state that a replica sends where its buffered deltas would do. A comparison of two versions' costs
+ * can then detect waste that is too small to show in the message counts.
  */
 import { countOf, covers, raised } from "../../checkers/crdt/protocol/counts.ts";
 import { type Arrival, type Message, type Status, type Step, seenOf } from "../../checkers/crdt/protocol/step.ts";

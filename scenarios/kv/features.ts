@@ -56,8 +56,8 @@ const REPLICA = {
 };
 
 /**
- * The features that run the store on `startReplica`, which only the scenario `kv` draws. They precede the features that
- * conflict with them, so that the library's public layer gets about a third of the runs.
+ * The features that run the KV store on `startReplica`. Only the scenario `kv` draws them. They are drawn before the
+ * features that conflict with them, so that about a third of the runs test the library's public API.
  */
 export const REPLICA_FEATURES: { readonly [name in "changesReplicas" | "isReplica"]: Feature } = {
   changesReplicas: feature(250_000, "isReplica with hasMembershipChanges: every member is asked to change the group", {
@@ -72,7 +72,8 @@ export const REPLICA_FEATURES: { readonly [name in "changesReplicas" | "isReplic
 export const DATA_FEATURES: { readonly [name in "hasUntidyData" | "hasOldLog" | "hasSoleCandidates"]: Feature } = {
   hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
   hasOldLog: feature(350_000, "terms and indexes start near 2^31 or 2^32", { ...FIXED_GROUP, isReplica: [false] }),
-  // Only on datagrams can the network tell the kinds of messages apart.
+  // This feature needs the datagram transport, because only there can the simulated network delay messages by their
+  // type.
   hasSoleCandidates: feature(150_000, "after the faults, each voter in turn is the only one that can win an election", {
     transport: ["datagrams"],
     hasPreVote: [true],

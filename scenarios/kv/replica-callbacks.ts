@@ -1,6 +1,7 @@
 /**
- * Makes the callbacks of one replica call that replica while faults are injected: `apply`, the state codec and a
- * listener of `onApplied`. It checks that no callback runs inside `apply`. Its operator draws further calls here.
+ * Tests the re-entrancy of a replica. While faults are injected, its `apply`, its state codec and a listener of
+ * `onApplied` make random calls to that same replica. This file checks that no callback runs inside `apply`. The
+ * simulated operator (replica-operator.ts) also uses it to make random calls.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
@@ -19,8 +20,8 @@ const CODEC_PER_MILLION = 300_000;
 const STALL_US_MAX = 300_000;
 const CALLS_MAX = 3;
 /**
- * The client ids and sequence numbers that all hosts share, so that commands are repeated concurrently, out of order,
- * and long after their first attempt.
+ * The client ids for submitted commands. All hosts share these ids and `SEQUENCES`, so that commands are repeated
+ * concurrently, out of order, and long after their first attempt.
  */
 const CLIENTS = ["__proto__", "é".repeat(128)];
 const SEQUENCES = [0, 1, 2, 3, 0x1_0000_0000, Number.MAX_SAFE_INTEGER];
@@ -38,7 +39,10 @@ export class Callbacks<State, Command, Result> {
     this.#random = random;
   }
 
-  /** Returns the options of `startReplica` with an `apply`, and sometimes a state codec, that call the replica. */
+  /**
+   * Wraps the options of `startReplica`, so that `apply`, and sometimes the state codec, make random calls back into
+   * the replica.
+   */
   wrap<Options extends Definition<State, Command, Result>>(options: Options): Options {
     const apply: Definition<State, Command, Result>["apply"] = (...given) => {
       this.#checkOutsideApply("apply");
@@ -61,7 +65,10 @@ export class Callbacks<State, Command, Result> {
     return { ...options, apply, stateCodec: { encode, decode } };
   }
 
-  /** Starts to watch and to call the replica that was started with the result of `wrap`. */
+  /**
+   * Makes `replica` the target of the random calls, and adds an `onApplied` listener that sometimes calls it or stalls.
+   * The replica must have been started with the options from `wrap`.
+   */
   attach(replica: CheckedReplica<State, Command, Result>): void {
     this.#replica = replica;
     replica.onApplied(() => {
@@ -72,7 +79,10 @@ export class Callbacks<State, Command, Result> {
     });
   }
 
-  /** Makes a few calls in this event, which share their timeout or signal. Resolves when all have settled. */
+  /**
+   * Makes a few random calls to the replica at once, sometimes with a shared timeout or abort signal. Resolves when all
+   * calls have settled.
+   */
   makeCalls(): Promise<unknown> {
     const random = this.#random;
     const replica = this.#replica!;
@@ -93,12 +103,12 @@ export class Callbacks<State, Command, Result> {
     const random = this.#random;
     if (replica === null || !this.#ledger.isUnderFaults() || !random.chance(perMillion)) return;
     this.#host.mark("kv.called-back");
-    // The operator erases the disk of a replica that was stopped in term 0.
+    // Do not stop the replica in term 0, because the simulated operator would then erase its disk.
     if (random.chance(10_000) && replica.status().term > 0) void replica.stop();
     else void this.#call(replica, {});
   }
 
-  /** Makes one call that changes neither the group nor a key of the workload. */
+  /** Makes one random call to the replica, which changes neither the membership nor a key of the workload. */
   #call(replica: CheckedReplica<State, Command, Result>, limits: CallOptions): Promise<unknown> | undefined {
     const random = this.#random;
     const kind = random.below(100);

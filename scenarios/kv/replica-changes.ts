@@ -1,6 +1,7 @@
 /**
- * Matches the changes of a group's roster with the calls of `addMember`, `removeMember` and `replaceMember`. Each change
- * needs a call that may take effect, until the end of the run, and a call that resolves must have had its effect.
+ * Matches the changes of a group's roster (its intended membership) with the calls of `addMember`, `removeMember` and
+ * `replaceMember`. Each change must be explained by a call that does not fail with an error that promises no effect,
+ * even later in the run. A call that resolves must have had its effect.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Request } from "../../systems/raft/replica/decision.ts";
@@ -14,7 +15,7 @@ import type { Ledger } from "./replica-ledger.ts";
  */
 type Attempt = Request & { readonly call: Call; readonly host: string; versionMax: number };
 
-/** A change of one host's seats in the roster, with the calls that could have caused it when it was applied. */
+/** An applied change of one host's membership: its description, and the calls that could have caused it. */
 type Effect = { readonly text: string; readonly causes: readonly Call[] };
 
 export class Changes {
@@ -26,7 +27,10 @@ export class Changes {
     this.#ledger = ledger;
   }
 
-  /** Records a call that begins now. Returns the function to call when it has ended, and `call.code` is set. */
+  /**
+   * Records the start of a membership call. Returns a function that checks the call's outcome. Call that function after
+   * the call has ended and `call.code` is set.
+   */
   begin(host: Host, call: Call, request: Request): () => void {
     const ledger = this.#ledger;
     const { kind, name } = request;
@@ -54,7 +58,10 @@ export class Changes {
     };
   }
 
-  /** Records the differences between two rosters that members have applied one after the other. */
+  /**
+   * Records each membership change between two consecutive rosters (lists of intended members), with the calls that
+   * could have caused it.
+   */
   noteRoster(previous: Roster, { version, seats }: Roster): void {
     for (const { id, name, isLeaving } of seats) {
       if (previous.seats.some((seat) => seat.id === id && seat.name === name && seat.isLeaving === isLeaving)) continue;
@@ -67,7 +74,7 @@ export class Changes {
     }
   }
 
-  /** Describes a change for which no call could have asked, or returns undefined. */
+  /** Describes a membership change that no call could have requested. Returns undefined if there is none. */
   unrequested(): string | undefined {
     return this.#effects.find(({ causes }) => causes.length === 0)?.text;
   }

@@ -1,9 +1,9 @@
 /**
  * Deploys and rolls back releases of the KV store that runs on `startReplica`, and checks the library's response.
  *
- * In a run with versions, release N declares version N - 1. In a run with probes, a member may also start with old code
- * that throws for a probe command, which no version guards. Members then really diverge, and must report it. A probe
- * changes no key of the store, so the clients' history stays linearizable.
+ * In a run with versions, release N declares version N - 1 of the state machine. Some runs also submit probes: commands
+ * for which `apply` throws on some members only, as after a code change without a new version. Members then really
+ * diverge, and must report it. A probe changes no key of the store, so the clients' history stays linearizable.
  */
 import type { Eventually } from "../../run/scenario.ts";
 import type { Host } from "../../sim/host.ts";
@@ -19,12 +19,20 @@ import type { Ledger } from "./replica-ledger.ts";
 
 /** The fields that the releases add to the store's state. */
 type Additions = {
-  /** The version to which the state has been migrated. It is nested, as most of what a migration changes is. */
+  /**
+   * The version to which the state has been migrated. It is in a nested object, because real migrations mostly change
+   * nested data.
+   */
   schema: { version: number };
-  /** The ids of the probes that threw in this state's history. */
+  /**
+   * The ids of the probes for which `apply` threw on the way to this state, separated by spaces. A probe is a test
+   * command that throws on some members only.
+   */
   thrown?: string;
 };
-/** The state machine of a release. The third argument of its `apply` is missing if it declares no version. */
+/**
+ * The state machine of one release of the store. If the release declares no version, `apply` gets no third argument.
+ */
 export type Definition<State, Command, Result> = Pick<
   ReplicaOptions<State, Command, Result>,
   "initial" | "stateCodec"
@@ -50,7 +58,10 @@ export class Releases {
   readonly #highest: Map<string, number> = new Map();
   /** The release with which each host last started. */
   readonly #running: Map<string, number> = new Map();
-  /** For each probe, whether it threw where it was first applied. */
+  /**
+   * For each probe (a test command that throws on some members only), whether it threw on the first member that applied
+   * it.
+   */
   readonly #outcomes: Map<number, boolean> = new Map();
   readonly #first: number;
   /** The highest version that an operator has seen the group at. */
@@ -97,7 +108,8 @@ export class Releases {
 
   #upgrade(host: Host, { schema }: Additions, to: number): void {
     const { canChange, founders } = this.#ledger;
-    // The voters of a group that can change may differ from those at the time of the leader's decision.
+    // Check only a group with fixed membership. In other groups, the voters may have changed since the leader proposed
+    // this version.
     const behind = canChange ? undefined : founders.find((name) => (this.#highest.get(name) ?? 0) < to);
     host.always(behind === undefined, "replica-versions", () => `version ${to} begins, but ${behind} never had it`);
     host.always(schema.version === to - 1, "replica-versions", () => `version ${to} follows version ${schema.version}`);
@@ -121,8 +133,8 @@ export class Releases {
   }
 
   /**
-   * Takes one turn of a host's operator, which may install another release or submit a probe. Returns true if the
-   * replica must be restarted.
+   * Runs one step of a host's simulated operator, which may install another release, or submit a command that throws on
+   * some members only. Returns true if the replica must be restarted.
    */
   takeTurn(
     host: Host,
@@ -151,7 +163,10 @@ export class Releases {
     return (this.#installed.get(host.name) ?? release) !== release;
   }
 
-  /** Returns the liveness conditions: the group reaches its voters' version, and members report their differences. */
+  /**
+   * Returns two liveness conditions: the group moves to the highest version that all voters support, and members whose
+   * states have diverged report that.
+   */
   conditions(): Eventually[] {
     return [
       { name: "replica-moves-to-version", withinUs: WITHIN_US, pending: () => this.#missingMove() },

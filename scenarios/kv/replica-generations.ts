@@ -1,9 +1,10 @@
 /**
- * Tests the identity, first state, backups and restores of `startReplica` under faults. Beside the store, the first three
- * nodes run a counter, whose group an operator founds again and again, from a backup or from nothing. Each time, one
- * host is left out, and keeps running the folder of an earlier group.
+ * Tests the group identity, initial state, backups and restores of `startReplica` under faults. Beside the KV store,
+ * the first three nodes run a replicated counter. A simulated operator creates the counter's group anew several times,
+ * from a backup or from scratch, and each such group is a generation. One host is left out of each new generation, and
+ * keeps running on the data folder of an earlier generation.
  *
- * The counter has its own port and folders, and is hidden from the monitors of Raft, which know only one group.
+ * The counter has its own port and folders, and is hidden from the monitors of Raft, which support only one group.
  */
 import type { Disk, Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
@@ -14,33 +15,48 @@ import { checkProblem } from "./replica-health.ts";
 import { ignoreReplicaError, ledgerOf } from "./replica-ledger.ts";
 import type { KvContext } from "./settings.ts";
 
-/** The counter. `founder` differs in each call of `initial`, so it shows which first state a member has. */
+/**
+ * The state of the replicated counter. Each call of `initial` sets another `founder`, so that field shows which initial
+ * state a member started from.
+ */
 type State = { founder: string; count: number };
-/** An increment, with the first state that its sender has read, and the generation of the sender's folder. */
+/**
+ * A command that increments the counter. It carries the `founder` that its sender has read from the state, and the
+ * number of the sender's group, to detect a command that is applied in another group.
+ */
 type Command = { readonly founder: string; readonly generation: number };
 
-/** One founding of the counter's group. */
+/** One of the successive Raft groups that run the test's counter. Each is created from scratch or from a backup. */
 type Generation = {
   readonly number: number;
-  /** The host that is left out of this founding, or null in the first. */
+  /** The host that is left out of this new group, and keeps running an earlier group. Null for the first group. */
   readonly survivor: string | null;
   /** The backup that the group is restored from, or null if it starts from `initial`. */
   readonly restore: Uint8Array | null;
-  /** The hosts that have formatted a folder for this generation. */
+  /** The hosts that have formatted a data folder for this group. */
   readonly started: Set<string>;
   /** The hosts that know the identity of this generation's group. */
   readonly founded: Set<string>;
-  /** The hosts on whose folder of this generation a read has succeeded. */
+  /** The hosts whose replica of this group has served at least one read. */
   readonly readers: Set<string>;
-  /** The first state that reads must return, or null until the first read. */
+  /**
+   * The `founder` field that every read must return, which identifies the group's initial state. Null until the first
+   * read.
+   */
   founder: string | null;
-  /** The highest count that has been acknowledged, or that the backup must contain. */
+  /**
+   * The lowest counter value that a read may return: the highest acknowledged value, or at first the value that the
+   * restored backup must contain.
+   */
   count: number;
 };
 
 type History = {
   readonly generations: Generation[];
-  /** The generation of the folder that each host has last started, while its replica has not been stopped. */
+  /**
+   * For each host, the group (generation) whose replica it has last started. The entry is removed when that replica is
+   * stopped.
+   */
   readonly running: Map<string, Generation>;
 };
 
@@ -54,12 +70,18 @@ const PREFIX = "counter-";
 
 const histories: WeakMap<KvContext, History> = new WeakMap();
 
-/** Returns a text for the store's `initial` that differs on each host and in each boot. */
+/**
+ * Returns a tag that differs on each host and in each boot. `initial` puts it in the state, to show whose initial state
+ * a member has.
+ */
 export function founderOf(host: Host): string {
   return `${host.name}/${host.boot.incarnation}`;
 }
 
-/** Starts this host's part in the counter's group, in the runs that have one. It ends with the faults. */
+/**
+ * Starts a task that runs this host's replica of a test counter, in the runs that have such a counter. The task ends
+ * when fault injection does.
+ */
 export function operateGenerations(host: Host, context: KvContext): void {
   const members = context.nodes.slice(0, MEMBERS);
   const hasCounter = new Random(String(context.settings.transferDraw), "generations").chance(RUNS_PER_MILLION);
@@ -104,9 +126,9 @@ class CounterOperator {
   }
 
   /**
-   * Returns the generation whose folder this host should run now, or null if it must stay down. A founding without a
-   * backup needs all earlier members down, because its founders could otherwise take themselves for late founders of an
-   * earlier group.
+   * Returns the group (generation) whose replica this host should run now, or null if the replica must stay down. While
+   * a group is created without a backup, all replicas of earlier groups must be down. The new members could otherwise
+   * join an earlier group, as if they were its initial members and had started late.
    */
   #generationToRun(): Generation | null {
     const { generations, running } = this.#history;
@@ -142,14 +164,16 @@ class CounterOperator {
     }
     await replica.stop();
     if (generation.founder === null || !this.#mayFollow(generation)) return;
-    // A stopped member may lack acknowledged commands, so its backup promises no count.
+    // A stopped member may lack acknowledged commands, so its backup guarantees no minimum value of the counter.
     const backup = await orExit(host, () => backUpFolder(host, machine).catch(ignoreReplicaError));
     if (backup !== undefined) this.#foundNext(generation, backup.bytes, 0);
   }
 
   #apply(generation: Generation, state: State, command: Command): number {
     const { restore } = this.#history.generations[command.generation]!;
-    // A survivor that never learned its group's identity may join a later group without a backup, as a late founder.
+    // A command must come from this member's own group, with one exception if neither group was restored from a backup.
+    // A leftover member that never learned its group's identity may join the later group, like an initial member that
+    // starts late.
     const isOwn = command.generation === generation.number || (restore === null && generation.restore === null);
     const details = (): string =>
       `a member of generation ${generation.number} with the first state ${state.founder} applied ${JSON.stringify(command)}`;
@@ -157,7 +181,7 @@ class CounterOperator {
     return ++state.count;
   }
 
-  /** Reads and increments the counter, and sometimes founds the next generation. */
+  /** Reads and increments the counter, and sometimes creates the next group, from a backup or from scratch. */
   async #use(generation: Generation, replica: Replica<State, Command, number>): Promise<void> {
     const { number, count: acknowledged } = generation;
     const { founder, count } = await replica.read((state) => state);
@@ -175,7 +199,10 @@ class CounterOperator {
     this.#foundNext(generation, (await replica.backup()).bytes, countMin);
   }
 
-  /** Returns true if this host's folder, on which no read has succeeded yet, has joined a later generation. */
+  /**
+   * Returns true if this host's replica was started for `generation`, but has joined a later group before it served any
+   * read. `founder` begins with the number of the group that it has joined.
+   */
   #isLateFounder(generation: Generation, founder: string): boolean {
     return !generation.readers.has(this.#host.name) && Number.parseInt(founder, 10) > generation.number;
   }
@@ -188,7 +215,8 @@ class CounterOperator {
 
   #foundNext(previous: Generation, restore: Uint8Array | null, count: number): void {
     const { generations } = this.#history;
-    // Two restores of one backup need all earlier members down, like a founding without a backup.
+    // Never restore the same backup twice. That would be safe only with all members of the earlier groups down, as when
+    // a group is created without a backup.
     const isRepeated = restore !== null && generations.some((each) => each.restore?.join() === restore.join());
     if (!this.#mayFollow(previous) || isRepeated) return;
     const next = generationOf(generations.length, this.#random.pick(this.#members));

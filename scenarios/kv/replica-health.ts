@@ -30,7 +30,10 @@ type Known = {
   readonly contacts: Map<number, { readonly fromUs: number; readonly toUs: number }>;
 };
 
-/** The kinds of messages that do not show that their sender receives anything. */
+/**
+ * The kinds of messages that a node also sends while it receives nothing. They do not count as contact with their
+ * sender.
+ */
 const ONE_WAY_KINDS: readonly string[] = ["vote", "pre-vote", "forward"];
 const SERVING_ROLES: readonly string[] = ["leader", "follower", "learner"];
 
@@ -59,7 +62,7 @@ export function checkHealth(
   expectEqual(host, "replica-health", "status()", view, check.expectedStatus(host.name, leader));
 }
 
-/** Asserts that a member gives a reason exactly if its role is one that serves no calls. */
+/** Asserts that the status has a `problem` if and only if the member's role is one that serves no calls. */
 export function checkProblem(host: Host, { role, problem }: ReplicaStatus): void {
   const expected = SERVING_ROLES.includes(role) ? null : problem || "the reason and the remedy";
   expectEqual(host, "replica-health", "status()", { role, problem }, { role, problem: expected });
@@ -111,7 +114,10 @@ class HealthCheck {
     for (const { hash } of change.entries) known.checksums.push(hash);
   }
 
-  /** Returns the node's view of the leadership. The reported leader is kept if the node's roster lacks the leader. */
+  /**
+   * Returns the term and leader that a host's replica should report. If the node knows no name for the leader's id, the
+   * `reported` name is accepted.
+   */
   expectedStatus(host: string, reported: string | null): object {
     const { turn, seats } = this.#nodes.get(host)!;
     const { term, role, leader } = turn.after;
@@ -119,7 +125,10 @@ class HealthCheck {
     return { term, isLeader: role === "leader", leaders: [name, name] };
   }
 
-  /** Returns the figures that the simulator knows. A reported time of silence is kept if it is possible. */
+  /**
+   * Returns the expected values of those fields of `health()` that the simulator can derive. A member's reported
+   * `silentUs` is accepted if it fits the observed arrival of its last message.
+   */
   expected(host: Host, members: readonly MemberHealth[]): object {
     const known = this.#nodes.get(host.name)!;
     const { commit, baseIndex, lastIndex, snapshotIndex } = known.turn.after;
@@ -157,7 +166,8 @@ class HealthCheck {
 
 function expectedMember(known: Known, member: MemberHealth, nowUs: number): MemberHealth {
   const { node, after } = known.turn;
-  // A host that is being replaced has several ids. Its entry in the list describes the one that stays, if there is one.
+  // A host that is being replaced has several member ids. `health().members` describes the id that is not leaving, if
+  // there is one.
   const seats = known.seats.filter(({ name }) => name === member.name);
   const seat = seats.length === 1 ? seats[0] : seats.find(({ isLeaving }) => !isLeaving);
   if (seat === undefined) return member;

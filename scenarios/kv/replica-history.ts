@@ -1,18 +1,24 @@
 /**
- * The model of a group on `startReplica`: one sequence of commands, which all members apply, and the calls that have
- * asked for them. replica-model.ts compares each replica with it. The model learns the order from the first member that
- * applies a command, so it allows any order, batching and timing.
+ * The reference model of a group on `startReplica`: one sequence of commands, which all members apply, and the calls
+ * that submitted them. replica-model.ts compares each replica with this model. The model learns the order from the
+ * first member that applies a command, so it allows any order, batching and timing.
  */
 import type { Host, PlainData } from "../../sim/host.ts";
 import type { ReplicaErrorCode } from "../../systems/raft/index.ts";
 
-/** A place in the group's history: the number of applied commands, the state's version, and its first state. */
+/**
+ * A position in the group's history: the number of applied commands, the state's schema version, and a tag that
+ * identifies the initial state.
+ */
 export type Position = { readonly count: number; readonly schema: number; readonly founder: string };
 
 export type Call = {
-  /** The call's name in steps and violations, such as "call 7". */
+  /** The name under which the call appears in explanations and violation reports, such as "call 7". */
   readonly name: string;
-  /** The same text for all calls that submit one command: its client id and sequence number, or else `name`. */
+  /**
+   * The deduplication key, which all attempts to submit one command share: the client id and sequence number, or `name`
+   * for a call without them.
+   */
   readonly identity: string;
   /** The code with which the call has failed, or null if it has not. */
   code: ReplicaErrorCode | null;
@@ -28,7 +34,10 @@ export class History {
   readonly calls: Map<string, Call> = new Map();
   /** The applied commands by the `identity` of their calls. */
   readonly applied: Map<string, Applied> = new Map();
-  /** The number of commands that some settled call has seen. Every later read must see them too. */
+  /**
+   * The length of the longest prefix of the history that a completed call has observed. Every later read must see at
+   * least this many commands.
+   */
   acknowledged = 0;
 
   begin(identity?: string): Call {

@@ -1,9 +1,10 @@
 /**
- * Wraps a replica of `seedbed/raft`, and compares its calls and callbacks with the promises of the manual. The store
- * calls the replica through this wrapper, so each call is checked, and is a step of an explanation.
+ * Wraps a replica of `seedbed/raft`, and checks its calls and callbacks against the documented guarantees. The KV store
+ * calls the replica through this wrapper, so each call is checked, and appears in the explanation of a failed run.
  *
- * The wrapper adds the name of its call to each command, and the number of applied commands to the state. An effect
- * therefore identifies its call, and a state its place in the group's history (replica-history.ts).
+ * The wrapper adds the name of the submitting call to each command, and the number of applied commands to the state.
+ * An applied command thus identifies its call, and a state shows its position in the group's history
+ * (replica-history.ts).
  */
 import { showCompactly } from "../../checkers/differences.ts";
 import type { Host } from "../../sim/host.ts";
@@ -17,15 +18,22 @@ import type { Ledger } from "./replica-ledger.ts";
 /** The options of a replica that set its time limits. */
 export type Timing = { readonly raft: raft.RaftOptions; readonly timeoutUs: number };
 type Named<Command> = { readonly call: string; readonly command: Command };
-/** A call that returns a promise. `argument` is shown in the steps of an explanation. */
+/**
+ * Describes a call of an asynchronous method of the replica. `argument` is shown in the explanation of a failed run.
+ */
 type Invocation = raft.SubmitOptions & { readonly call: Call; readonly method: string; readonly argument?: unknown };
 
-/** Number of election timeouts by which a call may exceed its timeout or outlast its signal. `stop` gets more. */
+/**
+ * Number of election timeouts within which a call must settle after its timeout or abort. `stop` has a longer limit.
+ */
 const LATE_TIMEOUTS = { call: 2, stop: 4 };
 const TICKS_PER_TIMEOUT = 5;
 
 export class CheckedReplica<State, Command, Result> {
-  /** The replica itself, for the methods that only return its view, and for code that runs outside its host. */
+  /**
+   * The wrapped replica, without checks. It is for methods that only report the replica's status, and for code that
+   * runs outside the replica's host.
+   */
   unchecked!: raft.Replica<State, Named<Command>, Result>;
   readonly #host: Host;
   readonly #ledger: Ledger;
@@ -156,7 +164,10 @@ export class CheckedReplica<State, Command, Result> {
     });
   }
 
-  /** Registers a listener of applied commands. Do not call this inside `apply`, where the position is ambiguous. */
+  /**
+   * Registers a listener of applied commands. Do not call this inside `apply`, where it is ambiguous which command the
+   * listener should receive first.
+   */
   onApplied(listener: () => Promise<void> | undefined): () => void {
     const call = this.#ledger.history.begin();
     let isBusy = false;
@@ -177,7 +188,10 @@ export class CheckedReplica<State, Command, Result> {
     return behind ? `a listener on ${this.#host.name} has received ${behind.count} of ${count} commands` : null;
   }
 
-  /** Checks an event of the listener that `call` has registered. Returns the position after the event. */
+  /**
+   * Checks an `onApplied` event for the listener that `call` has registered. Returns the position in the group's
+   * history at which the next event must continue.
+   */
   #checkEvent(call: Call, event: raft.AppliedEvent<Named<Command>, Result>): Position | null {
     const { index } = event;
     if (event.isSnapshot) {
@@ -247,7 +261,10 @@ export class CheckedReplica<State, Command, Result> {
     this.#step(call, () => `gets ${showCompactly({ ...outcome, code: call.code ?? undefined })} from ${text()}`);
   }
 
-  /** Returns the check of the error code of a call that begins now. */
+  /**
+   * Returns a function that checks the error code of a call when that call ends. Call this at the start of the call,
+   * because the allowed codes depend on the replica's state at that time.
+   */
   #codeCheck({ call, method, signal, timeoutUs = this.#timing.timeoutUs }: Invocation): (outcome: Outcome) => void {
     const startUs = this.#host.clock.monotonicUs();
     const state = this.#state();
@@ -260,10 +277,11 @@ export class CheckedReplica<State, Command, Result> {
     return (outcome) => {
       const code = call.code ?? "none";
       this.#expect("replica-errors", call, { code }, { code: codes.includes(code) ? code : codes.join(" or ") });
-      // A snapshot ends the commands that were sent, and another call can end a change that has begun.
+      // Two events may end a call early as "indeterminate": an installed snapshot ends the commands that were already
+      // sent, and another call can end a membership change that has begun.
       const isOvertaken = code === "indeterminate" && (isChange || this.#state() !== state);
       if (code === "none" || code === "refused" || isOvertaken || state === null || this.#state() === null) return;
-      // Only its timeout or its signal may end any other call of a member that is serving.
+      // While the member is serving, any other failure must be caused by the call's timeout or abort signal.
       const afterUs = this.#host.clock.monotonicUs() - startUs;
       if (afterUs + this.#timing.raft.heartbeatUs >= timeoutUs) return;
       const { cause } = (outcome as { error: Error }).error;
@@ -300,7 +318,10 @@ export class CheckedReplica<State, Command, Result> {
     return resultOf(outcome) as T;
   }
 
-  /** Checks that an outcome is a copy of one that the call's command or query has had. */
+  /**
+   * Checks that the outcome which a caller or listener received equals one that the call's command or query produced. A
+   * result must be a copy, and not the original object.
+   */
   #checkOutcome(call: Call, outcome: Outcome): void {
     const text = textOf(outcome);
     const expected = call.outcomes.has(text) ? text : [...call.outcomes].join(" or ") || "none, because nothing ran";
@@ -308,7 +329,10 @@ export class CheckedReplica<State, Command, Result> {
     this.#expect("replica-results", call, { outcome: text, isCopy }, { outcome: expected, isCopy: true });
   }
 
-  /** Returns the state object, which a snapshot replaces, or null if the member serves no calls. */
+  /**
+   * Returns the replica's state object, or null if the member serves no calls. Installing a snapshot replaces that
+   * object, so its identity reveals an installation.
+   */
   #state(): State | null {
     let found: State | null = null;
     if (this.status().problem === null) this.unchecked.readLocal((state) => void (found = state));

@@ -114,7 +114,10 @@ class GroupMonitor implements Monitor<RaftRecords & RosterRecords> {
     if (disk?.term !== durableTerm) this.#disks.set(node, { host, term: durableTerm });
   }
 
-  /** Checks that a restarted replica reuses no id of a read, because a late confirmation would then fit the new read. */
+  /**
+   * Checks that a restarted replica reuses no read id, because a late confirmation of the old read would then match the
+   * new read.
+   */
   #observeRead(host: string, id: string): void {
     const message = `${host} begins a second read with the id ${id}.`;
     if (this.#reads.has(id)) this.violations.push({ property: "replica.unique-reads", host, message });

@@ -35,7 +35,10 @@ const CHANGE_US = 400_000;
  * of the group adds a few.
  */
 const IDS_MAX = 10;
-/** Probability of calls in the same event as a start or a stop, and at an ordinary turn. */
+/**
+ * Probability that the simulated operator makes random calls to its replica: together with a start or a stop
+ * (`restart`), and at an ordinary step of its loop (`turn`).
+ */
 const CALLS_PER_MILLION = { restart: 700_000, turn: 100_000 };
 /** Probability that a replica is restarted as soon as the first calls after its start have settled. */
 const EARLY_RESTART_PER_MILLION = 200_000;
@@ -60,7 +63,10 @@ class Operator<State, Command, Result> {
   readonly #ledger: Ledger;
   readonly #random: Random;
   #callbacks!: Callbacks<State, Command, Result>;
-  /** The calls that were made in the event in which the replica started, or null once the operator has seen them. */
+  /**
+   * Settles when the random calls that were made right after the replica's start have settled. Null if there were none,
+   * or once `#restartEarly` has taken the promise.
+   */
   #firstCalls: Promise<unknown> | null = null;
   #hasList = false;
   #hasSizeLimit = false;
@@ -119,7 +125,8 @@ class Operator<State, Command, Result> {
 
   async work(): Promise<void> {
     const ledger = this.#ledger;
-    // A learner may find only after the repair that its code is too old, and must then still be upgraded.
+    // Keep going while the replica is a learner. It may find out only after the group's final repair that its code is
+    // too old, and must then still be upgraded.
     while (ledger.phase !== "done" || this.replica.status().role === "learner") {
       if (await this.#restartEarly()) continue;
       // Poll more often while waiting to join, because the member will be a learner only briefly. Do the same during
@@ -164,7 +171,8 @@ class Operator<State, Command, Result> {
     if (random.chance(STOP_PER_MILLION)) return this.#restart(false);
     const request = ledger.canChange ? this.#choose() : null;
     if (request === null) return;
-    // A change is usually proposed after one heartbeat interval, so many limits end just before or after that moment.
+    // A membership change is usually proposed after one heartbeat interval, so let many timeouts and aborts fire just
+    // before or after that moment.
     const fromUs = random.pick([0, 1, 1, 1, 2]) * this.#options.raft.heartbeatUs;
     const limits = random.chance(LIMIT_PER_MILLION) ? drawLimits(this.#host, random, fromUs) : {};
     await this.replica.change(request, limits).catch(ignoreReplicaError);

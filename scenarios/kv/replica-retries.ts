@@ -7,15 +7,20 @@ import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import type { CallOptions, SubmitOptions } from "../../systems/raft/index.ts";
 
-/** A client's operation as it is sent to a member. `number` counts the operations of one boot of that client. */
+/**
+ * A client's operation as it is sent to a member. `number` increases with each operation within one boot of the client.
+ * If `hasId`, the member submits it with `client` and `number`, so that a retry is deduplicated.
+ */
 export type Request = PlannedOperation & { readonly client: string; readonly number: number; readonly hasId: boolean };
 
 const ATTEMPTS_MAX = 3;
 const REPEAT_PER_MILLION = 150_000;
 const LIMIT_PER_MILLION = 80_000;
-/** The range of short timeouts and of the delays of aborts. It spans the round trips of all runs. */
+/**
+ * The range from which short timeouts and the delays of aborts are drawn. It covers the round-trip times of all runs.
+ */
 const SHORT_US = { min: 100, max: 60_000 };
-/** A timeout that exceeds the replica's own. */
+/** A per-call timeout that is longer than the replica's default timeout. */
 const LONG_TIMEOUT_US = 2_000_000;
 
 /**
@@ -45,7 +50,10 @@ export function callOptions(host: Host, request: Request, random: Random, mayEnd
   return mayEndEarly && host.random.chance(LIMIT_PER_MILLION) ? { ...id, ...drawLimits(host, random) } : id;
 }
 
-/** Draws a timeout, or a signal that is aborted already or later. Short limits end soon after `fromUs`. */
+/**
+ * Draws random call options: a timeout, or a signal that is already aborted or will be aborted later. Short timeouts
+ * and aborts mostly fire soon after a delay of `fromUs`.
+ */
 export function drawLimits(host: Host, random: Random, fromUs = 0): CallOptions {
   const delayUs = random.chance(100_000) ? 1 : fromUs + random.logarithmic(SHORT_US.min, SHORT_US.max);
   host.mark("kv.call-limited");

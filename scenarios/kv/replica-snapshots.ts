@@ -1,9 +1,10 @@
 /**
- * Gives the KV store on `startReplica` tiny limits for snapshots, so that its small state counts as large in some runs.
- * Turns, handovers, growing thresholds and the size limit then meet faults.
+ * Gives the KV store on `startReplica` tiny snapshot limits in some runs, so that its small state counts as large. This
+ * tests the handling of large snapshots under faults: members that take them one at a time, leadership transfers
+ * before them, thresholds that grow with the state, and the size limit.
  *
- * The monitors of checkers/raft/turns check them: an announced pause must not delay an election or a resignation beyond
- * their limits, and no oversized snapshot may be sent.
+ * The monitors of checkers/raft/turns check that a pause which a member announces for a snapshot delays no election or
+ * step-down beyond its time limit, and that no oversized snapshot is sent.
  */
 import { Random } from "../../sim/random.ts";
 import { type RaftOptions, REPLICA_DEFAULTS } from "../../systems/raft/index.ts";
@@ -12,10 +13,13 @@ import type { KvContext } from "./settings.ts";
 
 const TURNS_PER_MILLION = 300_000;
 const GROWTH_PER_MILLION = 200_000;
-/** Probability of each of the other options. */
+/** Probability that a run sets a Raft option, for each option that has no probability of its own in this file. */
 const OPTION_PER_MILLION = 200_000;
 const SIZE_LIMIT_PER_MILLION = 120_000;
-/** The sizes from which the limits are drawn. During a run, the store's snapshots grow through several of them. */
+/**
+ * The sizes in bytes from which the snapshot limits are drawn. During a run, the store's snapshots grow past several of
+ * these sizes.
+ */
 const SIZES = [100, 200, 400, 800, 1_600, 3_200];
 
 /** Returns the Raft options of a run on `startReplica`. They are the same on every host, and at every boot. */
@@ -26,7 +30,8 @@ export function replicaRaftOptions(settings: KvContext["settings"]): RaftOptions
     ...(random.chance(TURNS_PER_MILLION) && { largeSnapshotBytes: random.between(1, random.pick(SIZES)) }),
     ...(random.chance(GROWTH_PER_MILLION) && { snapshotBytesPerEntry: random.between(16, 256) }),
     ...(random.chance(SIZE_LIMIT_PER_MILLION) && { snapshotBytesMax: random.pick(SIZES) }),
-    // With this threshold, a restarted member replays its whole log.
+    // The production default is so high that a run takes no snapshot by entry count, so a restarted member replays its
+    // whole log.
     ...(random.chance(OPTION_PER_MILLION) && { snapshotThresholdEntries: REPLICA_DEFAULTS.snapshotThresholdEntries }),
     ...(random.chance(OPTION_PER_MILLION) && { snapshotThresholdBytes: random.pick(SIZES) }),
     ...(random.chance(OPTION_PER_MILLION) && { hasCommitNotices: false }),
@@ -36,8 +41,8 @@ export function replicaRaftOptions(settings: KvContext["settings"]): RaftOptions
 }
 
 /**
- * Returns the options without the drawn size limit. Operators lift it after the faults, because a member that needs an
- * oversized snapshot could never catch up.
+ * Returns the options without `snapshotBytesMax`. The simulated operators remove that limit after the faults, because a
+ * member that needs an oversized snapshot could never catch up.
  */
 export function withoutSizeLimit({ snapshotBytesMax: _, ...options }: RaftOptions): RaftOptions {
   return options;

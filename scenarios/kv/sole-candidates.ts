@@ -11,7 +11,10 @@ import type { Control } from "../../sim/control.ts";
 import { configurationOf } from "../../systems/raft/configuration.ts";
 import { APPLIED_US_MAX } from "../raft/watch.ts";
 
-/** A voter's turn. `quorum` has the states of the nodes that the voter reaches, with the voter itself first. */
+/**
+ * A period in which only one voter can win an election. `quorum` has the states of the nodes that this voter reaches,
+ * with the voter itself first. `releases` removes the network rules that block the others.
+ */
 type Turn = { readonly quorum: readonly RaftStateRecord[]; readonly releases: readonly (() => void)[] };
 
 /** The delay of a message that is held back. It outlasts the run. */
@@ -37,7 +40,10 @@ export function withSoleCandidates(watch: Watch, control: Control, { nodes, sett
   const hold = (type: string, from: readonly string[], to: readonly string[]): (() => void) =>
     control.network.addRule({ from, to, props: { delay: { type, ...HELD } }, fault: null });
 
-  /** Begins the turn of a voter that has not had one. Returns null if none is left. */
+  /**
+   * Picks a voter that has not yet won as the sole candidate, and blocks all other candidates. Returns null if no such
+   * voter is left, or if it would have no quorum.
+   */
   const begin = (leader: RaftStateRecord): Turn | null => {
     const group = groupOf(leader);
     const isSound = (host: string): boolean =>
@@ -55,7 +61,10 @@ export function withSoleCandidates(watch: Watch, control: Control, { nodes, sett
     return { quorum, releases: [...releases, hold("pre-vote", [candidate.host], outside)] };
   };
 
-  /** Returns true while the candidate can win: its quorum runs, in the same group, and has no newer log. */
+  /**
+   * Returns true while the candidate can win: all nodes of its quorum are running, have the same configuration, and
+   * have durable logs as long as the candidate's.
+   */
   const isWinnable = ({ quorum }: Turn): boolean =>
     quorum.every((before) => {
       const now = states.get(before.host);
@@ -74,14 +83,16 @@ export function withSoleCandidates(watch: Watch, control: Control, { nodes, sett
       for (const release of turn.releases) release();
       turn = null;
     }
-    // Until the group has recovered, the other conditions prolong the wait.
+    // Wait for the group to recover before picking a candidate. Returning null does not end the run, because another
+    // liveness condition is still pending.
     if (silently.some((it) => it.applies?.() !== false && it.pending() !== null)) return null;
     const [leader] = [...states.values()].filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term);
     if (leader === undefined) return null;
     turn = begin(leader);
     return turn === null ? null : "a voter has not had its turn";
   };
-  // A failed turn also keeps the other conditions from holding. This condition comes first, so that it is reported.
+  // If the sole candidate fails to win, the other liveness conditions fail too. This condition is listed first, so that
+  // it is the one reported.
   const condition = { name: "each-voter-can-lead", withinUs: APPLIED_US_MAX, pending };
   return { ...watch, silently: [condition, ...silently] };
 }

@@ -19,7 +19,10 @@ export function drawInvalidTags(random: HostRandom): Tags {
   return random.pick([tagsOfSize(1_025), { valid: "yes", version: 1 as never }]);
 }
 
-/** Returns tags with the given size as JSON, which have fewer characters than bytes. */
+/**
+ * Returns tags whose JSON has exactly `bytes` bytes. They contain multi-byte characters, to detect a limit that counts
+ * characters instead of bytes.
+ */
 function tagsOfSize(bytes: number): Tags {
   return { a: "é".repeat(500) + "x".repeat(bytes - 1_008) };
 }

@@ -1,6 +1,7 @@
 /**
- * A model of one node's member list and directory, as docs/api describes them. It derives their results from the lower
- * layers, which have their own monitors: the records, the reachable nodes and the map.
+ * A reference model of one node's member list and service directory, as docs/api describes them. It derives the
+ * expected results from the lower layers, which have their own monitors: the membership records, the set of reachable
+ * nodes and the replicated key-value map.
  */
 import { mismatch, byName } from "../../checkers/membership/turnover-record.ts";
 import type { Host } from "../../sim/host.ts";
@@ -16,20 +17,27 @@ export function expectEqual(host: Host, property: string, about: string, actual:
   host.always(mismatch(about, actual, expected) === null, property, () => ({ about, actual, expected }) as never);
 }
 
-/** Returns the status that a node must list for a name until it leaves, or null if it must not list the name. */
+/**
+ * Returns the status that a node must list for the member `name`, or null if it must not list that member. This applies
+ * only until the listing node itself leaves.
+ */
 export function statusOf({ gm, routes }: Membership, name: string): Member["status"] | null {
   const record = gm.record(name);
   if (record === undefined) return null;
   return record.clock === Number.MAX_SAFE_INTEGER ? "left" : routes.reachable(name) ? "alive" : "failed";
 }
 
-/** Checks the member list. `tags` are the node's own, and `frozen` is the list with which it left, or null. */
+/**
+ * Checks a node's member list against the model. `tags` are the node's own tags. `frozen` is its member list at the
+ * time it left the cluster, or null if it has not left.
+ */
 export function checkMembers(host: Host, membership: Membership, tags: Tags, frozen: readonly Member[] | null): void {
   const members = membership.members();
   const memberOf = ({ node: name }: { node: string }): Member => ({
     name,
     status: statusOf(membership, name)!,
-    // Only a monitor knows which tags the other nodes have set.
+    // Accept the listed tags of other nodes. A global monitor checks them, because this node cannot know what they
+    // should be.
     tags: name === host.name ? tags : (members.find((it) => it.name === name)?.tags ?? {}),
   });
   expectEqual(
@@ -43,7 +51,7 @@ export function checkMembers(host: Host, membership: Membership, tags: Tags, fro
   expectEqual(host, "members-match", "the order of members()", names, [...new Set(names)].sort(compareText));
 }
 
-/** Returns the backends that a node's map stores for all services. */
+/** Returns the backends of all services in a node's replica of the key-value map. */
 export function storedBackends({ kv, routes }: Membership): (PublishedBackend & { readonly service: string })[] {
   return kv.keys(VIP_PREFIX).flatMap((key) =>
     backendsIn(kv.read(key).value).map((text) => {
@@ -56,8 +64,9 @@ export function storedBackends({ kv, routes }: Membership): (PublishedBackend & 
 }
 
 /**
- * Checks `backendsOf` and `services`. Where several results are correct, the model follows the actual one: in the
- * choice among equal publishers, and in whether the backends of a name that this node has `forgotten` are omitted.
+ * Checks the directory's `backendsOf` and `services` against the model. The model accepts either result in two cases:
+ * when several nodes publish an address with equal precedence, and when a node in `forgotten` still has stored
+ * backends, which may be listed or omitted.
  */
 export function checkDirectory(host: Host, membership: Membership, directory: Directory, forgotten: Set<string>): void {
   const stored = storedBackends(membership);

@@ -1,7 +1,7 @@
 /**
- * The node program of the turnover scenario. It calls the member list and the directory on request, in the event in
- * which it starts, and from their callbacks. It compares the results with turnover-model.ts, and reports each call to
- * the monitors.
+ * The node program of the turnover scenario, in which nodes leave and are replaced. It calls the membership and
+ * directory APIs on a client's request, immediately at startup, and from inside their callbacks. It compares the
+ * results with turnover-model.ts, and reports each call to the monitors.
  */
 import { byName, type Call, mismatch, type TurnoverRecords } from "../../checkers/membership/turnover-record.ts";
 import type { DatagramSocket, Host } from "../../sim/host.ts";
@@ -26,18 +26,21 @@ export const CONTACT: string = `n1:${PEER_PORT}`;
  */
 const PATIENT_US = 600_000_000;
 /**
- * Maximum number of leaves per node, because a campaign would report more exits as a crash loop. The `stop` fault causes
- * further leaves.
+ * Maximum number of times that the workload makes a node leave and exit, because more exits would be reported as a
+ * crash loop. The `stop` fault can make a node leave more often.
  */
 export const LEAVES_MAX = 2;
-/** The machine that leaves in the event in which it starts, instead of on request. */
+/** The machine that sometimes leaves the cluster immediately at startup. Clients never ask it to leave. */
 export const EARLY_LEAVER = "n2";
 const DEFAULT_LIMIT_US = 5_000_000;
-/** The interval between comparisons with the model. Delays are measured in polls, which a pause does not advance. */
+/**
+ * The interval at which a node compares its state with the model. Delays are counted in these polls instead of in time,
+ * so that a pause of the host does not count as a delay.
+ */
 const POLL_US = 100_000;
 /** The number of polls by which a notification, or the result of a call, may be late. */
 const LAG_MAX = 3;
-/** The actions that a node may perform without a request, in the event in which it starts or begins to leave. */
+/** The actions that a node may perform without a client's request, immediately at startup or just before it leaves. */
 const OWN_ACTIONS = ["tag", "forget", "listen", "register", "withdraw"];
 
 export async function startNode(real: Host, options: MembershipOptions, hasDirectory: boolean): Promise<void> {
@@ -51,7 +54,10 @@ export async function startNode(real: Host, options: MembershipOptions, hasDirec
   new Operator(host, await startMembership(host, { ...options, tags }), tags).start(real, hasDirectory);
 }
 
-/** A subscription of `onMembers`, with its last list and the number of polls at which that list was outdated. */
+/**
+ * A subscription to `onMembers`. `members` is the last list that it received, and `lag` counts the consecutive polls at
+ * which that list was out of date.
+ */
 type Subscription = { cancel: (() => void) | null; members: readonly Member[]; lag: number };
 
 class Operator {
@@ -145,7 +151,10 @@ class Operator {
     passed["version"] = "changed after the call";
   }
 
-  /** Forgets a failed member, or any other name: its own, an unknown one, or an expired one that still has backends. */
+  /**
+   * Calls `forget` and checks its effect. The argument is usually a member that is not alive, or an expired one that
+   * still has backends. It can also be a live member, this node itself, or an unknown name.
+   */
   #forget(): void {
     const host = this.#host;
     const membership = this.#membership;
@@ -167,7 +176,10 @@ class Operator {
     expectEqual(host, "forget-takes-effect", name, { result, status: statusOf(membership, name), backends }, expected);
   }
 
-  /** Adds a listener, which sometimes makes calls and sometimes fails. It may first end an earlier subscription. */
+  /**
+   * Adds an `onMembers` listener, which sometimes calls the membership API and sometimes throws or rejects. An earlier
+   * subscription may be cancelled first.
+   */
   #listen(): void {
     const host = this.#host;
     const listener = this.#subscriptions.length;
@@ -198,7 +210,10 @@ class Operator {
     this.#backends = host.random.chance(300_000) ? [drawInvalidBackend(host.random), ...valid] : valid;
   }
 
-  /** The directory's callback `own`, which sometimes withdraws and sometimes fails. */
+  /**
+   * The callback through which the service directory polls this node's backends. It sometimes calls `withdraw`, and
+   * sometimes throws.
+   */
   #own(): readonly Registration[] {
     const host = this.#host;
     host.always(!this.#hasWithdrawn, "withdraw-ends-polls", () => "the directory calls own after withdraw");
@@ -267,7 +282,10 @@ class Operator {
     return this.#returned(call, result);
   }
 
-  /** Reports and returns a call's result. Exactly the refused calls must throw, and before `leave` a RangeError. */
+  /**
+   * Reports a call's result to the monitors, checks it, and returns it. The call must throw if and only if it has
+   * `isRefused`. Until the node has left, the error must be a RangeError.
+   */
   #returned(call: Call, result: unknown): unknown {
     this.#report("turnover.returned", { call, result });
     const error = typeof result === "string" ? result : null;

@@ -5,9 +5,15 @@ import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 
 export function turnoverSentences(): Sentences<TurnoverRecords> {
   const names = new Map<string, string>();
-  /** For each node, the step that started it or with which it began to leave. */
+  /**
+   * For each node name, the sentence of the explanation that describes its start, or its call of `leave` once it has
+   * made one.
+   */
   const states = new Map<string, Sentence>();
-  /** For each open `leave` or `withdraw`, the steps on which its result rests. */
+  /**
+   * For each pending call of `leave` or `withdraw`, the sentences that the explanation cites as the causes of its
+   * result.
+   */
   const open = new Map<Call, { readonly host: string; readonly causes: Sentence[] }>();
   const step = (host: string, text: string, ...about: string[]): Sentence => ({
     text,

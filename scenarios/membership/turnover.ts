@@ -42,8 +42,9 @@ const TRIM_EVERY_US = 250_000;
 const HEAL_US = 40_000_000;
 const MARKS = ["turnover.leaving", "gm.epoch-lost"];
 /**
- * The relative frequencies of the client operations. In each run, some kinds become a `list`, which only shows that the
- * node responds. Frequent changes would otherwise repair what a bug has left undone.
+ * The relative frequencies of the client operations. Each run replaces a random subset of them by `list`, which only
+ * checks that the node responds. Otherwise frequent changes would repair the stale state that a bug leaves, and hide
+ * the bug.
  */
 const WEIGHTS = { leave: 1, withdraw: 1, forget: 3, tag: 5, listen: 2, register: 4 };
 

@@ -7,7 +7,10 @@ import type { Request } from "./wire.ts";
 type Place = { readonly bucket: string; readonly key: string };
 export type Call = Request & Place & { readonly query: URLSearchParams };
 
-/** The actions whose names do not follow from their method and their subresource. */
+/**
+ * The names of S3 actions by subresource (query parameter), where the name cannot be derived from the HTTP method and
+ * the subresource.
+ */
 const ACTIONS: { readonly [subresource: string]: string } = {
   versions: "ListObjectVersions",
   versionId: "a VersionId",
@@ -24,11 +27,12 @@ export function callOf(request: Request): Call {
 }
 
 /**
- * Returns the call with all of its options in its headers. A presigned URL has some in its query, and a streamed body
- * (`aws-chunked`) has its checksum in a trailer.
+ * Normalizes an S3 request, so that all of its options are in its headers. A presigned URL has some options in its
+ * query string, and a streamed body (`aws-chunked`) has its checksum in a trailer.
  */
 export function plainCall(call: Call): Call {
-  // The signature's parameters have capitals. A presigned checksum is that of an empty body, and S3 ignores it.
+  // Move the lower-case `x-amz-` query parameters to the headers, which leaves out the signature's (`X-Amz-`). Skip
+  // checksums: in a presigned URL they are computed for an empty body, and S3 ignores them.
   const hoisted = [...call.query].filter(([name]) => /^x-amz-(?!.*checksum)/.test(name));
   const { "content-encoding": given = "", ...others } = { ...Object.fromEntries(hoisted), ...call.headers };
   const isStreamed = given.includes("aws-chunked") || others["x-amz-content-sha256"]?.startsWith("STREAMING-");
@@ -40,7 +44,7 @@ export function plainCall(call: Call): Call {
   return { ...call, headers: trailer ? { ...headers, [trailer[1]!]: trailer[2]! } : headers, body: body ?? call.body };
 }
 
-/** Returns the object that a copy reads, or undefined if the call is no copy. */
+/** Returns the source bucket and key of a copy request, or undefined for any other request. */
 export function sourceOf({ headers }: Call): Place | undefined {
   const [, bucket, key] = /^\/?([^/]+)\/(.*)/s.exec(percentDecoded(headers["x-amz-copy-source"] ?? "")) ?? [];
   return bucket === undefined ? undefined : { bucket, key: key! };

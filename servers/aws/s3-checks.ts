@@ -1,4 +1,7 @@
-/** Checks a request to S3 for what fauxqs would accept: values that S3 rejects, and options that it would ignore. */
+/**
+ * Adds the request checks that fauxqs, the underlying S3 emulator, lacks. They find values that the real S3 rejects,
+ * and options that fauxqs would silently ignore.
+ */
 import { leaveOut } from "../kit/strictness.ts";
 import { ALGORITHMS, checksumOf } from "./checksums.ts";
 import { type Call, sourceOf } from "./s3-call.ts";
@@ -14,7 +17,7 @@ const ARCHIVES = ["GLACIER", "DEEP_ARCHIVE"];
 
 export const ACCESS_CONTROL = "access control in S3 and SQS, such as ACLs and policies";
 
-/** The headers that work, without their prefix `x-amz-`. */
+/** Patterns for the supported `x-amz-` request headers, without that prefix. */
 const KNOWN_HEADERS = [
   ...["date", "content-sha256", "security-token", "user-agent", "api-version", "request-payer", "meta-.*"],
   ...[`checksum-(?:mode|algorithm|type|${ALGORITHMS.join("|")})`, "sdk-checksum-algorithm", "trailer"],
@@ -25,7 +28,10 @@ const KNOWN_HEADERS = [
 const KNOWN_HEADER = new RegExp(`^x-amz-(?:${KNOWN_HEADERS.join("|")})$`);
 const ACCESS_HEADER = /^x-amz-(?:acl|grant-.*|object-ownership|(?:source-)?expected-bucket-owner|confirm-remove-.*)$/;
 
-/** Reports the options that would have no effect. Throws ServerError for one of them if the server is strict. */
+/**
+ * Lists the request's options that the emulator would ignore as untested. In strict mode, throws ServerError instead,
+ * except for access control options.
+ */
 export function requireKnownOptions({ method, bucket, headers, query }: Call): void {
   const refuse = (option: string): void => refuseIfStrict(`${option} in S3`);
   for (const [name, value] of Object.entries(headers))
@@ -93,7 +99,8 @@ function checksumError({ method, query, headers, body }: Call): Response | undef
   const md5 = headers["content-md5"];
   if (md5 !== undefined && !/^[A-Za-z\d+/]{22}==$/.test(md5))
     return errorResponse(400, "InvalidDigest", "The Content-MD5 you specified was invalid.");
-  // The checksum of a completed upload is that of its object, and not of the request's body.
+  // In CompleteMultipartUpload, the checksum header covers the whole object, not the request's body, so check only the
+  // MD5.
   const others = method === "POST" && query.has("uploadId") ? [] : ALGORITHMS;
   const wrong = ["md5", ...others].find((name) => {
     const given = name === "md5" ? md5 : headers[`x-amz-checksum-${name}`];

@@ -1,4 +1,7 @@
-/** Keeps the properties of an object that fauxqs does not store, such as tags, and corrects how fauxqs reads it. */
+/**
+ * Keeps the object properties, such as tags, that the S3 emulator fauxqs does not store. Also adjusts ranged and
+ * conditional reads, so that fauxqs answers them as S3 does.
+ */
 import type { Call } from "./s3-call.ts";
 import type { Headers, Response } from "./wire.ts";
 
@@ -19,7 +22,10 @@ export function propertiesOf({ headers }: Call, source: Response | undefined): H
   return { ...own, ...(expires && { expires }), ...(tags && { "x-amz-tagging": tags }) };
 }
 
-/** Returns the headers with which a read shows an object's properties. */
+/**
+ * Returns the response headers that report a stored object's properties to a GET or HEAD request. Tags are reported
+ * only as a count.
+ */
 export function shownProperties({ headers }: Response): Headers {
   const { "x-amz-tagging": tags, ...others } = propertiesIn(headers);
   return { ...others, ...(tags && { "x-amz-tagging-count": String(new URLSearchParams(tags).size) }) };

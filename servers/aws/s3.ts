@@ -43,7 +43,10 @@ export class S3 {
   /** The buckets that a client has deleted. Any other bucket is created at its first use. */
   readonly #deleted: Set<string> = new Set();
   readonly #uploads: Uploads = new Uploads();
-  /** False in a repro from before the behaviour `correctsBrokers`. */
+  /**
+   * True if the server validates requests and obeys their options as the real S3 does. False only when replaying a run
+   * that was recorded before release 0.11.0.
+   */
   readonly #isExact: boolean = hostHas("correctsBrokers");
 
   constructor(fauxqs: Fauxqs) {

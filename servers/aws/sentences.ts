@@ -21,7 +21,10 @@ const SQS_VERBS: ReadonlyMap<string, string> = new Map([
   ["ChangeMessageVisibility", "change the visibility in"],
 ]);
 
-/** Returns undefined if the request goes to neither service, or is malformed. */
+/**
+ * Describes a request to S3 or SQS for the trace. Returns undefined if the request goes to neither service, or is
+ * malformed.
+ */
 export function describeAws(request: Request): Described | undefined {
   const { target, headers, body } = request;
   const action = /^AmazonSQS\.(.+)/.exec(headers["x-amz-target"] ?? "")?.[1];

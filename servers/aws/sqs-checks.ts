@@ -10,11 +10,11 @@ export type Rejection = { readonly Code: string; readonly Message: string };
 
 const DELAY_SECONDS_MAX = 900;
 const ATTRIBUTES_MAX = 10;
-/** Matches the ids of groups, of duplicates and of attempts. */
+/** Matches a valid MessageGroupId, MessageDeduplicationId or ReceiveRequestAttemptId. */
 const ID = /^[!-~]{1,128}$/;
 /** Matches the name of a message attribute. SQS also accepts letters outside of ASCII, although it does not say so. */
 const ATTRIBUTE_NAME = /^(?!aws\.|amazon\.|\.|.*\.\.|.*\.$)[\p{L}\p{N}_.-]{1,256}$/iu;
-/** For each attribute of FIFO queues only, its values. */
+/** The attributes that only FIFO queues have, each with its allowed values. */
 const OF_FIFO: { readonly [name: string]: readonly string[] } = {
   ContentBasedDeduplication: ["true", "false"],
   DeduplicationScope: ["queue", "messageGroup"],

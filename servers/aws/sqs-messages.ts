@@ -2,7 +2,10 @@
 import { createHash } from "node:crypto";
 import type { Json } from "./sqs-checks.ts";
 
-/** fauxqs rejects surrogate pairs, so each surrogate is stored as this character and the surrogate's number. */
+/**
+ * The escape character in stored message bodies. The SQS emulator fauxqs rejects surrogate pairs, so each surrogate is
+ * stored as this character followed by its code unit in hex.
+ */
 const ESCAPE = "\uF8FF";
 const ESCAPED = /[\u{10000}-\u{10FFFF}\uF8FF]/gu;
 
@@ -17,7 +20,10 @@ export class Translator {
   /** For each message id, when the message was sent, and the system attributes that fauxqs does not store. */
   readonly #sent: Map<string, { readonly atMs: number; readonly attributes: Json }> = new Map();
 
-  /** Returns a message that a client sends, in the form for fauxqs. `attributes` are those of its queue. */
+  /**
+   * Converts a message from a client into the form that the SQS emulator fauxqs stores. `attributes` are the queue's
+   * attributes.
+   */
   toStored(message: Json, attributes: Json): Json {
     const body = String(message.MessageBody);
     const units = (text: string): string[] => text.split("").map((unit) => ESCAPE + unit.charCodeAt(0).toString(16));
@@ -25,7 +31,8 @@ export class Translator {
     const id =
       message.MessageDeduplicationId ?? (attributes.ContentBasedDeduplication === "true" && hashOf("sha256", body));
     if (!id || attributes.DeduplicationScope !== "messageGroup") return stored;
-    // fauxqs removes duplicates over the whole queue, so put the group before the id. Neither can contain a space.
+    // fauxqs deduplicates across the whole queue. To deduplicate per message group, prefix the id with the group and a
+    // space, which neither can contain.
     return { ...stored, MessageDeduplicationId: `${message.MessageGroupId} ${id}` };
   }
 
@@ -36,7 +43,7 @@ export class Translator {
     result.MD5OfMessageBody = hashOf("md5", String(MessageBody));
   }
 
-  /** Returns the time at which the message was sent, or NaN if a snapshot has restored it. */
+  /** Returns the time at which the message was sent, or NaN if the message was restored from a snapshot. */
   sentMs({ MessageId }: Json): number {
     return this.#sent.get(MessageId)?.atMs ?? Number.NaN;
   }

@@ -63,7 +63,10 @@ const WAIT_SECONDS_MAX = 20;
 /** How long a queue cannot be purged again after a purge, or created after its deletion. */
 const BARRED_MS = 60_000;
 const ATTEMPT_MS = 300_000;
-/** The attributes that fauxqs cannot change. They take effect in this file, or concern only quotas. */
+/**
+ * The queue attributes that the SQS emulator fauxqs cannot change, so this wrapper handles them. It implements the
+ * first, and the second affects only quotas.
+ */
 const OWN_ATTRIBUTES = ["DeduplicationScope", "FifoThroughputLimit"];
 /** The boolean attributes. SQS reads their values in any case, such as "True", and fauxqs only in lower case. */
 const BOOLEAN_ATTRIBUTES = ["FifoQueue", "ContentBasedDeduplication", "SqsManagedSseEnabled"];
@@ -79,7 +82,10 @@ export class Sqs {
   /** The time of the last PurgeQueue and DeleteQueue of each queue, by action and name. */
   readonly #lastMs: Map<string, number> = new Map();
   readonly #translator: Translator = new Translator();
-  /** False in a repro from before the behaviour `correctsBrokers`. */
+  /**
+   * True if the server validates requests and obeys their options as the real SQS does. False only when replaying a run
+   * that was recorded before release 0.11.0.
+   */
   readonly #isExact: boolean = hostHas("correctsBrokers");
   #changes = 0;
 
@@ -271,10 +277,13 @@ export class Sqs {
     return { Code, Message: `The input receipt handle "${item.ReceiptHandle ?? ""}" is not a valid receipt handle.` };
   }
 
-  /** Returns the entries of a batch that are invalid or that a fault hits, each with its element of `Failed`. */
+  /**
+   * Returns the batch entries that fail, because they are invalid or through an injected fault. Each maps to its
+   * element of the response's `Failed` list.
+   */
   #failuresAmong(action: string, name: string, entries: readonly Json[], faults: Faults): Map<Json, Json> {
     const failures = new Map<Json, Json>();
-    // fauxqs must see all entries of a batch with equal ids, so that it rejects the whole batch.
+    // If two entries have the same id, pass the batch on unfiltered, so that the emulator fauxqs rejects all of it.
     if (this.#isExact && new Set(entries.map(({ Id }) => Id)).size < entries.length) return failures;
     const failing = faults.failingAmong("aws-batch-entry", entries);
     for (const entry of entries) {

@@ -1,4 +1,4 @@
-/** Records the multipart uploads that fauxqs has accepted, because it cannot list them or their parts. */
+/** Tracks multipart uploads and their parts, because the S3 emulator fauxqs accepts them but cannot list them. */
 import { ALGORITHMS, checksumOf } from "./checksums.ts";
 import { compareKeys, groupOf } from "./listing.ts";
 import type { Call } from "./s3-call.ts";

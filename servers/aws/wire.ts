@@ -74,7 +74,10 @@ export function refuse(what: string): never {
   throw new ServerError(`Seedbed cannot simulate ${what}`, "Avoid it in the test; see docs/servers/aws.md.");
 }
 
-/** Refuses an option that would have no effect, if the server is strict. Otherwise lists it as untested. */
+/**
+ * Handles an option that the emulator would ignore. In strict mode, throws ServerError. Otherwise lists the option as
+ * untested in the test's summary.
+ */
 export function refuseIfStrict(what: string): void {
   if (simulates(what)) refuse(what);
 }

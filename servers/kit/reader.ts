@@ -104,7 +104,10 @@ export type Shown = {
   readonly unchanged?: RegExp;
   /** Matches the requests that get no response. */
   readonly oneWay?: RegExp;
-  /** Describes what a restart of the server loses of the objects that `requests` declared. Empty if it loses none. */
+  /**
+   * Given the texts of earlier requests, describes the objects that they declared and that a server restart loses, such
+   * as non-durable queues. Returns "" if there are none.
+   */
   readonly lostAtRestart?: (requests: readonly string[]) => string;
   /** Extracts the transaction from a request's text, in a protocol whose transactions are not tied to a connection. */
   readonly session?: (request: string) => { readonly id: string; readonly step: string } | undefined;

@@ -98,7 +98,10 @@ export class LockStep {
   readonly behaviours: Behaviours = behavioursOn(current()!);
   /** A seed for the choices that must be the same in every boot of a run. */
   readonly stableSeed: string = current()!.stableSeed ?? "";
-  /** Lists a noun phrase as untested. Unlike the function of strictness.ts, it also works inside `act`. */
+  /**
+   * Lists `what`, a noun phrase, as untested in the test's summary. Unlike `leaveOut` in strictness.ts, this is bound
+   * to the server's host, so it also works inside `act`, where no host is current.
+   */
   readonly leaveOut: (what: string) => void = current()!.leaveOut!;
   readonly #host: Host;
   readonly #title: string;
@@ -135,7 +138,10 @@ export class LockStep {
     }
   }
 
-  /** Returns true if the server is strict, and must therefore simulate `what`. Otherwise lists `what` as untested. */
+  /**
+   * Returns true if the server is in strict mode, and must therefore simulate the behaviour that `what` names.
+   * Otherwise lists `what` as untested in the test's summary, and returns false.
+   */
   simulates(what: string): boolean {
     if (!this.behaviours.hasStrictServers) this.leaveOut(`${what} (edition: "0.11")`);
     return this.behaviours.hasStrictServers === true;

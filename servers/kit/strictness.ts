@@ -1,23 +1,33 @@
 /**
- * Tells a server whether it is strict. A strict server has the refusals, seeded orders and weaker guarantees that could
- * fail a test of an earlier edition (docs/reference/editions.md). These functions concern the host whose event is
+ * Tells a simulated server whether it is in strict mode. A strict server refuses options that it cannot simulate,
+ * randomizes unspecified orders, and gives only the real server's guarantees. That could fail tests of an earlier
+ * edition, so the mode is opt-in (docs/reference/editions.md). These functions apply to the host whose event is
  * running.
  */
 import { current } from "../../runtime/guards/kit.ts";
 import { behavioursOn } from "../../sim/behaviours.ts";
 import type { HostRandom } from "../../sim/host.ts";
 
-/** True if the scenario has `hasStrictServers`, as with the edition "0.11", and the run is no repro from before it. */
+/**
+ * True if the scenario has turned on `hasStrictServers`, as the edition "0.11" does. False when replaying a run that
+ * was recorded before that option existed.
+ */
 export function isStrict(): boolean {
   return behavioursOn(current() ?? {}).hasStrictServers === true;
 }
 
-/** Lists `what`, a noun phrase, after `untested:` in the summary of a campaign that passes. */
+/**
+ * Records a behaviour that the simulation does not cover. `what` is a noun phrase, which the summary of a passing test
+ * prints after `untested:`.
+ */
 export function leaveOut(what: string): void {
   current()?.leaveOut?.(what);
 }
 
-/** Returns true if the server is strict, and must therefore simulate `what`. Otherwise lists `what` as untested. */
+/**
+ * Returns true if the server is in strict mode, and must therefore simulate the behaviour that `what` names. Otherwise
+ * lists `what` as untested in the test's summary, and returns false.
+ */
 export function simulates(what: string): boolean {
   if (isStrict()) return true;
   leaveOut(`${what} (edition: "0.11")`);

@@ -87,8 +87,9 @@ export async function crashPointsOf(context: Context): Promise<CrashPoint[]> {
 }
 
 /**
- * Returns the statements of an embedded database before which to kill the program, since a request cannot be
- * suspended there. These are the first ones after each commit or other kind of message.
+ * Returns the positions of the synchronous statements of an embedded database before which the program is killed. A
+ * request cannot be suspended at such a statement, so each position needs a run of its own. Unless the search is
+ * exhaustive, only the first statement after each commit or network message is chosen.
  */
 function synchronousPointsOf({ executor, solo, onGap, isExhaustive }: Context): number[] {
   const messages = messagesOf(solo);

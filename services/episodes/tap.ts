@@ -223,7 +223,10 @@ export class Tap {
     return watchingChildren(this.#tapped(host, port), (child) => this.#tapped(child, port));
   }
 
-  /** Returns the tapped view of a program's host, or of one of its children. Call it in the first event of that host. */
+  /**
+   * Returns a wrapper of the host that intercepts the traffic of a program, or of one of its child processes. Call it
+   * in the first event of that host.
+   */
   #tapped(host: Host, port: number | null): Host {
     const calls = systemCallsOf(host.disk);
     this.#embedded.get(host.name)!.add(host); // `watched` has registered the program.

@@ -23,7 +23,10 @@ export class TappedEmbedded implements Watcher<Message, Who | undefined> {
   /** Stops watching the database. Call it when the program has ended. */
   readonly close: () => void;
   readonly #tap: Tap;
-  /** The hosts of the program and of its children, by the globals of their boots. */
+  /**
+   * The hosts of the program and of its child processes. The key is each boot's object of globals, which identifies the
+   * boot whose code is running.
+   */
   readonly #hosts: Map<unknown, Host> = new Map();
   /** The first message of each connection's open transaction. */
   readonly #begun: Map<Connection, Message> = new Map();

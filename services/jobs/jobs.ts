@@ -135,7 +135,10 @@ export class Jobs {
   }
 }
 
-/** Returns a child's job as the program's main process runs it, since only an event of the child may run its code. */
+/**
+ * Wraps a child process's scheduled job so that the program's main process can trigger it. The wrapper sends a message
+ * to the child, because the job's code may run only in an event of the child.
+ */
 function remoteJob(job: Scheduled, parent: MachineProcess, child: MachineProcess): Scheduled {
   const run = (slotMs: number): Promise<void> =>
     new Promise((resolve) =>

@@ -81,7 +81,8 @@ export class Probe {
   /** Boots all hosts. Connections to the addresses in `missing` fail, as they will in the generated scenario. */
   constructor(engine: Engine, hosts: Application["hosts"], setup: readonly SetupStep[], missing: ReadonlySet<string>) {
     this.control = new Control({ seed: "look", engine, eventsMax: EVENTS_MAX, supervisorDelayUs: SUPERVISOR_US });
-    // The generated scenario lets programs start children. Its own runs report a process that spins.
+    // Let the programs start child processes, as the generated scenario will. Ignore endless synchronous waits here,
+    // because the runs of that scenario report them.
     void new Machines(this.control, {}, () => {});
     this.layout = new Layout(hosts);
     this.jobs = new Jobs(this.layout);
@@ -222,8 +223,8 @@ export class Probe {
   }
 
   /**
-   * Returns an `observe` that passes a program's modules and requests to its inventory at once. The world may delay an
-   * observation, and a framework must be hooked before the program registers its routes.
+   * Returns a replacement for `host.observe` that records a program's modules and requests immediately. An ordinary
+   * observation may be delayed, but a web framework must be hooked before the program registers its routes.
    */
   #observerOf(host: Host): Host["observe"] {
     const inventory = this.inventories.get(host.name)!; // The program's boot has set it.

@@ -159,8 +159,8 @@ export function hostWith(host: Host, members: Partial<WatchedHost>): Host {
 }
 
 /**
- * Returns a view of the host whose children and threads get the view that `watch` returns, on top of the views that they
- * get already. In these views, a child has the name of the program that has started it.
+ * Returns a wrapper of the host that applies `watch` to the host of each child process and thread, in addition to any
+ * wrappers that these already get. In the wrapped hosts, a child has the name of the program that has started it.
  */
 export function watchingChildren(host: WatchedHost, watch: (child: Host) => Host): Host {
   const viewOfChild = (child: Host): Host => {

@@ -37,7 +37,10 @@ import { type StartupRules, watchStartup } from "./startup.ts";
 import type { Template } from "./template.ts";
 import { Outbox } from "../flows/mail.ts";
 
-/** The processors that a program sees if it may start children, so that a cluster with one worker for each has two. */
+/**
+ * The number of processors that a program sees if it may start children. A `cluster` that starts one worker for each
+ * processor thus has two workers.
+ */
 const CPUS = 2;
 const POLL_US = 50_000;
 const BACKOFF_US = { min: 100_000, max: 10_000_000 };

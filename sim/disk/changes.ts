@@ -18,7 +18,10 @@ export type Change<Ref = number> = { readonly path: string; readonly site?: stri
   | { readonly verb: "touch"; readonly node: Ref; readonly times: FileTimes }
 );
 
-/** A recorded read of a file. `bytes` is null if the file does not exist, or if the call has a `finding`. */
+/**
+ * A recorded read of a file. `bytes` is null if the file does not exist, or if the call read no data and is described
+ * by `finding` instead.
+ */
 export type Read = Pick<Change, "path" | "site"> & {
   readonly verb: "read";
   readonly bytes: Uint8Array | null;

@@ -51,7 +51,7 @@ export class FaultLedger {
 
   start(spec: DiskFaultSpec, fault: ActiveFault): () => void {
     const { files } = this.#parts;
-    // Copy the list, because a new process of a shared machine adds its queues.
+    // Copy the list of disk queues, because it grows whenever a new process starts on a shared machine.
     const queues = [...this.#parts.queues];
     const remove = this.active.add(spec, fault);
     if (spec.kind === "disk-stall") for (const queue of queues) queue.stall();

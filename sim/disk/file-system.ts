@@ -58,7 +58,10 @@ export class FileSystem {
   isRebuilt = false;
   /** Collects the paths that programs read. Null unless a service is being tested in episodes. */
   readPaths: Set<string> | null = null;
-  /** Called before a path is installed, which bypasses the system calls. Null unless they have a `CallScheduler`. */
+  /**
+   * Called before a file of the guest's project is copied onto this disk, which happens outside any system call. A
+   * `CallScheduler` sets it, to apply its pending calls first. Null if there is no scheduler.
+   */
   beforeInstall: (() => void) | null = null;
   readonly #handles: Set<OpenFile> = new Set();
   /** Returns the disk's current capacity in pages, which faults can reduce. */
@@ -210,7 +213,10 @@ export class FileSystem {
     this.recorder?.record({ verb: "rename", path: from, to });
   }
 
-  /** Gives a file a second name. A directory cannot have one, and the caller must report that as EPERM. */
+  /**
+   * Creates a hard link `to` for the file `from`. A directory cannot be linked, and the caller must report that as
+   * EPERM.
+   */
   link(from: string, to: string): void {
     const node = this.names.node("link", from);
     const place = this.names.place("link", to);

@@ -61,7 +61,10 @@ type Device = {
   scheduler: CallScheduler | null;
   operationCount: number;
   powerLosses: number;
-  /** The report of the last power loss, until a host boots. Each host that the loss ends repeats it. */
+  /**
+   * What the last power loss did to the disk's files, or null once a host has booted again. All hosts on this disk lose
+   * power together, and return this same report.
+   */
   loss: PowerLossReport | null;
 };
 
@@ -82,7 +85,10 @@ export class HostDisk {
   readonly #faults: FaultLedger;
   readonly #device: Device;
 
-  /** With `shared`, the host has queues of its own, but uses the files and suffers the faults of that disk. */
+  /**
+   * Creates a host's disk. If `shared` is given, the host uses that disk's files and is subject to its faults, but has
+   * its own queues of operations.
+   */
   constructor(kernel: Kernel, hostName: string, options: HostDiskOptions = {}, shared?: HostDisk) {
     this.hostName = hostName;
     this.options = diskOptions(options);
@@ -192,7 +198,7 @@ export class HostDisk {
     this.#queue.drop();
     this.#syncs.drop();
     this.#closeFiles();
-    // A rollback would replace files that another process has open.
+    // Roll the disk back only if no file is open. On a shared machine, another process may still be using its files.
     if (!this.#faults.active.isEmpty && this.#files.handles.size === 0)
       this.#faults.rollBack((root) => this.#replaceRoot(root));
     // For a guest program, `onCall` is not invoked here. The guest's runtime reports its calls itself, because they
@@ -254,8 +260,8 @@ export class HostDisk {
   }
 
   /**
-   * Submits a guest's sync. Its first part runs immediately, and the part that waits for the device runs when the sync
-   * queue serves it. With a scheduler, both parts run then.
+   * Submits a guest's `fsync`. Its first part runs immediately, and the part that waits for the device runs when the
+   * sync queue serves it. On a disk that several processes share, both parts run when the queue serves it.
    */
   #submitSync<T>(incarnation: Incarnation, call: SystemCall<T>): Promise<T> {
     const { name, path, work } = call;
@@ -461,7 +467,8 @@ export class HostDisk {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
     } finally {
-      // At a power loss, another process of the machine is still alive, so the scheduler may have postponed its call.
+      // Apply the pending file calls first. At a power loss, another process of the machine has not been ended yet, and
+      // may still have some.
       this.#device.scheduler?.flush();
       this.#effects.isUnseen = false;
     }

@@ -15,8 +15,8 @@ export type NetHost = {
   readonly index: number;
   readonly name: string;
   /**
-   * The hosts of this host's physical machine, including itself, or undefined if it is alone. They share one array,
-   * their port numbers and the rules on their links.
+   * The hosts on this host's physical machine, including itself, or undefined if it has a machine of its own. All of
+   * them refer to the same array. They share their port numbers, and the network faults on their links.
    */
   machine?: NetHost[] | undefined;
   /** The boot that is running on the host, or null if no process is running. */
@@ -88,7 +88,7 @@ export function makeNetHost(index: number, name: string): NetHost {
   };
 }
 
-/** The two port tables of a host. */
+/** Selects one of a host's two tables of open ports: its TCP listeners or its UDP ports. */
 export type PortTable = "listeners" | "datagramPorts";
 
 /** Makes a new host part of the machine of an existing one. */
@@ -108,7 +108,9 @@ export function holderOf(host: NetHost, table: PortTable, port: number): NetHost
   return machineOf(host).find((each) => each[table].has(port));
 }
 
-/** Returns the index that stands for the host's machine, also in rules: that of its first host. */
+/**
+ * Returns the index of the first host on this host's machine. Network fault rules use that index for the whole machine.
+ */
 export function machineIndexOf({ machine, index }: NetHost): number {
   return machine?.[0]?.index ?? index;
 }

@@ -263,7 +263,8 @@ export class Streams implements Protocol, EndpointContext {
       ack: kind === "rst" ? -1 : endpoint.ack,
       windowBytes: endpoint.receiveSide.windowBytes,
     };
-    // The wire delays the packets of a host that is ahead of the world, but another process may have this connection.
+    // If the process that owns the connection is ahead of the simulation's time, hold the segment until then. The lower
+    // layer does that only for the host that opened the connection, which may since have passed it to another process.
     const owner = endpoint.process?.incarnation;
     if (owner?.holds === undefined || !owner.holds(() => this.#send(flow, segment))) this.#send(flow, segment);
   }

@@ -9,8 +9,8 @@ import { CrdtError, violation } from "./violation.ts";
 export type JsonValue = null | boolean | number | string | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
 /**
- * Behaves like `ValueCodec<JsonValue>`. The second member lets TypeScript cast the codec to that of an interface, which
- * has no index signature and so is not a `JsonValue`.
+ * Behaves like `ValueCodec<JsonValue>`. The union's second member lets TypeScript cast the codec to `ValueCodec<I>` for
+ * an interface `I`. An interface has no index signature, and so is not assignable to `JsonValue`.
  */
 type JsonValueCodec = ValueCodec<JsonValue> | (ValueCodec<JsonValue> & ValueCodec<never>);
 

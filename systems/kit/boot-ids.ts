@@ -1,19 +1,21 @@
 /** Divides the 48-bit ids of requests among the boots of a host, so that a late reply matches no newer request. */
 
 const IDS_MAX = 0x1_0000_0000_0000;
-/** Number of parts into which a range is divided for the incarnations that share it. */
+/** Number of equal parts of a range of ids. Boots that reuse the same range start at different parts. */
 const PARTS = 4_096;
 /**
- * Number of parts at which a boot may start, which leaves each boot half of its range. It is a prime, so that round
- * incarnations, such as powers of two, start at different parts.
+ * Number of different offsets at which a boot may start in a reused range of ids. It is below half of `PARTS`, so each
+ * boot has at least half of the range. It is a prime, so that incarnation numbers such as powers of two get different
+ * offsets.
  */
 const STARTS = 2_039;
 
 /**
- * Returns the first id of a boot, which is above 0. `idsPerBoot` is the size of a boot's range, a power of two.
+ * Returns the first request id of a boot, which is above 0. `idsPerBoot` is the size of a boot's range, a power of two.
  *
- * An incarnation may have 53 bits, for example if it is a time. The ranges are then reused, but from another start. So
- * the ids of a later boot may be lower, and two boots share a start only if they are 2,039 rounds of ranges apart.
+ * An incarnation number may have 53 bits, for example if it is a time, and so exceed the number of ranges. The ranges
+ * then wrap around, and each pass starts at another offset within them. The ids of a later boot may thus be lower, but
+ * two boots have the same first id only if they are a multiple of 2,039 passes apart.
  */
 export function firstIdOfBoot(incarnation: number, idsPerBoot: number): number {
   const ranges = IDS_MAX / idsPerBoot;

@@ -9,8 +9,8 @@ export class DecodeError extends Error {
   /** The position in the bytes at which decoding failed. */
   readonly offset: number;
   /**
-   * Set only if the bytes are intact but unusable. A `CrdtDocument` uses "incompatible-record" for the bytes of a record
-   * that it cannot combine with its own.
+   * An error code, set only if the bytes are intact but unusable. For example, a `CrdtDocument` sets
+   * "incompatible-record" if it cannot merge a decoded record with its own record.
    */
   declare readonly code?: string;
   constructor(offset: number, message: string, code?: string) {

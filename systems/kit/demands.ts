@@ -6,7 +6,10 @@ import type { Boot } from "../../sim/host.ts";
 
 type FolderHost = { readonly disk: object; readonly boot: Pick<Boot, "incarnation"> };
 
-/** Registered globally, so that a second copy of this module sees the same claims. */
+/**
+ * The property key under which a resource, such as a disk, stores its reserved names, such as folders in use. The
+ * symbol is registered globally, so that a second copy of this module sees the same reservations.
+ */
 const CLAIMS = Symbol.for("seedbed.claims");
 
 /** Formats a value of any type for an error message. */

@@ -1,6 +1,6 @@
 /**
- * Settles the calls of a library whose host has ended. A process can outlive its production host, and the host's own
- * promises then never settle.
+ * Settles the pending calls of a library when its `Host` ends. In production, a process can keep running after its
+ * `Host` is closed, and the promises of that `Host` then never settle.
  */
 import type { Host } from "../../sim/host.ts";
 
@@ -39,7 +39,9 @@ export function untilHostEnds<T>(
   return settled;
 }
 
-/** Calls `callback` in a later event, even if the host ends first, which would cancel a timer. It must not throw. */
+/**
+ * Calls `callback` in a later event. Unlike a timer, it also fires if the host ends first. `callback` must not throw.
+ */
 export function inLaterEvent(host: Pick<Host, "lifetime" | "timers">, callback: () => void | Promise<void>): void {
   const cancel = host.lifetime?.afterEnd(callback);
   host.timers.after(0, () => {

@@ -1,7 +1,7 @@
 /**
- * Writes to a host's log at a limited rate, so that a recurring event cannot flood it. Each topic has its own limit.
- * The newest line above the limit is written late, with the number of lines that were omitted before it. The log thus
- * always ends with the topic's latest event.
+ * Writes to a host's log at a limited rate, so that a recurring event cannot flood it. Each topic has its own limit. Of
+ * the lines that exceed the limit, the newest is written after a delay, with the number of omitted lines. A topic's
+ * last line thus always shows its latest event.
  */
 import type { Host, PlainData, Timer } from "../../sim/host.ts";
 
@@ -9,11 +9,17 @@ type Level = "info" | "warn" | "error";
 type Line = { readonly level: Level; readonly message: string; readonly details: PlainData | undefined };
 
 type Topic = {
-  /** The time at which the topic may write a whole burst again. Each written line adds `LINE_EVERY_US` to it. */
+  /**
+   * The time at which this topic's rate limit has fully recovered, and allows `BURST_LINES` lines again. Each written
+   * line moves it `LINE_EVERY_US` later.
+   */
   restoredUs: number;
   /** The topic's latest message, whether it was written or not. */
   latest: string;
-  /** The newest line above the limit and the timer that will write it, or null if no line is delayed. */
+  /**
+   * The newest line that exceeded the rate limit, the number of lines that it has displaced, and the timer that will
+   * write it. Null if no line is delayed.
+   */
   delayed: { line: Line; omittedCount: number; readonly timer: Timer } | null;
 };
 
@@ -30,8 +36,8 @@ export class LimitedLog {
   }
 
   /**
-   * Logs a line, unless its topic has exceeded the limit. Topics are never forgotten, so `name` must come from a
-   * bounded set. It may be called from a synchronous handler.
+   * Logs a line under the topic `name`, unless that topic has exceeded its rate limit. Topics are never forgotten, so
+   * `name` must come from a bounded set. This method may be called from a synchronous handler.
    */
   write(name: string, level: Level, message: string, details?: () => PlainData): void {
     const nowUs = this.#host.clock.monotonicUs();

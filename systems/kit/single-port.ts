@@ -85,7 +85,8 @@ export function onSinglePort(host: Host, { port, name, cluster }: SinglePortOpti
   const hasAddress: Host["hasAddress"] = (peer, protocol) => {
     const real = readAddress(peer);
     if (protocol === "UDP") return real !== null && (host.hasAddress?.(real.host, protocol) ?? true);
-    // Connections use the names of the underlying host, which usually has no name that is an address with a port.
+    // TCP connections bypass this wrapper, so ask the underlying host. That host usually cannot resolve a name of the
+    // form "address:port".
     return host.hasAddress?.(peer, protocol) ?? (real === null || host.name === name);
   };
   return { ...host, name, net: { ...host.net, open }, hasAddress };

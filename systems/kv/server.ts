@@ -81,7 +81,8 @@ export function kvServer(options: KvServerOptions): Program {
       .map((member) => ({ id: member.id, address: raftAddressOf(member) }));
     const newId = newIdAt(self.id, options.members.length, host.boot.incarnation);
     const admission: Admission = {
-      // A function is called only if the disk needs a new id, so a server with an intact disk can always start.
+      // If the ids are used up, pass a function that refuses. It is called only if the disk needs a new id, so a server
+      // with an intact disk can always start.
       newId: newId <= MEMBER_ID_MAX ? newId : () => refuseNewId(host),
       addressOf: (id) => {
         const member = hostOf(options.members, id);

@@ -108,8 +108,8 @@ export class Applier {
       throw new Error("This log continues a state that is stored on disk. A state machine in memory cannot use it.");
     const load = (): void | Promise<void> => (isDurable(machine) ? install?.() : machine.restore(state));
     const loaded = Promise.resolve(this.#inFlight).then(() => this.#call(load));
-    // Move to the snapshot's index before the hold ends. Otherwise an input in between would apply entries that the
-    // restored state already includes.
+    // Move to the snapshot's index before applying resumes. Otherwise, a message or timer in between would apply
+    // entries that the restored state already includes.
     const moveToSnapshot = (): void => {
       this.#index = snapshot.index;
       this.#term = snapshot.term;

@@ -98,8 +98,9 @@ function receiveFrames(init: TransportInit, connection: Connection, onClosed: ()
 }
 
 /**
- * Returns true if `message` should replace `current` as the message to repeat. That is the leader's latest append, or a
- * heartbeat if its term has had no append. The reply to a heartbeat could make the leader send the large message again.
+ * Returns true if `message` should replace `current` as the message that is delivered again while a large frame is
+ * arriving, to prevent an election. The leader's latest append is preferred, and a heartbeat is used only if its term
+ * has had no append. The reason is that the reply to a heartbeat could make the leader resend the large frame.
  */
 function isBetterToRepeat(message: Message, current: Message | undefined): boolean {
   return message.kind === "append" || (message.kind === "heartbeat" && message.term !== current?.term);

@@ -123,9 +123,15 @@ export class RaftCore {
    * on it.
    */
   #noVoteUntilUs = 0;
-  /** The end of this node's own announced pause, during which it does not hold its peers' silence against them. */
+  /**
+   * The end of the pause that this node has announced for a large snapshot. Until then, the silence of its peers makes
+   * it neither campaign nor step down.
+   */
   #excusedUntilUs = 0;
-  /** The term whose leader has announced a pause, and the end of that pause. This node does not campaign until then. */
+  /**
+   * The term whose leader has announced a pause for a large snapshot, and the end of that pause. This node does not
+   * campaign until then.
+   */
   #leaderPause = { term: 0, untilUs: 0 };
   /** The nodes that have granted their vote or pre-vote in the current election. */
   readonly #grants: Set<NodeId> = new Set();
@@ -251,7 +257,10 @@ export class RaftCore {
   get matches(): readonly FollowerMatch[] | null {
     return this.#leadership?.matches() ?? null;
   }
-  /** The `matches` of the followers that have responded within the longest election timeout. Empty on other nodes. */
+  /**
+   * The match index of each follower that has responded within the longest election timeout. Empty unless this node
+   * leads.
+   */
   get responsiveMatches(): readonly FollowerMatch[] {
     return this.#leadership?.responsiveMatches(this.#nowUs) ?? [];
   }
@@ -536,8 +545,8 @@ export class RaftCore {
 
   /**
    * Records that the member `id`, which may be this node, may be blocked until `untilUs`. Until then, the silence
-   * between that member and this node neither starts an election nor makes this node step down. A peer is excused only
-   * if it was in contact, as this node's leader or follower. This produces no outputs.
+   * between that member and this node neither starts an election nor makes this node step down. For a peer, this
+   * applies only if it was recently in contact as this node's leader or follower. The call produces no outputs.
    */
   excuse(id: NodeId, untilUs: number, nowUs: number): void {
     const isLeaderHeard = nowUs - this.#leaderHeardUs < this.#options.electionTimeoutUsMax;

@@ -4,15 +4,17 @@ import { U32, U48 } from "../kit/fixed-shapes.ts";
 import { type Shape, struct } from "../kit/shape.ts";
 
 export type GroupId = {
-  /** The source of the group's first state: `FROM_INITIAL`, `FROM_UPGRADE`, or the checksum of a restored backup. */
+  /**
+   * Where the group's initial state came from: `FROM_INITIAL`, `FROM_UPGRADE`, or the checksum of a restored backup.
+   */
   readonly origin: number;
   /** A random 48-bit number, which distinguishes groups with the same origin. */
   readonly nonce: number;
 };
 
-/** The origin of a group whose first state is the result of one founder's `initial`. */
+/** The `origin` of a group that started from the result of one member's `initial` function. */
 export const FROM_INITIAL = 0;
-/** The origin of a group that release 0.10.0 or an earlier one has founded, and that got its identity later. */
+/** The `origin` of a group that was created by release 0.10.0 or earlier, and got its identity when it was upgraded. */
 export const FROM_UPGRADE = 1;
 
 export const GROUP_ID: Shape<GroupId> = struct({ origin: U32, nonce: U48 });

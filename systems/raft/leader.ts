@@ -40,8 +40,9 @@ import type { StepListener } from "./step.ts";
  */
 export const CATCH_UP_ENTRIES_MAX: number = 5_000;
 /**
- * By default, a leader keeps more than `CATCH_UP_ENTRIES_MAX` entries while they take at most this many times the size
- * of its snapshot. A follower that falls further behind receives data more slowly than the log grows.
+ * By default, a leader keeps more than `CATCH_UP_ENTRIES_MAX` entries for a lagging follower, as long as their size is
+ * at most this many times that of the leader's snapshot. If a follower falls further behind, it evidently receives data
+ * more slowly than the log grows.
  */
 const CATCH_UP_SNAPSHOTS_MAX = 2;
 /** The approximate memory that a log entry takes in addition to its command. */
@@ -128,7 +129,7 @@ export class Leadership {
     return this.#followers.map(({ id: node, match: index }) => ({ node, index }));
   }
 
-  /** Returns the `matches` of the followers that have responded within the longest election timeout. */
+  /** Returns the match index of each follower that has responded within the longest election timeout. */
   responsiveMatches(nowUs: number): FollowerMatch[] {
     return this.matches().filter(({ node }) => this.#isUp(node, nowUs));
   }
@@ -138,7 +139,10 @@ export class Leadership {
     return this.#followers.some(({ id, next }) => next <= this.#context.log.baseIndex && this.#isUp(id, nowUs));
   }
 
-  /** Counts a follower as responsive until `untilUs`, provided that it is responsive or excused now. */
+  /**
+   * Counts a follower that has announced a pause as responsive until `untilUs`. Does nothing unless the follower has
+   * responded recently, or is still in an earlier announced pause.
+   */
   excuse(id: NodeId, untilUs: number, nowUs: number): void {
     const follower = this.#followerOf(id);
     if (follower !== undefined && (this.#isUp(id, nowUs) || nowUs < follower.excusedUntilUs))
@@ -363,8 +367,9 @@ export class Leadership {
   }
 
   /**
-   * Returns the time without progress after which messages to a follower are sent again. A chunk on a connection gets
-   * longer, because it is seldom lost, and a duplicate would take the bandwidth of the next chunk.
+   * Returns the time without progress after which messages to a follower are sent again. The time is longer for a
+   * snapshot of several chunks over TCP, because a chunk is seldom lost there, and a duplicate would take bandwidth
+   * from the next chunk.
    */
   #retryUs({ snapshot }: Progress): number {
     const { transport, chunkBytes, heartbeatUs, electionTimeoutUsMin } = this.#context.options;

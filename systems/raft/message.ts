@@ -160,7 +160,7 @@ export type RepairChunk = SnapshotPart & { readonly kind: "repair-chunk" };
 
 /**
  * A Raft message with the id of its cluster. Receivers drop messages of other clusters, which may use the same
- * addresses. A replica also sends the identity of its group, if that has one.
+ * addresses. A member on `startReplica` also sends `group`, the random identity of its group, if the group has one.
  */
 export type Envelope = { readonly cluster: number; readonly message: Message; readonly group?: GroupId };
 

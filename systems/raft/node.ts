@@ -107,7 +107,8 @@ export class RaftNode {
   readonly #durable: Durable | null;
   /**
    * Returns true while applying entries must pause. A DurableMachine pauses while a snapshot is due, which bounds its
-   * unsaved changes. A state machine in memory pauses at the start of its turn for a large snapshot.
+   * unsaved changes. A state machine in memory pauses from when its peers let it take a large snapshot until that
+   * snapshot starts.
    */
   readonly #isPaused: () => boolean;
   /** Coordinates large snapshots with the other members. Null for a DurableMachine, or without `largeSnapshotBytes`. */
@@ -136,7 +137,7 @@ export class RaftNode {
   #takenIndex: number;
   /** The applied index at the last call of `requestSnapshot`. A snapshot is due until one reaches this index. */
   #requestedIndex = 0;
-  /** The index up to which each snapshot compacts the log, even if the options would keep those entries. */
+  /** The minimum index up to which a snapshot compacts the log, even if the options would keep those entries. */
   #compactionMin = 0;
   /** The total size of the applied entries (`Applier.bytes`) when the latest snapshot was taken. */
   #snapshotBytes = 0;
@@ -148,7 +149,10 @@ export class RaftNode {
   #group: Configuration | null = null;
   /** True while the node processes the core's outputs, which calls the state machine and the callbacks of reads. */
   #isProcessing = false;
-  /** True if an event is scheduled to process the outputs of inputs that were made from inside a callback. */
+  /**
+   * True if an event is scheduled to process the core's outputs, because a callback such as `apply` has called this
+   * node.
+   */
   #isResumeDue = false;
   /** The id of the most recent leader that this node has known, or 0 before the first. */
   #lastLeader: NodeId = 0;
@@ -339,7 +343,7 @@ export class RaftNode {
   get durableIndex(): number {
     return this.#core.durableIndex;
   }
-  /** How often this node has seen another member become the leader. The first leader counts. */
+  /** The number of leader changes that this node has seen, including the first leader that it learned of. */
   get leaderChanges(): number {
     return this.#leaderChanges;
   }
@@ -371,8 +375,8 @@ export class RaftNode {
   }
 
   /**
-   * Removes the first entry from the log, after a snapshot, unless that is done or under way. A follower with an empty
-   * log then gets its state from a snapshot.
+   * Requests a snapshot that compacts at least the log's first entry, unless that entry is gone or a requested snapshot
+   * is pending. A follower with an empty log then gets its state from a snapshot, instead of replaying the log.
    */
   compactFirstEntry(): void {
     if (this.#core.log.baseIndex > 0 || this.#snapshotIndex < this.#requestedIndex) return;
@@ -530,8 +534,8 @@ export class RaftNode {
   }
 
   /**
-   * Processes the core's outputs in a later event. Inside a callback, that would apply the current entry a second time,
-   * or show a half-applied command to a read or a snapshot.
+   * Schedules the processing of the core's outputs for a later event. Processing them inside a callback such as `apply`
+   * would apply the current entry a second time, or show a half-applied command to a read or a snapshot.
    */
   #resumeLater(): void {
     if (this.#isResumeDue) return;

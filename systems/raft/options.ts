@@ -90,18 +90,19 @@ export type RaftOptions = {
    */
   readonly hasGrowingSnapshotThreshold?: boolean;
   /**
-   * If set, `snapshotThresholdEntries` is raised to one entry for this many bytes of the latest snapshot, so that the
-   * cost of snapshots stays proportional to the commands. `startReplica` uses 256, unless you set that threshold.
+   * If set, `snapshotThresholdEntries` is raised to the latest snapshot's size divided by this number, so that the cost
+   * of snapshots per command stays constant as the state grows. `startReplica` uses 256, unless you set that threshold.
    */
   readonly snapshotBytesPerEntry?: number;
   /**
-   * If set, members whose state in memory has about this size take their snapshots one at a time, and announce the
-   * pause so that it causes no election. A leader hands over first if it can.
+   * If set, members whose in-memory state has about this size or more take their snapshots one at a time. Each tells
+   * its peers that it will block, so that its silence causes no election. A leader first transfers its leadership if it
+   * can.
    */
   readonly largeSnapshotBytes?: number;
   /**
-   * The size of the largest snapshot of a state in memory that a member sends. Members log a warning from half of it.
-   * Default and maximum: 256 MiB.
+   * The maximum size of a snapshot that a member sends, for a state machine in memory. Members log a warning once a
+   * snapshot exceeds half of this limit. Default and maximum: 256 MiB.
    */
   readonly snapshotBytesMax?: number;
   /**

@@ -34,7 +34,10 @@ export class Progress {
    * snapshot.
    */
   isCatchingUp = false;
-  /** The end of the follower's announced pause. Until then, it counts as responsive although it is silent. */
+  /**
+   * The end of the pause that the follower has announced for a large snapshot. Until then, the follower counts as
+   * responsive although it is silent.
+   */
   excusedUntilUs = 0;
   /**
    * The current round of replication (Raft thesis, section 4.2.1), in which the follower stores the entries after
@@ -67,15 +70,19 @@ export class Progress {
   }
 
   /**
-   * Returns true if the follower is in the replicate state, and at most `entries` entries behind `lastIndex`. It may
-   * lag by as many more as it has just stored in one fast round, since a busy leader always has that many in flight.
+   * Returns true if the follower is in the replicate state, and at most `entries` entries behind `lastIndex`. If its
+   * last round of replication took less than an election timeout, it may also lag by the size of that round, because a
+   * busy leader always has that many entries in flight.
    */
   isWithin(entries: number, lastIndex: number, nowUs: number): boolean {
     const inFlight = nowUs < this.#round.endUs ? this.#round.before : 0;
     return this.state === "replicate" && this.match + entries + inFlight >= lastIndex;
   }
 
-  /** Starts the next round of replication if the current round has ended. A fast round ends within `fastUs`. */
+  /**
+   * Starts the next round of replication (Raft thesis, section 4.2.1) if the follower has stored all entries of the
+   * current round. The new round covers the log up to `lastIndex`, and counts as fast if it ends within `fastUs`.
+   */
   advanceRound(lastIndex: number, fastUs: number, nowUs: number): void {
     const { from, index, endUs } = this.#round;
     if (this.match < index) return;

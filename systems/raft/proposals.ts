@@ -5,17 +5,21 @@
 import type { Entry, ForwardMessage, NodeId } from "./message.ts";
 
 /**
- * Number of forwarded commands per follower whose ids are remembered for deduplication. An id at or below a
- * forgotten id of the same block is treated as a duplicate.
+ * Number of forwarded commands per follower whose ids are remembered for deduplication. Once an id is forgotten, it and
+ * all lower ids in its block of `BLOCK_SIZE` consecutive ids are treated as duplicates.
  */
 const CONTEXTS_MAX = 4_096;
 /**
- * Number of consecutive ids that share a floor. One floor for all ids would reject every command of a follower whose
- * ids are lower after a restart (kit/boot-ids.ts).
+ * Number of consecutive command ids that share a low-water mark, at or below which an id counts as a duplicate. A
+ * single mark for all ids would reject every command of a follower whose ids are lower after a restart
+ * (kit/boot-ids.ts).
  */
 const BLOCK_SIZE = 0x10_0000;
 
-/** The recent ids of a follower's commands, and the highest forgotten id of each block. */
+/**
+ * The deduplication state for one follower's forwarded commands: their recent ids, and the highest forgotten id in each
+ * block of `BLOCK_SIZE` consecutive ids.
+ */
 type Forwarded = { readonly contexts: Set<number>; readonly floors: Map<number, number> };
 
 export class Proposals {
@@ -59,7 +63,10 @@ export class Proposals {
   }
 }
 
-/** Returns the highest forgotten id in the block of `context`, or -1 if there is none. */
+/**
+ * Returns the highest forgotten command id in the block of `BLOCK_SIZE` ids that contains `context`, or -1 if there is
+ * none. Ids up to it count as duplicates.
+ */
 function floorOf({ floors }: Forwarded, context: number): number {
   return floors.get(Math.floor(context / BLOCK_SIZE)) ?? -1;
 }

@@ -14,15 +14,21 @@ export type LimitInit = {
   readonly host: Host;
   readonly core: RaftCore;
   readonly options: RaftOptions;
-  /** Sends a note to all other members. */
+  /** Sends a control message about snapshots to all other members. */
   readonly broadcast: (note: SnapshotNote) => void;
-  /** Schedules a snapshot of the entries that are applied. It must not run an input of the node. */
+  /**
+   * Schedules a snapshot of the applied entries. This function must not re-enter the Raft node's processing
+   * synchronously.
+   */
   readonly requestSnapshot: () => void;
 };
 
 /** The fractions of the limit above which a snapshot's size is logged, in ascending order. */
 const LOGGED_SHARES = [0.5, 0.75, 0.9, 1];
-/** The fraction of the limit by which a state that has caused no warning yet gets its next snapshot. */
+/**
+ * Until the first size warning, the next snapshot is taken before the state can grow past this fraction of the size
+ * limit. The warning then comes before the limit is reached.
+ */
 const MEASURED_SHARE = 0.75;
 /** Number of heartbeat intervals between two reports of an oversized snapshot. */
 const REPORT_HEARTBEATS = 2;
@@ -49,8 +55,9 @@ export class SnapshotLimit {
   }
 
   /**
-   * The size to which growing thresholds are raised: that of the latest snapshot. It is less where a state that doubles
-   * would come close to the limit without a warning.
+   * The size from which the snapshot thresholds that grow with the state are computed. It is normally the latest
+   * snapshot's size. Until the first size warning, it is capped so that the state cannot come close to the size limit
+   * before the next snapshot measures it.
    */
   get growthBytes(): number {
     const bytes = this.#bytes;
@@ -63,7 +70,7 @@ export class SnapshotLimit {
     const before = this.#level;
     this.#level = LOGGED_SHARES.filter((share) => bytes > share * this.#bytesMax).length;
     const { host, core, options } = this.#init;
-    // A node that is embedded alone never sends a snapshot, unless its owner has set the limit.
+    // Do not warn in a group of one node, which never sends a snapshot, unless the user has set the limit explicitly.
     const isAlone = options.snapshotBytesMax === undefined && membersOf(core.configuration).length <= 1;
     if (this.#level <= before || isAlone) return;
     const isOver = bytes > this.#bytesMax;
@@ -93,8 +100,8 @@ export class SnapshotLimit {
   }
 
   /**
-   * Returns the reason why the leader cannot send its snapshot to a new member, or null if it can. With a reason, the
-   * members also take new snapshots, so that a later call succeeds if the state has shrunk.
+   * Returns the reason why the leader cannot send its snapshot to a new member, or null if it can. If the snapshot is
+   * too large, this also asks the members to take new snapshots, so that a later call succeeds if the state has shrunk.
    */
   checkSendable(): string | null {
     const { host, core } = this.#init;

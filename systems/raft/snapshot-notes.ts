@@ -1,6 +1,6 @@
 /**
- * The notes with which members coordinate large snapshots (snapshot-turns.ts, snapshot-limit.ts). Safety never depends
- * on a note, so any of them may be lost.
+ * Defines notes: the control messages with which members coordinate large snapshots (snapshot-turns.ts,
+ * snapshot-limit.ts). Safety never depends on a note, so any of them may be lost.
  *
  * A note travels as a forwarded command of term 0. No leader has that term, so earlier releases ignore it.
  */
@@ -15,7 +15,7 @@ export type SnapshotNote =
   | { readonly kind: "claim"; readonly index: number; readonly isLeader: boolean }
   /** The sender is about to block, and may be silent for up to `pauseUs`. */
   | { readonly kind: "busy"; readonly pauseUs: number }
-  /** The sender's pause has ended. `index` is that of its latest snapshot. */
+  /** The sender is no longer blocked by a snapshot. `index` is the log index of its latest snapshot. */
   | { readonly kind: "done"; readonly index: number }
   /** The sender leads, and its snapshot of `bytes` is too large to be sent. */
   | { readonly kind: "oversized"; readonly bytes: number }
@@ -37,7 +37,10 @@ export function messageOfNote(from: NodeId, to: NodeId, note: SnapshotNote): For
   return { kind: "forward", from, to, term: 0, context: 0, data: encode(NOTE, note) };
 }
 
-/** Decodes the note in a forwarded command of term 0. Returns null if its format is unknown to this release. */
+/**
+ * Decodes a control message about snapshots, which travels as a forwarded command of term 0. Returns null if its format
+ * is unknown to this release.
+ */
 export function noteOfMessage({ data }: ForwardMessage): SnapshotNote | null {
   try {
     return decode(NOTE, data);

@@ -2,12 +2,13 @@
  * Lets the members of a group take large snapshots one at a time, and without an election. Encoding a large state
  * blocks a member's thread for longer than an election timeout, so such a snapshot has these steps:
  *
- * 1. The member repeats a claim until no peer is busy or has precedence. The oldest snapshot has precedence.
- * 2. A leader hands over, if the other voters can work without it.
- * 3. The member announces its pause. Until that ends, its silence starts no election (`RaftCore.excuse`).
+ * 1. The member repeatedly requests a turn (a "claim"), until no peer is taking a snapshot or has precedence. The
+ *    member with the oldest snapshot has precedence.
+ * 2. A leader transfers its leadership, if the other voters can work without it.
+ * 3. The member announces how long it may block. During that pause, its silence starts no election (`RaftCore.excuse`).
  * 4. The member takes and stores the snapshot, and reports that it is done.
  *
- * If notes are lost, two turns may overlap. That delays commands, but is safe.
+ * If these messages are lost, two turns may overlap. That delays commands, but is safe.
  */
 import type { Host } from "../../sim/host.ts";
 import { isQuorum, isVoter, membersOf } from "./configuration.ts";
@@ -22,35 +23,51 @@ export type TurnsInit = {
   readonly core: RaftCore;
   readonly machine: StateMachine;
   readonly options: RaftOptions;
-  /** The size from which a state needs a turn for its snapshot. */
+  /** The state size from which members take their snapshots one at a time. */
   readonly largeBytes: number;
-  /** Sends a note to all other members. */
+  /** Sends a control message about snapshots to all other members. */
   readonly broadcast: (note: SnapshotNote) => void;
   /** Returns true while the node runs and needs a snapshot. */
   readonly isNeeded: () => boolean;
   readonly transferLeadership: (to: NodeId) => void;
-  /** Called when this member's turn has begun, so that the node starts the snapshot. */
+  /** Called when it is this member's turn to take a snapshot. The node must then start that snapshot. */
   readonly onTurn: () => void;
 };
 
-/** A peer's latest note about its turn, and the time at which that note expires. */
+/**
+ * A peer's latest message that it wants to take, is taking or has finished a large snapshot, and the time at which that
+ * message expires.
+ */
 type Peer = { readonly note: SnapshotNote; readonly untilUs: number };
 
-/** The slowest rate of encoding and storing a snapshot that an announced pause allows for: 16 MB per second. */
+/**
+ * The slowest expected rate of encoding and storing a snapshot: 16 MB per second. A member uses it to tell its peers
+ * how long it may block.
+ */
 const BYTES_PER_US = 16;
-/** A state that has only just been found large is assumed to have up to this many times `largeBytes`. */
+/**
+ * To estimate how long a snapshot blocks, assume a state of at least this many times `largeBytes`. The size of a state
+ * that has only just become large is not known yet.
+ */
 const UNKNOWN_SIZE_FACTOR = 32;
-/** An announced pause lasts at least this many times as long as the previous snapshot took to encode. */
+/**
+ * The pause that a member announces before a large snapshot is at least this many times as long as its previous
+ * snapshot took to encode.
+ */
 const PAUSE_FACTOR = 3;
 /** The fraction of the shortest election timeout from which a blocked thread could cause an election. */
 const LONG_BLOCK_SHARE = 0.5;
-/** The fraction of the shortest election timeout for which a member waits for its peers' competing claims. */
+/**
+ * How long a member waits for its peers' competing requests before it may take a large snapshot, as a fraction of the
+ * shortest election timeout.
+ */
 const CLAIM_SHARE = 0.5;
 /** Number of heartbeat intervals for which a member repeats the announcement of its pause before it blocks. */
 const ANNOUNCEMENTS = 2;
 /**
- * A peer that overruns its announced pause keeps its turn for this many more pauses. It may only be slow, and a second
- * turn could then leave no quorum, whereas waiting only lets the log grow.
+ * If a peer's snapshot overruns its announced pause, the others wait for this many more such pauses before they take
+ * their own. The peer may only be slow, and a second blocked member could then leave no quorum, whereas waiting only
+ * lets the log grow.
  */
 const OVERRUN_FACTOR = 2;
 
@@ -60,7 +77,10 @@ export class SnapshotTurns {
   readonly #init: TurnsInit;
   readonly #peers: Map<NodeId, Peer> = new Map();
   #phase: "idle" | "waiting" | "granted" | "running" = "idle";
-  /** The end of this member's announced pause, or 0 if it has announced none. */
+  /**
+   * The time until which this member has told its peers that a snapshot may block it, or 0 if it has announced no such
+   * pause.
+   */
   #pauseEndUs = 0;
   /** The time for which encoding the previous snapshot blocked the thread. */
   #encodeUs = 0;
@@ -70,8 +90,8 @@ export class SnapshotTurns {
   }
 
   /**
-   * True while the node must apply no entries, because its turn has begun. A snapshot can start only when the applied
-   * entries are durable, which a busy follower might otherwise never reach.
+   * True while the node must apply no entries, because it is about to take a large snapshot. A snapshot can start only
+   * when all applied entries are durable, and a busy follower that kept applying might never reach that point.
    */
   get isHolding(): boolean {
     return this.#phase === "granted" && this.#nowUs < this.#pauseEndUs;
@@ -99,7 +119,10 @@ export class SnapshotTurns {
     return result;
   }
 
-  /** Called before a received snapshot is installed, which blocks like taking one but cannot wait for a turn. */
+  /**
+   * Called before a received snapshot is installed. A large one blocks the thread, so this announces a pause to the
+   * peers. Unlike taking a snapshot, installing one cannot wait until no peer is blocked.
+   */
   beginInstall(bytes: number): void {
     if (bytes >= this.#init.largeBytes) this.#announce(bytes);
   }
@@ -120,7 +143,8 @@ export class SnapshotTurns {
     const wasBusy = this.#peers.get(from)?.note.kind === "busy";
     const untilUs = nowUs + (note.kind === "busy" ? note.pauseUs : options.electionTimeoutUsMin);
     this.#peers.set(from, { note, untilUs });
-    // After a pause, the excuse lasts a little longer, because the peer has yet to process its queued messages.
+    // Tolerate the peer's silence during its announced pause. Tolerate it a little longer once the pause has ended,
+    // because the peer has yet to process its queued messages.
     if (note.kind === "busy" || wasBusy) core.excuse(from, untilUs, nowUs);
   }
 
@@ -165,7 +189,10 @@ export class SnapshotTurns {
     onTurn();
   }
 
-  /** Repeats this member's claim until `isDone` returns true, `limitUs` has passed, or no snapshot is needed. */
+  /**
+   * Broadcasts this member's request to take a snapshot at every heartbeat interval, until `isDone` returns true,
+   * `limitUs` has passed, or no snapshot is needed.
+   */
   async #claimUntil(isDone: () => boolean, limitUs: number = Infinity): Promise<void> {
     const { host, core, options, broadcast, isNeeded } = this.#init;
     const endUs = this.#nowUs + limitUs;
@@ -181,7 +208,10 @@ export class SnapshotTurns {
     );
   }
 
-  /** Among equally old snapshots the leader's is last, so that its successor already has a new one. */
+  /**
+   * Returns true if this member is next to take a large snapshot. The member with the oldest snapshot goes first. In a
+   * tie, the leader goes last, so that its successor already has a new snapshot.
+   */
   #hasPrecedence(): boolean {
     const { core } = this.#init;
     if (this.#isPeerBusy()) return false;
@@ -194,8 +224,9 @@ export class SnapshotTurns {
   }
 
   /**
-   * Transfers the leadership, unless the other voters are no quorum or a follower keeps lagging. A successor would have
-   * to restart that follower's snapshot, and may have compacted the entries that it needs.
+   * Transfers the leadership before a large snapshot, unless the other responsive voters are no quorum or a follower
+   * keeps lagging. A successor would have to restart the snapshot transfer to a lagging follower, and may have
+   * compacted the entries that the follower needs.
    */
   async #handOver(): Promise<void> {
     const { host, core, options, isNeeded, transferLeadership } = this.#init;
@@ -207,7 +238,8 @@ export class SnapshotTurns {
     await this.#claimUntil(haveCaughtUp, this.#pauseUs(this.#bytes));
     const successors = core.responsiveMatches.map(({ node }) => node).filter((id) => isVoter(core.configuration, id));
     if (!isNeeded() || !haveCaughtUp() || !isQuorum(core.configuration, (id) => successors.includes(id))) return;
-    // Prefer the voter with the newest snapshot, which will be the last to hand over again.
+    // Prefer the voter with the newest snapshot as successor. It will be the last to need another snapshot, and so
+    // another leadership transfer.
     const indexOf = (id: NodeId): number => {
       const note = this.#peers.get(id)?.note;
       return note !== undefined && "index" in note ? note.index : 0;
@@ -232,7 +264,10 @@ export class SnapshotTurns {
     broadcast({ kind: "busy", pauseUs });
   }
 
-  /** Gives this member time after a block to receive its queued messages, because its overdue timer may fire first. */
+  /**
+   * Keeps this member from campaigning or stepping down for one election timeout after its thread was blocked. Its
+   * overdue timer could otherwise fire before it has received its queued messages.
+   */
   #excuseBriefly(): void {
     const { core, options } = this.#init;
     core.excuse(core.id, this.#nowUs + options.electionTimeoutUsMin, this.#nowUs);

@@ -6,8 +6,8 @@ import { focusOf } from "./focus.ts";
 import { failedIn, wrongRecord } from "./violation.ts";
 
 /**
- * Returns the value that the violation names or misses, or else its operation, or else an id in its heading. Returns
- * undefined if no line of the run's `story` has such a word.
+ * Returns a word with which the user can search the trace: the value that the violation is about, or else its
+ * operation, or else an id in its heading. Returns undefined if no line of the run's `story` has such a word.
  */
 export function followWord({ outcome, blamed }: Recording, story: readonly string[]): string | undefined {
   const { trace } = outcome;
@@ -22,7 +22,7 @@ export function followWord({ outcome, blamed }: Recording, story: readonly strin
       return trace[from]!.event <= event && (to === from || event <= trace[to]!.event);
     });
   const inHeading = values.filter((value) => /\d/.test(value) && hasName(evidence.lines[0] ?? "", value));
-  // A wrong read often returns a written value, whose steps show the write that came back.
+  // A wrong read often returns a value that some operation wrote. Following that value shows the write behind the read.
   const returned = JSON.stringify(trace[end ?? -1]?.data?.["result"] ?? trace[end ?? -1]?.data?.["value"] ?? null);
   const words = [
     ...(evidence.named?.values ?? []),

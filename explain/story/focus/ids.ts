@@ -6,18 +6,27 @@ import { hasName, type Line } from "../lines/line.ts";
 import { isNumber } from "../state/schemas.ts";
 import type { Focus } from "./focus.ts";
 
-/** An id, and the position of the first line that has it together with the value. */
+/**
+ * An id that the system has given to a value, such as a log position. `from` is the trace position of the first line
+ * that has both the id and the value.
+ */
 export type Id = { readonly text: string; readonly from: number };
 
 const IDS_MAX = 3;
 const POSITION = /^"\w*(?:slot|index|pos|seq|offset|lsn|instance|version|rev|id\b)/i;
 /** Maximum length of a stored record that `groupsOf` reads. A longer record, such as a snapshot, covers many keys. */
 const RECORD_MAX = 300;
-/** Number of lines with a value from which its ids are taken. */
+/** The ids of a value are taken from at most this many of the first lines that contain the value. */
 const CARRIERS_MAX = 12;
-/** An id that occurs with more values of other operations than this, such as a term, identifies no operation. */
+/**
+ * A candidate id is discarded if it appears with the values of more than this many other operations. Such a field, like
+ * a Raft term, does not identify one operation.
+ */
 const SHARERS_MAX = 2;
-/** Maximum length of a text that is no JSON, and from which ids are taken. A longer text covers many operations. */
+/**
+ * Maximum length of a message that is not JSON, for ids to be taken from it. A longer message usually covers many
+ * operations.
+ */
 const PLAIN_MAX = 120;
 /** Matches a brace, or a JSON field whose value is a number, a word with a digit, or a pair such as a ballot. */
 const TOKEN = /"\w+":(?:\d+(?![\d.])|"[\w.:@/-]*\d[\w.:@/-]*"|\[\d+,"?\w+"?\]|\{"\w+":\d+,"\w+":"?\w+"?\})|[{}]/g;
@@ -38,7 +47,8 @@ export function idsOf(value: string, lines: readonly Line[], { written, keys, ot
     for (const [depth, fields] of fieldsAround(value, data.replaceAll('\\"', '"')).entries())
       for (const field of fields) {
         const word = /^(?:"\w+":)?"?([^"]*)"?$/.exec(field)?.[1] ?? field;
-        // A number identifies something only with its field's name. Any other id may recur under another name.
+        // Match a number only together with its field's name, as in `"slot":3`. Match any other id by itself, because
+        // it may recur in another field.
         const text = isNumber(word) || /^[[{]/.test(word) ? field : word;
         const isKnown = word === value || hasName(field, value) || names.has(text) || found.has(text);
         if (!isKnown) found.set(text, { text, from: at, depth });
@@ -46,7 +56,8 @@ export function idsOf(value: string, lines: readonly Line[], { written, keys, ot
   const own = written.get(value)?.call;
   const isSpecific = (id: Id): boolean => {
     const users = steps.filter((line) => hasId(line, id));
-    // Only lines without the value reveal anything new. A batch with the value also has the values of other calls.
+    // Judge the id by the lines that have it but lack the value. Only they add steps to the explanation, and a line
+    // with the value may be a batch that also has the values of other calls.
     const others = users.filter(({ data }) => !hasName(data, value));
     const words = new Set(others.flatMap(({ data }) => data.match(/[\w.-]+/g) ?? []));
     const sharers = new Set([...words].flatMap((word) => written.get(word)?.call ?? []).filter((call) => call !== own));
@@ -54,13 +65,14 @@ export function idsOf(value: string, lines: readonly Line[], { written, keys, ot
   };
   const nearest = [...found.values()].sort((x, y) => x.depth - y.depth).slice(0, 4 * IDS_MAX);
   const ids = nearest.filter(isSpecific);
-  // The outer fields of a batch mostly describe the batch or its sender.
+  // Keep the ids from the innermost JSON object around the value, and any position in a log. The fields of outer
+  // objects mostly describe a batch or its sender.
   return ids.filter(({ text, depth }) => depth === ids[0]!.depth || POSITION.test(text)).slice(0, IDS_MAX);
 }
 
 /**
- * Returns the fields shared by every stored record of `name`, such as its shard. They identify steps that name no key,
- * such as dropping that shard.
+ * Returns the JSON fields that all stored records of the key `name` have in common, such as the key's shard. These
+ * fields identify steps that affect the key without naming it, such as dropping that shard.
  */
 export function groupsOf(name: string, lines: readonly Line[]): readonly string[] {
   const records = lines.filter(

@@ -1,7 +1,6 @@
 /**
  * Finds the keys of calls, and the message field that holds numeric keys. A small number alone could match anything in
- * a record, but with its
- * field name, as in `"account":3`, the match is exact.
+ * a record, but with its field name, as in `"account":3`, the match is exact.
  */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";

@@ -6,12 +6,15 @@ import { groupedBy, isNumber } from "../state/schemas.ts";
 import { hasName, type Line } from "../lines/line.ts";
 
 export type Relevance = {
-  /** Returns the violation's keys and values that occur in a line, or else their ids (ids.ts). */
+  /**
+   * Returns the violation's keys and values that occur in a line. If none does, it returns the system's ids for those
+   * values that occur there, such as a transaction id.
+   */
   readonly valuesIn: (line: Line) => readonly string[];
   readonly isNamed: (line: Line) => boolean;
   /**
-   * True if the line has a value of the violation or one of its ids, and not only its key. False for the scenario's
-   * sentences, which name their objects themselves.
+   * True if the line contains a value that the violation is about, or the system's id for that value. The key alone
+   * does not count. It is always false for lines that the scenario has written itself.
    */
   readonly isOfValue: (line: Line) => boolean;
   /** True if the line has none of the violation's keys and values, but has other keys or values of the same form. */

@@ -80,7 +80,8 @@ export function linksOf(outcome: RunOutcome, lines: readonly Line[]): Links {
   const recordOf = ({ at, event }: Line): number =>
     [Math.floor(at), Math.ceil(at)].find((each) => trace[each]?.event === event) ?? -1;
   const events = new Set(lines.map(({ event }) => event));
-  // One event performs the simultaneous file calls of all processes of a machine, so its cause fits only one of them.
+  // File calls that several processes of a machine make at the same time take effect in one event. That event's cause
+  // belongs to only one of the calls, so find the events that have calls of several hosts.
   const ofFiles = lines.filter(({ file }) => file !== undefined);
   const lastHosts = new Map(ofFiles.map(({ event, host }) => [event, host]));
   const sharedEvents = new Set(ofFiles.flatMap(({ event, host }) => (host === lastHosts.get(event) ? [] : event)));

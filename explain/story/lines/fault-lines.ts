@@ -60,7 +60,10 @@ export function faultLinesOf(
   );
 }
 
-/** Returns a note if the failure needs lost or delayed messages, and only some of them have a line in `faults`. */
+/**
+ * Returns a note for the explanation if the failure needs lost or delayed messages, but `faults` shows only some of
+ * those messages.
+ */
 export function unmarkedNote(
   { trace }: RunOutcome,
   suspects: readonly Suspect[],

@@ -82,8 +82,9 @@ function chooserFor(stacks: readonly Stack[], isDeep = false): (stack: Stack) =>
       const first = own.findIndex((call) => !isPlumbing(call));
       return own.slice(Math.max(0, first));
     };
-    // The innermost library and each library around it get one call, so that a package which wraps a driver is named
-    // even if it is not `tested`. A helper that only the driver calls gets none.
+    // Show one call of the innermost library, such as a database driver, and one of each library that calls it. A
+    // package that wraps the driver is thus named even if it is not the library under test. Helpers of the driver are
+    // not shown.
     const outer = stack.slice(stack.findLastIndex(({ library }) => library === names[0])).map(libraryOf);
     const others = [...new Set(outer)].filter((name) => name !== tested).slice(0, CALLS_MAX - 1);
     const shown = new Set([

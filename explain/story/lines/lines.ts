@@ -22,8 +22,9 @@ import { isChange, type Step, stepsOf } from "../state/steps.ts";
 import { cut, ms, stepText, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
 /**
- * Options for building lines: the values to keep visible. With `isWhole`, the set-up of connections gets lines, and so
- * do client operations that the scenario's sentences describe.
+ * Options for building the lines of an explanation. `values` are the values that must stay visible. With `isWhole`,
+ * lines are also built for the set-up of connections, and for client operations that the scenario already describes in
+ * its own words.
  */
 type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">> & { readonly isWhole?: boolean };
 

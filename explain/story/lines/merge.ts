@@ -52,10 +52,10 @@ export function withEchoes(lines: readonly Line[], isApart: (line: Line) => bool
 }
 
 /**
- * Merges each line that repeats an earlier line into that line's `repeats`. A series ends when one of its hosts loses
- * memory, data or a connection, or when one of the `faults` begins or ends. A different change in between also ends a
- * series of changes, and another process's change of a file ends a series of calls on that file. With `isRoutine`, the
- * same shape is enough for a repeat.
+ * Merges each line that repeats an earlier line into that line's `repeats`. A series of repeats ends when one of its
+ * hosts loses memory, data or a connection, or when one of the `faults` begins or ends. Repeated state changes are also
+ * separated by any different change. Repeated calls on a file are separated by another process's change of that file.
+ * With `isRoutine`, lines count as repeats if they have the same form, even with other values.
  */
 export function withRepeats(
   lines: readonly Line[],

@@ -1,4 +1,7 @@
-/** Builds the lines for the declarations that a server's restart loses, such as an exchange that is not durable. */
+/**
+ * Builds the lines of an explanation for the queues, exchanges and other objects that a server loses at a restart
+ * because they were not declared durable.
+ */
 import { shownOf } from "../../../servers/decoders.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";

@@ -10,7 +10,10 @@ const UNANSWERED_MAX = 3;
 const CONNECTIONS_MAX = 4;
 const LAST_REQUEST = "last request on its connection";
 
-/** Returns the line in which the blamed call throws, or undefined if there is no such call. */
+/**
+ * Returns the line in which a participant's call throws the error that violates `calls-succeed`. Returns undefined if
+ * the failure has no such call.
+ */
 export function throwLine({ blamed, outcome }: Recording): Line | undefined {
   if (blamed?.end === undefined) return undefined;
   const { host, text, end } = blamed;
@@ -18,9 +21,9 @@ export function throwLine({ blamed, outcome }: Recording): Line | undefined {
 }
 
 /**
- * Returns the start of the blamed call, with labels. For a call that hangs or times out, it adds the client's requests
- * that got no reply, each with the connection events around it. For a timeout, it adds the last request on each
- * connection.
+ * Returns the lines that explain a participant's failed or hanging call, each with its label. The first is the start of
+ * the call. If the call hangs or times out, the client's unanswered requests follow, with the connection events around
+ * them. For a timeout, the last request on each connection is added.
  */
 export function blamedLines({ blamed, outcome: { trace } }: Recording, before: readonly Line[]): [Line, string][] {
   if (blamed === undefined) return [];

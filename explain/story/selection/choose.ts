@@ -81,7 +81,8 @@ function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {
   const named = relevant.filter(isNamed).sort((x, y) => hasSeveral(y) - hasSeveral(x));
   const isRead = (line: Line): boolean =>
     !changed.has(line) && line.sort !== "sentence" && (causal.clients.has(line.host) || !hasSeveral(line));
-  // Follow the violation's value and its ids between the servers. If no step has them, follow the changes of its key.
+  // Select the servers' steps that contain the violation's value or the system's ids for it. If there are none, select
+  // the steps that change the violation's key.
   const ofValue = named.filter((line) => run.isOfValue(line) && !causal.clients.has(line.host));
   const followed = ofValue.length > 0 ? ofValue : named.filter((line) => !isRead(line)).slice(0, 3 * RECENT_MAX);
   const rare = rarestFirst(relevant, changed);

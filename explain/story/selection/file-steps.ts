@@ -21,7 +21,10 @@ const CRASHES_MAX = 2;
 const FILE_CHANGES_MAX = 9;
 const FILE_CHANGE = /^disk\.(open|write|append|sync|syncDir|truncate|rename|unlink)$/;
 
-/** Number of last steps shown on files that several processes use: enough for two of them to take over a lock. */
+/**
+ * How many of the last changes and reads are shown for files that several processes use. These numbers suffice to show
+ * two processes taking over the same lock file.
+ */
 const CONTENDED_MAX = { changes: 6, reads: 4 } as const;
 
 /** Returns the last changes and reads of the paths that several processes of one machine have used. */

@@ -54,7 +54,8 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
   const firsts = new Set([...stores.values()].filter(({ changes }) => changes !== undefined));
   const written = [...focus.written.keys()];
   const actors = new Set(lines.flatMap((line) => (links.callOf(line) === followed[0] ? line.host : [])));
-  // One event may serve several calls. A message to a host that takes no part in this call belongs to another one.
+  // One event may send messages for several client calls. Attribute a message to the followed call only if it has that
+  // call's key, or goes to a host that takes part in that call.
   const isOfFollowed = (line: Line): boolean =>
     (!line.message || line.isTrouble || has(line.data, keys) || line.peers.some((peer) => actors.has(peer))) &&
     (has(line.data, keys) || !isOfOtherWrite(line, focus));
@@ -64,7 +65,8 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
     if (call === writer) return line.at <= writer.to || has(line.data, [...values, ...keys]);
     if (call !== undefined && call === followed[0]) return line.at <= call.to && isOfFollowed(line);
     if (call !== undefined && followed.includes(call) && has(line.data, keys)) return line.at <= call.to;
-    // A change without any written value, made during a read, usually only logs that read or a concurrent one.
+    // A state change that happens after the first read has begun, and has no written value, usually only records a read
+    // in a log. It does not explain the loss of a value.
     const isOfRead = line.changes && line.at > (readers[0]?.from ?? Infinity) && !has(line.data, written);
     return firsts.has(line) || (replacing.has(line) && line.at <= until && !isOfRead);
   });
@@ -81,7 +83,8 @@ export function lossLines({ named, proof }: Evidence, lines: readonly Line[], li
   const { isNamed } = relevanceOf(lines, focus);
   const isPlain = (line: Line): boolean =>
     line.sort === "message" && !line.isTrouble && !isNamed(line) && !involves(line, writer.host);
-  // In a long list, the writer's messages between servers must have the element, its key or one of its ids.
+  // If there are too many steps, drop the write's messages between servers that contain neither the written value, nor
+  // its key, nor one of its ids.
   const found = all.filter((line) => all.length <= PLAIN_STEPS_MAX || links.callOf(line) !== writer || !isPlain(line));
   const head = LOSS_STEPS_MAX / 3;
   return found.length <= LOSS_STEPS_MAX ? found : [...found.slice(0, head), ...found.slice(head - LOSS_STEPS_MAX)];

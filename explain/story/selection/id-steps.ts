@@ -8,8 +8,8 @@ const LATER_MAX = 3;
 const REVERSALS_MAX = 2;
 
 /**
- * Returns the first steps after the violation that have a missing value or its nearest id, one of each kind. They show
- * whether the value was late or lost.
+ * Returns the first steps after the violation that contain a missing value, or the system's id for that value. There is
+ * one step of each kind. They show whether the value was only late, or lost.
  */
 export function laterLines(value: string, all: readonly Line[], focus: Focus): Line[] {
   const [id] = idsOf(value, all, focus);
@@ -20,8 +20,8 @@ export function laterLines(value: string, all: readonly Line[], focus: Focus): L
 }
 
 /**
- * Returns pairs of messages in which one host gives opposite answers about the nearest id of `value`, such as two votes
- * on one transaction. Only the first few pairs are returned.
+ * Returns pairs of messages in which one host gives opposite answers about the system's id for `value`, such as two
+ * different votes on one transaction. Only the first few pairs are returned.
  */
 export function reversalLines(value: string, before: readonly Line[], focus: Focus): Line[] {
   const [id] = idsOf(value, before, focus);

@@ -50,7 +50,8 @@ export function silenceLines(
       resets.some((each) =>
         each.loses === "connection" ? each.host === host && peers.includes(each.peers[0]!) : peers.includes(each.host),
       ));
-  // `lines` omits the routine set-up of connections, which counts as sent again too.
+  // Rebuild the message lines with the set-up of connections, which `lines` omits. A host that keeps reconnecting is
+  // not silent.
   const since = messageLines(recording, { values: [], isWhole: true }).filter(({ at }) => at > (turn?.at ?? 0));
   const sends = recordsOf(trace, "net.send", "net.write");
   const texts = [...groupedBy(messages, ({ host }) => host)]
@@ -71,8 +72,9 @@ export function silenceLines(
 }
 
 /**
- * Returns texts about the messages that one host repeats until the end of the run, or else about when it stopped
- * sending. `sentUs` is the time of its last message, which may be a reply or a heartbeat without a line.
+ * Returns sentences about the messages that one host keeps repeating until the end of the run. If it repeats none, they
+ * say when it stopped sending. `sentUs` is the time of the host's last message, which may be a reply or a heartbeat
+ * that has no line of its own.
  */
 function routineTexts(own: readonly Line[], shown: readonly Line[], sentUs: number, endUs: number): string[] {
   const endless = own.filter(

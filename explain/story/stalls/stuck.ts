@@ -60,7 +60,8 @@ function connectionTexts(host: string, trace: readonly TraceRecord[], messages: 
     const ended = ends.filter((each) => each !== undefined).sort((x, y) => x.timeUs - y.timeUs);
     const last = ended.at(-1);
     if (last === undefined || last.timeUs > oldUs || last.timeUs < all.at(-1)!.timeUs) return [];
-    // An attempt that the host gave up before any response appears only as a SYN segment.
+    // Recognizes a connection attempt in the trace. An attempt that the host gave up before any response appears there
+    // only as a SYN segment.
     const isAttempt = ({ action, host: at, timeUs, data }: (typeof records)[number]): boolean =>
       timeUs > last.timeUs &&
       (action === "net.segment"

@@ -8,7 +8,10 @@ export const CHANCES = {
    * many kinds.
    */
   kindEnabled: 500_000,
-  /** Chance that a plan gets additional faults of the only kind that the test has asked for by name. */
+  /**
+   * The chance that a plan gets additional faults of a kind, if that is the only kind that the user has explicitly
+   * listed in the test's `faults`.
+   */
   favouredKind: 800_000,
   /**
    * Chance that a plan consists of many brief crashes. The window between two steps of a program is narrow, so hitting

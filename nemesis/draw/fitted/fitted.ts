@@ -51,7 +51,10 @@ const STEPS = { min: 3, max: 16 };
 const STEPS_MAX = 40;
 /** Fault intensity for a sequence of permanent damage. It gives the sequence one to four faults. */
 const DAMAGE_INTENSITY_PER_MILLE = 250;
-/** Fault intensity for the sequence of a favoured kind. It gives the sequence two to six faults. */
+/**
+ * The fault intensity of the additional faults of a kind that the user has explicitly listed. It gives a plan two to
+ * six such faults.
+ */
 const FAVOURED_INTENSITY_PER_MILLE = 375;
 /**
  * Maximum share of the sequence's time during which a fault is active. The rest is left for the programs to recover and
@@ -171,8 +174,9 @@ export function longAbsence(random: Random, stage: Stage): Fault[] {
 }
 
 /**
- * Draws a short sequence of faults for some of the kinds that the test has asked for by name. Among all allowed kinds,
- * each would be rare. A single favoured kind is in four plans of five, and several kinds take turns.
+ * Draws a few additional faults of the kinds that the user has explicitly listed in the test's `faults`. Each of these
+ * kinds would otherwise be rare among all allowed kinds. If one kind is listed, four plans in five get it. If several
+ * are, each plan gets some of them.
  */
 export function drawFavoured(random: Random, given: Stage): Fault[] {
   const stage = { ...given, isMesh: isMesh(given), intensityPerMille: FAVOURED_INTENSITY_PER_MILLE };

@@ -14,7 +14,10 @@ import { HALF, hostsFor, type Layer, pickPoint, pointsOf, type Span, type StormS
  */
 export const ACKNOWLEDGED = "edit.acknowledged";
 
-/** Every round reboots every host once or twice, which takes much processor time, so a run has few rounds. */
+/**
+ * The range of the number of times that a run crashes all hosts together. It is small, because each round reboots every
+ * host once or twice, which takes much processor time.
+ */
 const ROUNDS = { min: 2, max: 3 };
 const DOWN_US = { min: 1_000, max: 50_000 };
 /** Delay between a disk operation and the crash: the program can finish that step, but seldom writes again. */
@@ -35,7 +38,10 @@ export const jointCrashes: Layer = (random, stage) => {
   );
 };
 
-/** Draws a joint crash just after an edit is acknowledged. It exposes a sync that comes late or never. */
+/**
+ * Draws a crash of all hosts just after an edit is acknowledged. It exposes a server that syncs the edit to disk late
+ * or never.
+ */
 function atAcknowledgement(random: Random, stage: StormStage, round: Span): Fault[] {
   const target = stage.clients.length > 0 && { target: CLIENTS };
   const afterUs = round.atUs + random.below(Math.ceil(round.forUs / 2));
@@ -49,8 +55,8 @@ function atAcknowledgement(random: Random, stage: StormStage, round: Span): Faul
 }
 
 /**
- * Draws a joint crash, and a second one just after a later disk operation of a node. That operation is often part of
- * the recovery, or of a compaction, so this exposes a file that replaces another before it is synced.
+ * Draws a crash of all hosts, and a second one just after a later disk operation of a node. That operation is often
+ * part of the recovery or of a compaction, so this exposes a file that is renamed over another before it is synced.
  */
 function atDiskOperation(random: Random, stage: StormStage, round: Span): Fault[] {
   const atUs = round.atUs + random.below(Math.ceil(round.forUs / 2));

@@ -19,7 +19,7 @@ const PERCENTS = {
 const DELAY_PERCENTS = [30, 100, 250];
 /** The limit of the mean delay, so that a late message does not use up the time that the system has to recover. */
 const MEAN_DELAY_US_MAX = 700_000;
-/** A shorter timer is assumed to batch or to poll, and not to be a timeout. */
+/** The shortest timer of the program that counts as a timeout. A shorter timer is assumed to batch work or to poll. */
 const TIMEOUT_US_MIN = 10_000;
 
 export const unreliableNetwork: Layer = (random, stage) => {
@@ -52,7 +52,10 @@ function linksBetween(stage: StormStage, kind: Fault["kind"], others: readonly s
   return [...new Set(links)];
 }
 
-/** Picks a timeout of these hosts. Half of the runs use the storm's time scale, because the profile may lack one. */
+/**
+ * Picks the timeout on which message delays are based. Half of the runs use a timeout that was observed on these hosts.
+ * The others use the scenario's general time scale, because a relevant timeout may not have been observed.
+ */
 function drawTimeoutUs(random: Random, stage: StormStage, hosts: readonly string[]): number {
   const timeoutsUs = [...new Set(hosts.flatMap((host) => profileOf(stage, host).timeoutsUs))].filter(
     (us) => us >= TIMEOUT_US_MIN && 4 * us <= throughout(stage).forUs,

@@ -32,7 +32,10 @@ export function makePipes(boot: Boot, bindings: Bindings): Internal {
 
 export class PipeHandle extends StreamHandle {
   onconnection: ((status: number, client: PipeHandle) => void) | undefined;
-  /** The socket that has arrived with the next bytes on an IPC channel. Node's library takes it from here. */
+  /**
+   * The socket handle that another process has sent with the next bytes on an IPC channel. Node's library reads this
+   * field when it receives those bytes.
+   */
   pendingHandle: object | null = null;
   readonly #self: MachineProcess;
   readonly #bindings: Bindings;
@@ -60,7 +63,10 @@ export class PipeHandle extends StreamHandle {
     return this.#end;
   }
 
-  /** Makes this handle read and write one end of a local stream, which its process must have open. */
+  /**
+   * Connects this handle to one end of a stream within the machine. The handle's process must already have that end
+   * open.
+   */
   adopt(end: LocalEnd): void {
     this.#end = end;
     const onAttachment = (sent: object): void => {

@@ -9,7 +9,7 @@ import { Handle } from "./handle.ts";
  * The request object that Node passes to an asynchronous binding call. The binding calls `oncomplete` with the result.
  */
 export type Request = { oncomplete(...results: unknown[]): void; [name: string]: unknown };
-/** Returns one of the bindings of a boot, by name. */
+/** Returns a guest's replacement for one of Node's native bindings, such as `tcp_wrap`, by name. */
 export type Bindings = (name: string) => Internal;
 /** A socket on its way to another process. The function opens it there, and returns the new handle. */
 export type SentHandle = (bindings: Bindings, receiver: MachineProcess) => object;

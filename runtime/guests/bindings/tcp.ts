@@ -50,7 +50,10 @@ class TcpHandle extends StreamHandle {
   /** The local port that the program bound explicitly, or 0 if it chose none. */
   #ownPort = 0;
   #listener: Listener | null = null;
-  /** The connection, in a guest that may send it to another process. */
+  /**
+   * The TCP connection, wrapped so that its handle can be sent to another process. Null if the guest cannot have other
+   * processes.
+   */
   #socket: SharedSocket | null = null;
   #isKeptAlive = false;
   #probing: KeepAliveOptions = LINUX_KEEP_ALIVE;
@@ -172,7 +175,10 @@ class TcpHandle extends StreamHandle {
 
   // ---- Sending to another process ----
 
-  /** Returns the function with which another process opens this socket. Undefined if it is no connection. */
+  /**
+   * Returns the function with which another process opens this socket. Returns undefined if the socket is not
+   * connected.
+   */
   share(): SentHandle | undefined {
     const socket = this.#socket;
     if (socket === null) return undefined;

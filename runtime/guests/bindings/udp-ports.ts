@@ -112,7 +112,7 @@ export class UdpPorts {
       codec: BYTES,
       hears: (from) => this.#receiversOf(receivers, from).length > 0,
       onMessage: (bytes, sender) => {
-        // A datagram from another process of the machine looks like one from this host.
+        // A datagram from another process of the same machine must show this host's own address as its sender.
         const from = this.#process?.machine.has(sender.host) ? { ...sender, host: this.#host.name } : sender;
         const { source, destination } = this.#local.get(bytes) ?? {};
         for (const receiver of this.#receiversOf(receivers, from, destination)) receiver.receive(bytes, from, source);

@@ -7,13 +7,19 @@ import { types } from "node:util";
 export type Clone = {
   /** The buffers of shared memory that the message refers to. */
   readonly shared: readonly SharedArrayBuffer[];
-  /** Returns the copy, with `ports` in the places of the transferred ports. Call it once. */
+  /**
+   * Returns the copied message, in which the receiver's `ports` replace the transferred ports. Call this function only
+   * once.
+   */
   open(ports: readonly object[]): unknown;
 };
 
 const MARKER = "transferMarker";
 
-/** Returns the marker of a port in the message that is being cloned. Null between messages. */
+/**
+ * Returns the placeholder object that stands for a port in the message that is being cloned. Null while no message is
+ * being cloned.
+ */
 let markerOf: ((port: object) => object) | null = null;
 
 /** Gives a port the enumerable getter through which `clone` finds the port at any depth of a message. */

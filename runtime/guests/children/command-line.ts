@@ -18,7 +18,10 @@ export type Flags = {
 };
 
 const WITH_VALUE = /^(?:-[erp]|-pe|--(?:eval|print|require|import|input-type|(?:experimental-)?loader|title))$/;
-/** Flags that only concern memory, diagnostics, TypeScript or features that a guest always has. */
+/**
+ * Flags of Node that a simulated child can ignore. They concern only memory, diagnostics, TypeScript, or features that
+ * a guest always has.
+ */
 const WITHOUT_EFFECT =
   /^--(?:max-.*-size|stack-size|stack-trace-limit|(?:no-|trace-|pending-)(?:warnings|deprecation)|trace-uncaught|disable-warning|enable-source-maps|inspect(?:-port)?|title|(?:no-)?experimental-(?:strip-types|transform-types|vm-modules|specifier-resolution|import-meta-resolve|require-module|detect-module|sqlite|modules|worker))$/;
 const TYPESCRIPT_LOADERS = /(?:^|\/)(?:tsx|ts-node|@swc-node)(?:\/|$)/;
@@ -39,8 +42,8 @@ export function requireNode(file: string, args: readonly string[]): void {
 }
 
 /**
- * Parses Node's flags in `options`, the value of NODE_OPTIONS, and at the start of `args`. Throws a GuestError for a flag
- * whose effect a child would lack.
+ * Parses Node's flags from `options`, which is the value of NODE_OPTIONS, and from the start of `args`. Throws a
+ * GuestError for a flag whose effect cannot be simulated.
  */
 export function parseFlags(args: readonly string[], options = ""): Flags {
   const rest = [...(options.match(/(?:"[^"]*"|\S)+/g) ?? []).map((each) => each.replaceAll('"', "")), ...args];

@@ -10,21 +10,28 @@ import { makeAtomics, SharedMemory } from "./shared-memory.ts";
 import { makeWorkers } from "./threads.ts";
 import type { Realm } from "./types.ts";
 
-/** The additions to a boot's instance of Node's library. Each binding and module is made when it is first read. */
+/**
+ * The bindings, modules and built-ins that a guest's copy of Node's library needs to start child processes and threads.
+ * Each binding and module is created when it is first read.
+ */
 export type Family = { readonly bindings: Internal; readonly modules: Internal; readonly primordials: Internal };
 
 const UNDICI = "internal/deps/undici/undici";
 
 const threadsOf = new WeakMap<MachineProcess, Threads>();
 
-/** Must be called in the boot's first event. It gives the guest its own `Atomics` and async IDs. */
+/**
+ * Returns the bindings and modules with which a guest starts child processes and threads. It also gives the guest its
+ * own `Atomics` and async IDs, so it must be called in the first event of the guest's boot.
+ */
 export function makeFamily(realm: Realm): Family {
   const { boot, self, globals, load } = realm;
   const threads = threadsOf.get(self.main) ?? { memory: new SharedMemory(), broadcasts: new Map() };
   threadsOf.set(self.main, threads);
   const atomics = makeAtomics(realm, threads.memory);
   Object.defineProperty(globals, "Atomics", { value: atomics, writable: true, configurable: true });
-  // Ports emit the boot's own MessageEvent. A browser's WebSocket emits the real one.
+  // Message ports create their events with the guest's own copy of MessageEvent, so the global must be that class. A
+  // simulated browser keeps the real class, because its WebSocket uses that one.
   if (boot.options.isBrowser !== true)
     defineLazily(
       globals,

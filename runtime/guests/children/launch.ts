@@ -11,12 +11,18 @@ import type { Realm, WatchedHost } from "./types.ts";
 
 /** Maximum number of children and threads that run on one machine at a time. Each has its own copy of all modules. */
 const LIVING_MAX = 64;
-/** Maximum number of children and threads that one machine starts in a run. Each remains a host of the simulation. */
+/**
+ * Maximum number of children and threads that one machine starts in a run. Each keeps its simulated host until the run
+ * ends, even after it has exited.
+ */
 const STARTED_MAX = 1_000;
 
 const started = new WeakMap<SharedMachine, number>();
 
-/** The function that boots each running child. A host keeps its program forever, so the program must hold no memory. */
+/**
+ * The function that boots each running child. It is kept here, and not in the host's program, because a host keeps its
+ * program until the run ends. The child's memory could then not be freed after its exit.
+ */
 const starts = new WeakMap<MachineProcess, (host: Host) => void>();
 
 function startChild(host: Host): void {
@@ -57,8 +63,8 @@ export function launch(
 }
 
 /**
- * Makes a child exit as soon as its event loop is empty, after "beforeExit". Unlike the check of a script, this one
- * does not poll, because a pool's children are idle for most of a run.
+ * Makes a child exit as soon as its event loop is empty, after it has emitted "beforeExit". The loop is checked after
+ * each event instead of on a timer, because the children of a pool are idle for most of a run.
  */
 export function exitWhenIdle({ boot, self, process }: Realm): void {
   const isIdle = (): boolean => {

@@ -14,14 +14,20 @@ import type { Realm } from "./types.ts";
 
 type Message = { readonly clone: Clone; readonly ends: readonly End[]; readonly sentUs: number };
 
-/** One end of a channel. A transfer moves it, with its queued messages, from a port of one thread to a new port. */
+/**
+ * One end of a message channel, with its queued messages. When a `MessagePort` is transferred to another thread, its
+ * end moves to a new port in that thread.
+ */
 export type End = {
   /** The messages that have not been received yet. Null means that the other end has closed. */
   readonly inbox: (Message | null)[];
   /** The open ends of the channel, including this one. */
   readonly channel: Set<End>;
   readonly isBroadcast: boolean;
-  /** The port that has this end. Null while the end is being transferred. */
+  /**
+   * The thread whose port owns this end of the channel, and the function that delivers a message there. Null while the
+   * end is being transferred.
+   */
   holder: { readonly thread: MachineProcess; readonly deliver: () => void } | null;
 };
 
@@ -53,7 +59,7 @@ function enqueue(from: MachineProcess, end: End, message: Message | null): void 
   if (end.holder !== null) from.post(end.holder.thread, end.holder.deliver);
 }
 
-/** Closes an end, and the ends that its unread messages were transferring. */
+/** Closes one end of a message channel. Also closes any ports that were being transferred in its unread messages. */
 export function closeEnd(by: MachineProcess, end: End): void {
   if (!end.channel.delete(end)) return;
   end.holder = null;
@@ -69,7 +75,10 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
   self.onEnd(() => {
     for (const end of held) closeEnd(self, end);
   });
-  /** The end for the port that is being constructed. Programs cannot construct ports themselves. */
+  /**
+   * Passes a channel's end to the `MessagePort` that is being constructed. It is null at other times, because programs
+   * may not construct ports themselves.
+   */
   let nextEnd: End | null = null;
   const portOf = (end: End): MessagePort => {
     nextEnd = end;
@@ -77,7 +86,7 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
   };
 
   class MessagePort {
-    /** Null once the port has been closed or transferred. */
+    /** This port's end of the message channel. Null once the port has been closed or transferred. */
     #end: End | null = nextEnd;
     #isStarted = false;
     #isEmitting = false;
@@ -162,7 +171,9 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
       return this.#end === null ? undefined : boot.waiting.has(this.#waiting);
     }
 
-    /** Takes the end away from this port, which emits "close" in a later event. */
+    /**
+     * Disconnects this port from its end of the channel, and returns that end. The port emits "close" in a later event.
+     */
     #detach(): End | null {
       const end = this.#end;
       if (end === null) return null;
@@ -186,7 +197,8 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
 
     #take(): { readonly data: unknown; readonly ports: readonly MessagePort[] } {
       const { clone: copy, ends, sentUs } = this.#end!.inbox.shift()!; // Each caller has seen a message.
-      // The sender may have run ahead of this thread.
+      // The sender's simulated time may be later than this thread's. Wait, so that no message arrives before it was
+      // sent.
       self.waitUntil(sentUs);
       const ports = ends.map(portOf);
       return { data: copy.open(ports), ports };
@@ -195,7 +207,7 @@ export function makePorts({ boot, self }: Pick<Realm, "boot" | "self">, { memory
     #emit(): void {
       const { data, ports } = this.#take();
       Reflect.set(this, RECEIVING_PORTS, ports);
-      // The call does not throw: Node reports the error of a listener in a later tick.
+      // Emitting the message cannot throw, because Node reports a listener's error in a later tick.
       this.#isEmitting = true;
       Reflect.apply(Reflect.get(this as object, DISPATCH), this, [data, "message", undefined]);
       this.#isEmitting = false;

@@ -18,9 +18,9 @@ type Waiter = { readonly offset: number; readonly thread: MachineProcess; readon
 type Block = {
   readonly bytes: Uint8Array;
   readonly waiters: Set<Waiter>;
-  /** True once the block has been sent in a message, so that another thread may change it. */
+  /** True once this shared memory has been sent in a message, so that another thread may change it. */
   isSent: boolean;
-  /** The true time of the last atomic operation on the block. */
+  /** The simulated time of the last atomic operation on this shared memory, without any clock skew. */
   usedUs: number;
 };
 
@@ -55,7 +55,7 @@ function isSameMemory(one: Uint8Array, other: Uint8Array): boolean {
   return isSame;
 }
 
-/** Returns a boot's `Atomics`. Must be called in the boot's first event. */
+/** Returns the `Atomics` object for one guest thread. It must be called in the first event of the thread's boot. */
 export function makeAtomics({ boot, self }: Pick<Realm, "boot" | "self">, memory: SharedMemory): Internal {
   const atomics: Internal = Object.create(Atomics);
   const define = (name: string, value: unknown): unknown =>
@@ -64,7 +64,10 @@ export function makeAtomics({ boot, self }: Pick<Realm, "boot" | "self">, memory
   let last: readonly unknown[] = [];
   eventHooks().afterEvent.push(() => void (spins = 0));
 
-  /** Returns the block behind an array. A thread that has run ahead may have used the block, so the caller catches up. */
+  /**
+   * Returns the shared memory behind a typed array, or null if the array is not shared. Another thread may have used
+   * the memory at a later simulated time, so the calling thread first waits until that time.
+   */
   const use = ({ buffer }: Cells): Block | null => {
     if (!types.isSharedArrayBuffer(buffer)) return null;
     const block = memory.blockOf(buffer);
@@ -82,7 +85,10 @@ export function makeAtomics({ boot, self }: Pick<Realm, "boot" | "self">, memory
       throw new GuestError(`A loop that waits for another thread with Atomics.${name}`, NO_BLOCKING);
     });
 
-  /** Returns the result of a wait that ends immediately, and otherwise its timeout in microseconds. */
+  /**
+   * Validates the arguments of `wait` or `waitAsync`. Returns "not-equal" or "timed-out" if the wait ends immediately,
+   * and otherwise its timeout in microseconds.
+   */
   const begin = (cells: Cells, index: number, value: unknown, timeoutMs: unknown): string | number => {
     if (!types.isSharedArrayBuffer(cells?.buffer) || !(types.isInt32Array(cells) || types.isBigInt64Array(cells)))
       throw new TypeError("Atomics can wait only on an Int32Array or a BigInt64Array of a SharedArrayBuffer.");

@@ -22,12 +22,18 @@ export class SharedSocket {
     onEnd: () => this.#announce((handlers) => handlers.onEnd?.()),
     onClose: (error) => this.#announce((handlers) => handlers.onClose?.(error)),
   };
-  /** The end and the close of the connection, once they have happened. Every holder that reads learns of them. */
+  /**
+   * The connection's "end" and "close" events so far. They are repeated to every process that has the socket open and
+   * reads from it.
+   */
   readonly #endings: Ending[] = [];
   readonly #connection: Connection;
   readonly #holders: Set<Holder> = new Set();
   #owner!: Holder;
-  /** Gives the connection to another process. Null until the handle is sent, and if the connection had closed by then. */
+  /**
+   * Makes another process the owner of the connection. Null until the handle is sent, and also if the connection had
+   * closed by then.
+   */
   #moveTo: ((owner: Incarnation) => void) | null = null;
 
   constructor(connection: Connection) {
@@ -84,20 +90,23 @@ export class SharedSocket {
     return ending(this.#owner.handlers);
   }
 
-  /** Tells a holder of the endings that the network has delivered to another process. */
+  /** Sends a process that has the socket open the "end" and "close" events that it has not received yet. */
   #repeatEndings(holder: Holder): void {
     for (const ending of this.#endings.slice(holder.endingCount))
       holder.process.receive(() => void (this.#holders.has(holder) && ending(holder.handlers)));
     holder.endingCount = this.#endings.length;
   }
 
-  /** Returns another running holder of the connection, preferably one that reads. */
+  /** Returns another running process that has the connection open, preferably one that is reading from it. */
   #otherThan(holder: Holder): Holder | undefined {
     const others = [...this.#holders].filter((each) => each !== holder && !each.process.hasEnded);
     return others.findLast(({ isReading }) => isReading) ?? others.at(-1);
   }
 
-  /** Runs `act` with the connection in the holder's process, because only the owner of a connection may use it. */
+  /**
+   * Makes the process of `holder` the owner of the connection while `act` runs, because the network lets only the owner
+   * use a connection.
+   */
   #actAs<T>(holder: Holder, act: () => T): T {
     this.#giveTo(holder);
     const result = act();

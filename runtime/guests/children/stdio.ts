@@ -10,8 +10,8 @@ import type { MachineProcess } from "../machines/process.ts";
 import type { Realm } from "./types.ts";
 
 /**
- * What a descriptor refers to: one end of a pipe, a file, or a fixed input. "log" is the output of the simulated host.
- * An output that is a fixed input, as for "ignore", discards what is written.
+ * What a file descriptor refers to: one end of a pipe, a file, a fixed text to read, or "log", which is the output of
+ * the simulated host. Writes to a fixed text are discarded, which implements the `stdio` value "ignore".
  */
 type Target = LocalEnd | { readonly path: string } | { readonly text: string } | "log";
 
@@ -60,7 +60,10 @@ export function connectStdio(
     });
 }
 
-/** Returns the child's side of its descriptors: options for its boot, and a step that needs Node's library. */
+/**
+ * Sets up a child's standard streams. Returns the options for the child's boot, and `prepare`, which must be called
+ * once Node's library has loaded in the child.
+ */
 export function openStdio(stdio: Stdio): { readonly options: Boot["options"]; prepare(realm: Realm): void } {
   let realm: Realm;
   // As on Linux, a write to a standard stream is synchronous. A pipe's buffer has no limit here, so it never blocks.

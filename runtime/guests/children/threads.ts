@@ -63,7 +63,7 @@ export function makeWorkers(realm: Realm, ports: () => Ports, own: ThreadStart |
       });
       this.#thread.onEnd(() => {
         closeEnd(this.#thread, end);
-        // The second step lets the parent first see that the thread's ports have closed.
+        // Post twice, so that the parent sees the thread's ports close before it sees the thread exit.
         this.#thread.post(self, () => self.post(self, exited));
       });
       this.threadId = this.#thread.threadId;

@@ -7,7 +7,10 @@ import type { Main } from "../modules/loader.ts";
 import type { Stdio } from "./stdio.ts";
 import type { ThreadStart } from "./threads.ts";
 
-/** The boot of a guest that may start children. */
+/**
+ * One running instance of a guest program that may start children: its boot, its process, its globals and its copy of
+ * Node's library.
+ */
 export type Realm = {
   readonly boot: Boot;
   readonly self: MachineProcess;
@@ -18,7 +21,7 @@ export type Realm = {
   load(id: string): Internal;
   /** Returns the guest's instance of one of Node's bindings. */
   binding(name: string): Internal;
-  /** Boots the same project on another host. */
+  /** Boots another instance of this guest's project, with the same files and packages, on the given host. */
   start(host: Host, options: Boot["options"]): void;
 };
 
@@ -34,9 +37,12 @@ export type Child = {
   readonly isClusterWorker?: boolean;
 };
 
-/** A view of a host through which the test side watches a program, and which also wants to watch its children. */
+/**
+ * A wrapper of a host through which a workload observes a guest program. Its optional members let the workload observe
+ * the program's children too.
+ */
 export type WatchedHost = Host & {
-  /** Returns the view that a child of this host's program gets of its own host. */
+  /** Wraps the host of a child process or thread, so that the child is observed like its parent. */
   readonly viewOfChild?: (child: Host) => WatchedHost;
   /** Called with the uncaught error of a worker of node:cluster. Returns true if the error fails the run. */
   readonly failsByCrash?: (error: unknown) => boolean;

@@ -35,7 +35,10 @@ type Call = (...args: unknown[]) => unknown;
 /** An object that Node's library passes to some blocking calls, to receive the error instead of having it thrown. */
 type ErrorContext = { errno?: number; code?: string; syscall?: string; path?: string };
 
-/** The room beyond a file's size with which `readFileSync` begins: the size of Node's own buffer for text. */
+/**
+ * The extra bytes that `readFileSync` allocates beyond a file's size, in case another process appends to the file. This
+ * is the size of Node's own buffer for text.
+ */
 const GROWTH_BYTES = 8192;
 
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
@@ -75,7 +78,8 @@ export function makeFiles(boot: Boot, assets: Assets): { readonly [name: string]
     fileJobs(binding, kUsePromises, boot),
     handles(binding, kUsePromises),
     {
-      // Node has no such function. A child opens the file by its path if its parent passes the descriptor.
+      // Returns the path of an open file. Node's binding has no such function, but a child needs the path to open a
+      // file whose descriptor it inherits.
       pathOfDescriptor: (number: number) => descriptors.get(number).path,
       internalModuleStat: (path: string) => {
         const status = binding["stat"](path, false, undefined, false) as Float64Array | undefined;

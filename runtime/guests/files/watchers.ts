@@ -1,6 +1,6 @@
 /**
- * The handles behind `fs.watch` and `fs.watchFile`. They report changes only in a guest that is a process of a machine.
- * In any other guest they never fire, and the run reports that.
+ * The handles behind `fs.watch` and `fs.watchFile`. They report changes only in a test with `machines` or the edition
+ * "0.11". In any other test they never fire, and the run lists file changes as untested.
  */
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError, type Timer } from "../../../sim/host.ts";
@@ -46,7 +46,7 @@ export function eventWatcher(boot: Boot, assets: Assets): object {
     ): number {
       const path = canonical(given, boot.directory.path);
       machine.startTimeline();
-      // A watch is attached to a node of the disk, so the calls that make or replace that node must take effect first.
+      // A watch is attached to an inode, so first apply the pending file calls, which may create or replace that inode.
       machine.settle();
       if (assets.status(path)?.isDirectory) assets.copyParents(`${path}/.`);
       else assets.copy(path);

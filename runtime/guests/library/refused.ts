@@ -60,7 +60,10 @@ export function refusedMembers(id: string, real: Internal): Internal {
   return refused;
 }
 
-/** The members that start children, with the advice of release 0.10.0, which the programs of its repros have seen. */
+/**
+ * For each module, the functions that start child processes or threads, and the advice that release 0.10.0 gave when it
+ * refused them. Repros of that release must get the same error text, because their programs could read it.
+ */
 const OF_CHILDREN: { readonly [id: string]: readonly [members: string, earlier: string] } = {
   worker_threads: ["Worker", ONE_THREAD],
   child_process: ["spawn spawnSync exec execSync execFile execFileSync fork", ONE_PROCESS],

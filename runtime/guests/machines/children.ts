@@ -1,4 +1,7 @@
-/** Finds the child processes of a scenario's hosts for the faults that hit them, and reports messages to them. */
+/**
+ * Finds the child processes of a scenario's hosts, so that faults can hit them. It also tells those faults when a child
+ * is started or gets a message.
+ */
 import type { Control } from "../../../sim/control.ts";
 import type { Machine } from "../../../sim/machine.ts";
 import type { Machines } from "./machines.ts";
@@ -22,8 +25,9 @@ export function noteMessage(child: MachineProcess): void {
 }
 
 /**
- * Calls `onMessage` with the root of each child that is started or written to. Returns the function that lists the child
- * processes of a host, and the latest of them that `onMessage` was called for.
+ * Whenever a child process is started or written to, calls `onMessage` with the child's topmost ancestor, which is a
+ * host of the scenario. Returns a function that lists a host's running child processes, and the one among them that was
+ * most recently started or written to.
  */
 export function watchChildren(
   control: Control,

@@ -8,11 +8,14 @@ import type { MachineProcess } from "./process.ts";
 /** The two types of event that `fs.watch` reports: a name has appeared or vanished, or a file has changed. */
 export type FileEvent = "rename" | "change";
 
-/** A watch of one file or directory. As on Linux, it stays with that node when the path gets another. */
+/**
+ * A watch of one file or directory. As on Linux, the watch follows the inode, even if its path later refers to another
+ * file.
+ */
 export type FileWatch = {
   readonly owner: MachineProcess;
   readonly node: Node;
-  /** The last name of the watched path, which events about the node itself carry. */
+  /** The last component of the watched path. Events about the watched file or directory itself have this name. */
   readonly name: string;
   readonly report: (event: FileEvent, name: string) => void;
 };
@@ -27,7 +30,10 @@ export class FileEvents {
 
   /** Returns a version of the disk's operations that reports each change, once it has succeeded. */
   watched(disk: SystemFiles, names: NameTree): SystemFiles {
-    /** Wraps an operation that may create or remove the names at its paths. */
+    /**
+     * Wraps a file operation that may create or remove directory entries, so that it reports each such change to the
+     * watchers.
+     */
     const naming =
       <A extends unknown[], R>(operation: (...args: A) => R, isMove = false) =>
       (...args: A): R => {
@@ -36,7 +42,7 @@ export class FileEvents {
         const result = operation(...args);
         for (const [i, { directory, name, node }] of places.entries()) {
           if (directory.entries.get(name) === node) continue;
-          // Removing a file changes its count of links first.
+          // On Linux, removing a file first changes its link count, which is reported as "change".
           const isUnlinked = node?.isDirectory === false && !(isMove && i === 0);
           if (isUnlinked) this.#report(node, "change");
           if (node !== undefined && !(isUnlinked && node.isLinked)) this.#report(node, "rename");
@@ -57,21 +63,22 @@ export class FileEvents {
         if (bytes.length > 0) this.#changed(file.node);
       },
       truncate: (file: OpenFile, length) => {
-        // A file gets its times after the `open` that creates it, and Linux does not truncate such a file.
+        // Linux does not truncate a file that `open` has just created. Such a file has no timestamps yet.
         const isNew = file.node.times === undefined && file.node.data.size === 0;
         disk.truncate(file, length);
         if (!isNew) this.#changed(file.node);
       },
       touch: (of, times) => {
         disk.touch(of, times);
-        // Only `utimes` sets the time of access without that of birth. The other calls are reported above.
+        // Report only `utimes`, the one call that sets the access time but not the birth time. The other calls that
+        // change timestamps are reported above.
         const isAsked = times.accessedMs !== undefined && times.bornMs === undefined;
         if (isAsked) this.#changed(typeof of === "string" ? names.node("stat", of) : of.node);
       },
     };
   }
 
-  /** Reports a change of a node to its own watches, and to those of the directories that contain it. */
+  /** Reports a change of a file to the watches of that file, and to the watches of the directories that contain it. */
   #changed(node: Node): void {
     for (const watch of this.watches) {
       if (watch.node === node) this.#send(watch, "change", watch.name);
@@ -86,7 +93,8 @@ export class FileEvents {
 
   #send(watch: FileWatch, event: FileEvent, name: string): void {
     watch.owner.receive(() => {
-      // The change may have taken effect before its time, to make room in the timeline.
+      // If too many file calls are pending, the oldest are applied before their simulated time. The watcher must not
+      // hear of the change before that time.
       watch.owner.waitUntil(this.#machine.timeline!.doneUs);
       if (this.watches.has(watch)) watch.report(event, name);
     });

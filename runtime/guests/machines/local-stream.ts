@@ -14,7 +14,10 @@ export type LocalHandlers = ConnectionHandlers & {
 
 type Data = { readonly bytes: Uint8Array; readonly attachment: object | undefined };
 
-/** What an end has received and not yet handed to its reader. */
+/**
+ * An input that one end of the stream has received but not yet delivered to its reader: some bytes, or the end of the
+ * stream.
+ */
 type Input = Data | "end" | "reset";
 
 /** Returns the two ends of a new stream, one for each of the given owners. */
@@ -75,7 +78,10 @@ export class LocalEnd implements Connection {
     if (this.#holders.size === 0) this.close();
   }
 
-  /** Sets the handlers, which run in events of `owner`. Until then, input waits. */
+  /**
+   * Sets the handlers that receive this end's input. They run in events of the process `owner`. Input is buffered until
+   * this call.
+   */
   attach(handlers: LocalHandlers, owner: MachineProcess = this.#owner): void {
     if (owner !== this.#owner) this.#moveTo(owner);
     this.#handlers = handlers;
@@ -169,7 +175,7 @@ export class LocalEnd implements Connection {
     owner.receive(hear, { isFirst: this.#isReadingOn });
   }
 
-  /** Hands one event to the owner. */
+  /** Delivers the next input to the reading process, or else tells that process that it may write again. */
   #deliver(handlers: LocalHandlers): void {
     const [first] = this.#input;
     if (this.#isPaused || first === undefined) {

@@ -1,9 +1,10 @@
 /**
- * A machine whose processes are simulated hosts. It has their process table, the timeline of their file calls, and their
- * output that waits for its time.
+ * A machine whose processes are simulated hosts. It has their process table, the order of their file calls, and their
+ * delayed output.
  *
- * A process that makes blocking calls runs ahead of the world. Its future is never cancelled: before a fault ends such a
- * process, `settle` makes everything that waits happen at once. The machine then forgets the time that this took.
+ * Each blocking call advances the time of its process beyond the simulation's global time. The effects of such calls are
+ * held until the global time catches up, and are never cancelled. Before a fault ends a process that is ahead, `settle`
+ * therefore applies all held effects at once, and the machine then moves the processes' times back.
  */
 import type { Control } from "../../../sim/control.ts";
 import type { Operation } from "../../../sim/disk/service-queue.ts";
@@ -17,11 +18,20 @@ import { Timeline } from "./timeline.ts";
 import { Waits } from "./waits.ts";
 
 const FIRST_PID = 1001;
-/** The chances that a process is preempted before a file call or a message. Each machine of a run draws one. */
+/**
+ * The possible chances, per million, that a process is preempted before a file call or a message. Each machine draws
+ * one of them for the whole run.
+ */
 const PREEMPTION_RATES = [10_000, 50_000, 250_000] as const;
-/** The operations that remove a name. A process that removes another's file has decided so by an earlier look. */
+/**
+ * The file operations that remove a path. A process usually checks another process's file before it removes the file,
+ * so a preemption just before the removal exposes races.
+ */
 const REMOVALS: readonly string[] = ["unlink", "rmdir"];
-/** The longest time for which a killed process delays the others, so that they read no earlier time than it has. */
+/**
+ * The longest time for which other processes are blocked when a process is killed while its own time is ahead. The wait
+ * keeps them from reading an earlier time than the killed process has read.
+ */
 const KILL_DELAY_US_MAX = 1_000_000;
 
 const CATCH_UP: EventKind = { name: "machine.catch-up", sync: true, run: (catchUp: () => void) => catchUp() };
@@ -42,19 +52,31 @@ export class SharedMachine {
   readonly sockets: Map<number | string, UnixListener> = new Map();
   /** The process that has last opened each SQLite database. */
   readonly databases: Map<string, MachineProcess> = new Map();
-  /** The process to which each port was last given when it asked for any. */
+  /** For each ephemeral port, the process to which the port was last assigned. */
   readonly assignedPorts: Map<number, MachineProcess> = new Map();
-  /** The latest time of a thread at which a port was opened or closed. */
+  /** The latest simulated time at which any process of this machine has opened or closed a port. */
   portsChangedUs = 0;
-  /** How the host that is about to boot was started, if it is a child or a thread. */
+  /**
+   * The parent of the child process or thread that is about to boot. Null if the next boot is that of a scenario's
+   * host.
+   */
   nextOrigin: Origin | null = null;
-  /** Null until the machine has a second process or watches a file. Until then, file calls take effect at once. */
+  /**
+   * Orders the file calls of the machine's processes. Null until the machine has a second process or watches a file.
+   * Until then, file calls take effect at once.
+   */
   timeline: Timeline | null = null;
   readonly #hosts: Machine[] = [];
   readonly #preemptPerMillion: number;
-  /** The output that waits for its time, in the order of that time. */
+  /**
+   * The packets and other output of processes whose own time is ahead of the simulation's. Each entry is released at
+   * `atUs`, and the list is sorted by that time.
+   */
   readonly #held: { readonly atUs: number; readonly release: () => void }[] = [];
-  /** The time up to which output has been released. It is in the future after `settle`. */
+  /**
+   * The simulated time up to which held output has been released. After `settle`, it can be later than the simulation's
+   * current time.
+   */
   #releasedUs = 0;
   /** The hosts that a power loss has ended and that boot again with the machine. Null while the machine is on. */
   #cut: Machine[] | null = [];
@@ -76,7 +98,10 @@ export class SharedMachine {
     return this.#hosts.some(({ name }) => name === host);
   }
 
-  /** Returns an inode number that no file has had. It lies above those of installed files, which are hashes. */
+  /**
+   * Returns an inode number that no file has had. It is above 2^32, because the project's files use 32-bit hashes of
+   * their paths as inode numbers.
+   */
   newInode(): number {
     return 2 ** 32 + this.#nextInode++;
   }
@@ -100,7 +125,7 @@ export class SharedMachine {
     return [...this.processes].find((each) => each.host === host);
   }
 
-  /** Returns the timeline, and starts it if there is none. */
+  /** Returns the `Timeline` that orders the file calls of the machine's processes. The first call creates it. */
   startTimeline(): Timeline {
     if (this.timeline !== null) return this.timeline;
     const { world } = this.control;
@@ -126,7 +151,10 @@ export class SharedMachine {
     return random.between(30, 60) << random.below(10);
   }
 
-  /** Makes the machine catch up at this time. Returns false if it already has. */
+  /**
+   * Schedules an event at `atUs` that applies the pending file calls and releases the held output up to that time.
+   * Returns false if the machine has already reached that time.
+   */
   expect(atUs: number): boolean {
     const { world } = this.control;
     if (atUs <= Math.max(world.nowUs, this.#releasedUs)) return false;
@@ -134,19 +162,28 @@ export class SharedMachine {
     return true;
   }
 
-  /** True if the machine has yet to catch up with this time, which `expect` must have accepted. */
+  /**
+   * True if the file calls and output up to `atUs` have not been released yet. `atUs` must be a time for which `expect`
+   * has returned true.
+   */
   isPending(atUs: number): boolean {
     return atUs > this.#releasedUs;
   }
 
-  /** Keeps `release` until the machine catches up with this time. Returns false if it already has. */
+  /**
+   * Postpones the call of `release` until the machine's output has been released up to the simulated time `atUs`.
+   * Returns false, and keeps nothing, if that has already happened.
+   */
   hold(atUs: number, release: () => void): boolean {
     if (!this.isPending(atUs)) return false;
     this.#held.splice(this.#held.findLastIndex((each) => each.atUs <= atUs) + 1, 0, { atUs, release });
     return true;
   }
 
-  /** Performs all waiting file calls and releases all output now. Every process then waits for the one furthest ahead. */
+  /**
+   * Applies all pending file calls and releases all held output now. Every process is then blocked until the latest
+   * simulated time that any of them has reached.
+   */
   settle(): void {
     if (this.timeline === null) return;
     const untilUs = Math.max(this.control.nowUs, ...[...this.processes].map(({ aheadUs }) => aheadUs));
@@ -155,13 +192,16 @@ export class SharedMachine {
   }
 
   /**
-   * Settles the machine before a process ends, and lets that delay other processes and later boots by at most `delayUs`.
-   * On a slow disk, a process can be minutes ahead, and would otherwise freeze the machine for that long after its end.
+   * Applies all pending file calls and output before a process ends. This blocks the other processes and later boots
+   * for at most `delayUs`. On a slow disk, a process's own time can be minutes ahead, which would otherwise freeze the
+   * machine for that long after its end.
    */
   #settleWithin(delayUs: number): void {
     const { timeline, waits, control } = this;
     const limitUs = control.nowUs + delayUs;
-    // A lock that was taken over as stale in the future is still valid now, so its holder must not run before then.
+    // A process whose own time is past the limit may have replaced another process's lock file because it had expired.
+    // At the limit, the original holder would still consider that lock valid, so all processes must then wait for the
+    // later time.
     const mustWait = waits.takeoverUs > limitUs;
     const ownTimes = [...this.processes].map((process) => ({ process, ownUs: process.nowUs }));
     this.settle();
@@ -177,7 +217,8 @@ export class SharedMachine {
     while (held.length > 0 && held[0]!.atUs <= untilUs) {
       const { atUs, release } = held.shift()!;
       this.timeline?.commit(atUs);
-      // Output that is made during a release must not overtake the rest of the output for the same time.
+      // Advance the time only after the last held output for `atUs`. Otherwise, output that `release` produces would be
+      // sent at once, before the rest.
       if (held[0]?.atUs !== atUs) this.#releasedUs = Math.max(this.#releasedUs, atUs);
       release();
     }
@@ -203,7 +244,7 @@ export class SharedMachine {
     if (this.#hosts.length > 1) this.startTimeline();
   }
 
-  /** Ends every process except that of `host`, whose own end follows. */
+  /** Cuts the machine's power, which ends all its processes except the one on `host`. The caller ends that one. */
   #losePower(host: Machine): void {
     if (this.#cut !== null) return;
     this.#settleWithin(0);

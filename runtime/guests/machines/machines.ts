@@ -21,8 +21,8 @@ export class Machines {
   readonly #byHost: Map<string, SharedMachine> = new Map();
 
   /**
-   * Create this object before the first host, and give each host the `sharesWith` that it returns. `onEndlessWait` is
-   * called if a process waits for another in a loop that never ends.
+   * Create this object before the first host, and create each host with the result of `sharesWith(name)`.
+   * `onEndlessWait` is called if a process waits for another process in a synchronous loop that never ends.
    */
   constructor(control: Control, layout: MachineLayout, onEndlessWait: (wait: string) => void) {
     this.#onEndlessWait = onEndlessWait;
@@ -47,7 +47,7 @@ export class Machines {
     return this.#byHost.get(host)?.processOn(this.#control.host(host));
   }
 
-  /** Returns an existing host of the machine on which the named host belongs. */
+  /** Returns a host that already exists on the same machine as the named host, or undefined if there is none. */
   sharesWith(host: string): Machine | undefined {
     const listed = Object.values(this.#layout).find((hosts) => hosts.includes(host));
     return this.#control.hosts.find(({ name }) => listed?.includes(name));

@@ -7,7 +7,7 @@ import { current } from "../../guards/kit.ts";
 import type { LocalEnd } from "./local-stream.ts";
 import type { SharedMachine } from "./machine.ts";
 
-/** Who has started a child process or a thread. */
+/** The parent of a child process or a worker thread, and which of the two the child is. */
 export type Origin = {
   readonly parent: MachineProcess;
   readonly isThread: boolean;
@@ -53,11 +53,19 @@ export class MachineProcess {
   /** Calls the program's listeners for a signal, and returns false if it has none. */
   onSignal: ((signal: string) => boolean) | null = null;
   hasEnded = false;
-  /** The ends of local streams that this process has been given. */
+  /**
+   * The ends of pipes and Unix socket connections that this process has open. They are released when the process ends.
+   */
   readonly ends: Set<LocalEnd> = new Set();
-  /** The time until which the output of this process is held: that of its latest file call or wait. */
+  /**
+   * The simulated time of this process's latest blocking call. The process's output is held until the simulation
+   * reaches that time.
+   */
   aheadUs = 0;
-  /** The latest time at which another process has found this one alive. It cannot end before then. */
+  /**
+   * The latest simulated time at which another process has signalled or probed this process successfully. This process
+   * cannot exit before then.
+   */
   #seenUs = 0;
   #threadCount = 0;
   #hasStarted: boolean;
@@ -78,7 +86,10 @@ export class MachineProcess {
     processes.set(this.incarnation.globals!, this);
   }
 
-  /** The true time of this thread, which is ahead of the world's after a blocking call. */
+  /**
+   * This thread's own simulated time, without clock skew. After a blocking call, it is later than the simulation's
+   * global time.
+   */
   get nowUs(): number {
     return Math.max(this.machine.control.nowUs, this.incarnation.busyUntilUs ?? 0);
   }
@@ -88,18 +99,24 @@ export class MachineProcess {
     return [...this.machine.processes].filter((each) => each.main === this && each !== this);
   }
 
-  /** True if this process has acted, or has been seen alive, at a time that the machine has not reached yet. */
+  /**
+   * True if this process has produced output, or another process has found it alive, at a simulated time that is still
+   * in the future.
+   */
   get isNeededLater(): boolean {
     return this.machine.isPending(this.aheadUs) || this.#seenUs > this.machine.control.nowUs;
   }
 
-  /** From now on, packets, observations, prints and results wait until the world has reached the thread's time. */
+  /**
+   * Makes this thread's future packets, observations, prints and results wait until the simulation's global time has
+   * reached the thread's own time.
+   */
   holdOutput(): void {
     this.incarnation.holds = (release) => this.machine.hold(this.aheadUs, release);
     this.waitUntil(0);
   }
 
-  /** Blocks the thread until this true time, unless it is past that time. */
+  /** Blocks the thread until the simulated time `atUs`. Does nothing if the thread's own time is already later. */
   waitUntil(atUs: number): void {
     if (!this.incarnation.isAlive) return;
     if (atUs > this.nowUs) this.machine.control.world.block(this.incarnation, atUs - this.nowUs);
@@ -107,31 +124,46 @@ export class MachineProcess {
     if (this.incarnation.holds && nowUs > this.aheadUs && this.machine.expect(nowUs)) this.aheadUs = nowUs;
   }
 
-  /** Forgets the times after `limitUs`, once the machine has settled. The thread stays blocked until `ownUs`. */
+  /**
+   * Moves this thread's recorded times back to `limitUs`, after the machine has applied all pending calls early. The
+   * thread stays blocked until `ownUs`, if that is later.
+   */
   rewind(limitUs: number, ownUs: number): void {
     this.aheadUs = Math.min(this.aheadUs, limitUs);
     this.#seenUs = Math.min(this.#seenUs, limitUs);
     if (this.nowUs > limitUs) this.incarnation.busyUntilUs = Math.max(limitUs, ownUs);
   }
 
-  /** Orders a use of the machine's ports after their latest change, which another process may have made ahead. */
+  /**
+   * Blocks this thread until the time at which a port of the machine was last opened or closed. Another process may
+   * have done that at a later simulated time than this thread's own.
+   */
   usePorts(isChange: boolean): void {
     this.waitUntil(this.machine.portsChangedUs);
     if (isChange) this.machine.portsChangedUs = this.nowUs;
   }
 
-  /** Calls `release` once the world has reached the thread's time. It may run in any event, so it may only schedule. */
+  /**
+   * Calls `release` once the simulation's global time has reached this thread's own time. `release` may run inside
+   * another host's event, so it must do nothing but schedule events.
+   */
   output(release: () => void): void {
     this.waitUntil(0);
     if (!this.machine.hold(this.aheadUs, release)) release();
   }
 
-  /** Calls `hear` in an event of `to`, shortly after this thread's time. A receiver hears its messages in order. */
+  /**
+   * Sends a message to another process or thread: `hear` runs in an event of `to`, shortly after this thread's own
+   * time. Messages arrive in order.
+   */
   post(to: MachineProcess, hear: () => void): void {
     this.output(() => to.receive(hear));
   }
 
-  /** Like `post`, for a message from the operating system, which is sent now. `isFirst` puts it before all others. */
+  /**
+   * Runs `hear` in an event of this process, after a short delay from the simulation's current time. Signals and file
+   * events arrive in this way. With `isFirst`, `hear` runs before the other messages that are waiting.
+   */
   receive(hear: () => void, { isFirst = false }: { readonly isFirst?: boolean } = {}): void {
     if (this.hasEnded) return;
     const { control, random } = this.machine;
@@ -141,7 +173,10 @@ export class MachineProcess {
     if (this.#hasStarted) this.#wake();
   }
 
-  /** Calls `listener` when this process has ended, after all its output, and in no event of its own. */
+  /**
+   * Calls `listener` when this process has ended and all its output has been released. The listener does not run in an
+   * event of this process.
+   */
   onEnd(listener: () => void): void {
     if (this.hasEnded) listener();
     else this.#endListeners.push(listener);
@@ -181,7 +216,7 @@ export class MachineProcess {
         .map((each) => this.kill(each.pid, signal))
         .includes(true);
     const target = [...this.machine.processes].find((each) => each.pid === pid && each.main === each);
-    // A process that has called process.exit ahead of the world is gone from its own time on.
+    // A process that has called process.exit at a future simulated time still exists until that time.
     if (target === undefined || (!target.incarnation.isAlive && this.nowUs >= target.aheadUs)) return false;
     this.waitUntil(0);
     target.#seenUs = Math.max(target.#seenUs, this.nowUs);
@@ -195,12 +230,15 @@ export class MachineProcess {
     for (const each of this.#membersOf(this.groupId)) if (each !== this.main) this.kill(each.pid, signal);
   }
 
-  /** Ends a process or a thread at this thread's time, as SIGKILL does. */
+  /** Ends the process or thread `target` as SIGKILL does, once the simulation has reached the caller's own time. */
   terminate(target: MachineProcess): void {
     this.#afterOutput(() => target.#endBy("SIGKILL"));
   }
 
-  /** Implements `SharingHooks.delaysExit`. The program stops at once, and its host goes down at its own time. */
+  /**
+   * Postpones the `exit` of a process whose own time is ahead of the simulation's. The program stops at once, but its
+   * host goes down only at that time. Returns false if no delay is needed.
+   */
   delaysExit(exit: () => void): boolean {
     this.waitUntil(this.#seenUs);
     if (!this.machine.hold(this.aheadUs, exit)) return false;
@@ -218,7 +256,10 @@ export class MachineProcess {
     for (const listener of this.#endListeners.splice(0)) listener();
   }
 
-  /** Schedules the event for one message. Events that wait for a busy thread lose their order, so each takes the oldest. */
+  /**
+   * Schedules an event that delivers one message. Events that wait for a busy thread can be reordered, so each event
+   * takes the oldest message of the inbox.
+   */
   #wake(): void {
     const { world } = this.machine.control;
     const take = (): void => this.#inbox.shift()!();

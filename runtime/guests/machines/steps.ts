@@ -1,6 +1,6 @@
 /**
- * Records the file operations of one system call with the results that the program has seen, and repeats them on a view
- * or on the disk.
+ * Records the file operations of one system call, with the results that the program has seen. The operations can then
+ * be repeated on the disk, or on an overlay of it (a `View`), to check that they give the same results.
  */
 import type { SystemFiles } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
@@ -21,12 +21,15 @@ export type Step = {
 };
 
 /**
- * A handle whose `open` was answered by a view. `cell` is its identity, which a copy of the handle keeps, and gets the
- * disk's handle once the call has taken effect.
+ * A file handle whose `open` has so far been performed only on an overlay of the disk. `cell` identifies the handle,
+ * also in its copies, and receives the disk's real handle once the `open` has taken effect.
  */
 type Promised = { readonly path: string; readonly cell: { real?: Handle } };
 
-/** Performs a step's operation. Throws DiskError. */
+/**
+ * Performs one recorded file operation, either on the disk or on an overlay of it. Throws DiskError if the operation
+ * fails.
+ */
 export type Target = (step: Pick<Step, "verb" | "args" | "opened">) => unknown;
 
 const VERBS: readonly Verb[] = [
@@ -34,10 +37,10 @@ const VERBS: readonly Verb[] = [
   ...(["write", "truncate", "touch", "rename", "link", "unlink", "mkdir", "rmdir"] as const),
 ];
 
-/** Thrown in a call that a view cannot answer. The call is then made on the disk. */
+/** Thrown if a file call cannot be answered by an overlay of the disk. The call is then made on the disk itself. */
 export const NEEDS_DISK: Error = new Error("This call needs the disk.");
 
-/** Returns a target that works on a new view of the disk. */
+/** Returns a function that performs file operations on a new overlay of the disk, and leaves the disk unchanged. */
 export function viewTarget(...root: ConstructorParameters<typeof View>): Target {
   const view = new View(...root);
   const handles = new Map<Promised["cell"], Handle>();
@@ -49,7 +52,7 @@ export function viewTarget(...root: ConstructorParameters<typeof View>): Target 
   };
 }
 
-/** Returns a target that works on the disk. */
+/** Returns a function that performs recorded file operations on the disk itself. */
 export function diskTarget(disk: SystemFiles): Target {
   return ({ verb, args: [of, ...rest], opened }) => {
     const real = isPromised(of) ? of.cell.real : of;
@@ -61,7 +64,10 @@ export function diskTarget(disk: SystemFiles): Target {
   };
 }
 
-/** Returns file operations that call `perform`. `disk` supplies the two that are no steps. */
+/**
+ * Returns a file system interface that forwards each operation to `perform`. Only `space` and `inStoredOrder` are not
+ * forwarded, and come from the second argument.
+ */
 export function filesOver(
   perform: (verb: Verb, args: readonly unknown[]) => unknown,
   { space, inStoredOrder }: Pick<SystemFiles, "space" | "inStoredOrder">,
@@ -91,7 +97,10 @@ export function record(target: Target, steps: Step[], verb: Verb, args: readonly
   });
 }
 
-/** Repeats the steps on `target`, up to the first whose result differs from what was seen. Returns that step. */
+/**
+ * Repeats recorded file operations on `target`. Stops at the first one whose result differs from what the program has
+ * seen, and returns it. Returns undefined if none differs.
+ */
 export function firstDifference(steps: readonly Step[], target: Target): Step | undefined {
   return steps.find((step) => {
     let result: unknown;
@@ -108,8 +117,8 @@ export function firstDifference(steps: readonly Step[], target: Target): Step | 
 }
 
 /**
- * Describes what a call on `path` has found out, if the disk records neither a read nor a change for it. Races between
- * processes are decided by such calls.
+ * Returns a phrase for the trace about a file call that neither reads nor changes data, such as "finds no file /lock".
+ * Such calls decide races between processes. Returns null for other calls.
  */
 export function findingOf(path: string, steps: readonly Step[]): string | null {
   const last = steps.at(-1);

@@ -1,11 +1,12 @@
 /**
  * Orders the file calls of the processes of one machine.
  *
- * JavaScript cannot stop between two blocking calls, so a process runs ahead of the world: a view answers its calls,
- * which get times in the future and wait here. A process that runs later puts its calls between them. A call may take a
- * place only if every later call still returns what its program has already seen. Otherwise it moves behind the first
- * one that would not, as if its process had been preempted. When its time comes, each call is performed on the disk, and
- * must return the same there. Every run is therefore one serial history of system calls, and checks that itself.
+ * JavaScript cannot be suspended between two blocking calls, so a process makes all the calls of a callback at once. An
+ * overlay of the disk (a `View`) answers them. They get simulated times in the future, and are queued here. A process
+ * that runs later inserts its calls between them. A call may be inserted only where every later call still returns what
+ * its program has already seen. Otherwise it moves behind the first call that would differ, as if its process had been
+ * preempted. At its time, each call is performed on the disk, and must return the same result there. This checks that
+ * every run is one serial history of system calls.
  */
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import type { Operation } from "../../../sim/disk/service-queue.ts";
@@ -25,7 +26,10 @@ import {
   viewTarget,
 } from "./steps.ts";
 
-/** The number of calls that may wait. Placing a call between them repeats them all, so the oldest take effect early. */
+/**
+ * The maximum number of pending file calls. Inserting a call repeats all pending calls, so beyond this number the
+ * oldest are applied to the disk early.
+ */
 const WAITING_MAX = 128;
 
 type Entry = {
@@ -37,18 +41,27 @@ type Entry = {
   readonly perform: (steps: readonly Step[]) => Step | undefined;
 };
 
-/** What the timeline needs from its machine. */
+/** The services that a `Timeline` needs from its machine in order to schedule file calls. */
 export type TimelineParts = {
   readonly world: World;
   readonly files: FileSystem;
-  /** False while a disk fault or damage may change the result of a call, which a view cannot foresee. */
+  /**
+   * Returns false while a disk fault or damaged data may change the result of a file call. An overlay of the disk
+   * cannot predict such results.
+   */
   readonly isFaultless: () => boolean;
   readonly preemptionUs: CallScheduler["preemptionUs"];
-  /** Blocks a process until the given time, and makes the machine call `commit` at the time of its thread. */
+  /**
+   * Blocks a process until the simulated time `atUs`, and makes the machine call `commit` when the simulation reaches
+   * that time.
+   */
   readonly waitUntil: (owner: Incarnation, atUs: number) => void;
   /** Wraps the disk, to report the changes that take effect on it. */
   readonly watched: (disk: SystemFiles) => SystemFiles;
-  /** Called for each call that a view has answered. `isLast` is true if no other process has a later call waiting. */
+  /**
+   * Called for each file call that is added to the pending calls. `isLast` is true if no other process has a later call
+   * pending.
+   */
   readonly onPlaced: (operation: Operation, steps: readonly Step[], isLast: boolean) => void;
 };
 
@@ -58,9 +71,15 @@ export class Timeline implements CallScheduler {
   doneUs = 0;
   readonly #parts: TimelineParts;
   readonly #waiting: Entry[] = [];
-  /** The view after all waiting calls, if it is known. With it, a call at the end repeats none of them. */
+  /**
+   * A cached overlay of the disk with all pending calls applied, or null. A call that comes after all of them uses this
+   * cache, instead of repeating them.
+   */
   #last: Target | null = null;
-  /** The number of calls that `#last` has answered. Its layers grow with each, so it is rebuilt now and then. */
+  /**
+   * The number of calls that the cached overlay `#last` has answered. The overlay grows with each call, so it is
+   * rebuilt after `WAITING_MAX` of them.
+   */
   #lastCalls = 0;
   #isInView = false;
 
@@ -97,7 +116,10 @@ export class Timeline implements CallScheduler {
     this.commit(Number.POSITIVE_INFINITY);
   }
 
-  /** Performs the calls up to this time on the disk. Throws SimulationError if a view has answered one differently. */
+  /**
+   * Applies the pending file calls up to `untilUs` to the disk. Throws SimulationError if a call's result differs from
+   * the one that its program has already received.
+   */
   commit(untilUs: number): void {
     const waiting = this.#waiting;
     while (waiting.length > WAITING_MAX || (waiting.length > 0 && waiting[0]!.atUs <= untilUs)) {
@@ -154,7 +176,8 @@ export class Timeline implements CallScheduler {
       this.#last = null;
       const { steps, finish } = this.#attempt(call, view, disk);
       const pages = steps.reduce((sum, step) => sum + pagesOf(step, files.space.pageBytes), 0);
-      // A view knows nothing about free space, so only the disk can decide whether it is full.
+      // An overlay of the disk does not track free space, so a call that may fill the disk must be made on the disk
+      // itself.
       if (waiting.reduce((sum, entry) => sum + entry.pages, pages) >= files.freePages) throw NEEDS_DISK;
       const conflict = waiting.slice(index).find((entry) => firstDifference(entry.steps, view) !== undefined);
       if (conflict !== undefined) {
@@ -176,7 +199,10 @@ export class Timeline implements CallScheduler {
     }
   }
 
-  /** Tries a call in a view. `finish` returns the call's result, or throws its DiskError. */
+  /**
+   * Performs a system call on an overlay of the disk, and records its operations. `finish` returns the call's result,
+   * or throws its DiskError.
+   */
   #attempt<T>(call: SystemCall<T>, view: Target, { inStoredOrder }: SystemFiles): { steps: Step[]; finish(): T } {
     const steps: Step[] = [];
     const space = (): never => {

@@ -10,10 +10,13 @@ import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/syste
 
 export type Handle = OpenFile | OpenDirectory;
 
-/** The file operations that a view can answer. */
+/** The file operations that a `View`, which is an overlay of the disk, can answer. */
 export type ViewFiles = Omit<SystemFiles, "space" | "inStoredOrder">;
 
-/** A file or directory in a view: the changes to a node of the disk, or a new node. */
+/**
+ * A file or directory in an overlay of the disk. It has either the pending changes to the disk's file `real`, or a new
+ * file.
+ */
 class Layer {
   readonly real: Node | null;
   readonly isDirectory: boolean;
@@ -172,7 +175,7 @@ export class View implements ViewFiles {
     return node ? this.#layerOf(node) : null;
   }
 
-  /** Resolves all but the last name of a path. The root is its own parent. */
+  /** Resolves a path to its parent directory and its last component. The root is its own parent. */
   #place(path: string): Place {
     let place: Place = { directory: this.#root, name: "", node: this.#root };
     for (const name of splitPath(path)) {

@@ -8,34 +8,49 @@ import type { SharedMachine } from "./machine.ts";
 import type { MachineProcess } from "./process.ts";
 import type { Step } from "./steps.ts";
 
-/** A callback is taken to wait once it has looked at the same thing this often and for this long, without a change. */
+/**
+ * A callback counts as busy-waiting once it has polled the same file or process `POLLS_MIN` times over `POLL_US_MIN`,
+ * and has changed no file meanwhile.
+ */
 const POLLS_MIN = 5;
 const POLL_US_MIN = 50_000;
-/** A callback that has used up its steps is taken to wait if it has looked at the same thing this often in all. */
+/**
+ * A callback that has exceeded the step limit counts as busy-waiting if it has polled the same file or process this
+ * many times in all.
+ */
 const ENDLESS_POLLS_MIN = 100;
 
-/** The looks of one callback at one path or process. */
+/** Counts how often one callback has polled one path or process. */
 type Poll = {
   readonly description: string;
-  /** A "claim" fails to create a file. "own" is a look at a file that no other living process has changed last. */
+  /**
+   * The kind of poll. "claim" is a failed attempt to create a file that exists, such as a lock. "own" checks a file
+   * that was last changed by this process or by a dead one. "look" is any other check.
+   */
   readonly kind: "look" | "claim" | "own";
   count: number;
-  /** The number of looks since the callback last changed a file. The first of them was at `sinceUs`. */
+  /** The number of polls since the callback last changed a file. The first of these polls was at `sinceUs`. */
   streak: number;
   sinceUs: number;
 };
 
 export class Waits {
-  /** Describes the first wait that has been recognized, whether or not its callback has ended. */
+  /**
+   * Describes the first synchronous loop in which a process has waited for another, whether or not that loop has ended.
+   * Null if there was none.
+   */
   first: string | null = null;
-  /** Called with the description of a wait that has used up the steps of its callback. */
+  /**
+   * Called if a process has waited for another in a synchronous loop until it exceeded the step limit. The argument
+   * describes that loop.
+   */
   onEndless: ((wait: string) => void) | null = null;
   /** The latest time at which a process has written, replaced or removed a file of another living process. */
   takeoverUs = 0;
   readonly #machine: SharedMachine;
   /** The process that has last changed each existing path. */
   readonly #changers: Map<string, Incarnation> = new Map();
-  /** What the running callback has looked at without a change, by path or pid. */
+  /** The files and processes that the running callback has polled, by path or pid. */
   readonly #polls: Map<string | number, Poll> = new Map();
   #event = 0;
 
@@ -52,7 +67,8 @@ export class Waits {
     const changes = steps.filter(isChange);
     for (const { verb, args } of changes) {
       const [of, to] = args as [string | { readonly path: string }, string];
-      // A `touch` by path is no takeover, because each new file causes one on its directory.
+      // Changing timestamps by path does not count as taking over another process's file, because creating any file
+      // changes those of its directory.
       if (verb !== "link" && (verb !== "touch" || typeof of !== "string"))
         this.#noteTakeover(incarnation, typeof of === "string" ? of : of.path);
       if (verb === "rename") this.#noteTakeover(incarnation, to);
@@ -61,7 +77,8 @@ export class Waits {
       else if (verb !== "unlink" && verb !== "rmdir")
         this.#changers.set(typeof of === "string" ? of : of.path, incarnation);
     }
-    // A callback that changes files is at work, unless it keeps failing to create one, as a lock with `link` does.
+    // A callback that changes files is making progress, so restart its count of polls. The exception is a failing
+    // attempt to create a lock: a lock that uses `link` writes a temporary file before each attempt.
     if (changes.length > 0) for (const poll of this.#polls.values()) if (poll.kind !== "claim") poll.streak = 0;
     const isLook = steps.some(({ code, seen }) => code !== null || seen.size > 0) || kind.name === "size";
     if (changes.length > 0 || !isLook || !isLast || this.#machine.processes.size < 2) return;
@@ -81,7 +98,10 @@ export class Waits {
     this.#count(incarnation, target.pid, `the process ${target.pid} (${target.host.name})`, "look");
   }
 
-  /** Called when the running callback has used up its steps. Returns true if it is a wait, and reports it. */
+  /**
+   * Called when the running callback has exceeded the step limit. If the callback was busy-waiting for another process,
+   * reports that to `onEndless` and returns true.
+   */
   explainsLoop(): boolean {
     this.#forgetEarlierEvents();
     const [most] = [...this.#polls.values()].sort((x, y) => y.count - x.count);
@@ -113,7 +133,10 @@ export class Waits {
   }
 }
 
-/** True if the step has changed a file or a name. Every such call sets the times of what it changes, or removes it. */
+/**
+ * True if the operation shows that its system call has changed a file or a directory. Every such call sets the
+ * timestamps of a file (`touch`), or else renames, links or removes it.
+ */
 function isChange({ verb, code }: Step): boolean {
   return code === null && ["touch", "rename", "link", "unlink", "rmdir"].includes(verb);
 }

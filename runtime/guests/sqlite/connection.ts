@@ -189,7 +189,10 @@ export class Connection {
     this.#hasChosenSyncs = true;
   }
 
-  /** Switches SQLite's defensive mode, which forbids statements that could corrupt the file. Older repros lack it. */
+  /**
+   * Turns SQLite's defensive mode on or off. That mode forbids statements that could corrupt the file. The call does
+   * nothing in repros of 0.10.0 and earlier.
+   */
   setDefensive(isOn: boolean): void {
     if (checksOptions()) this.wasm.c["_wasm_db_config_ip"](this.handle, CONFIG.defensive, Number(isOn), 0);
   }
@@ -231,7 +234,10 @@ export function runWithoutWaiting<T>(work: Generator<number, T, boolean>): T {
   }
 }
 
-/** Returns false in a repro from before the drivers validated and obeyed all their options. */
+/**
+ * Returns true if the SQLite drivers validate and obey all their options. They do so except in repros of 0.10.0 and
+ * earlier.
+ */
 export function checksOptions(): boolean {
   return behavioursOn(current() ?? {}).correctsStores;
 }

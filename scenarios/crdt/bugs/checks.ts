@@ -33,7 +33,9 @@ export const EDITOR_CHECKS: Bug["checks"] = [
   "no-uncaught-error",
 ];
 
-/** The checks that may detect a catalogued bug in the synchronization of format 2. */
+/**
+ * The checks that may detect a catalogued bug in how CRDT documents synchronize in version 2 of their binary format.
+ */
 export const DEPLOY_CHECKS: Bug["checks"] = [
   "document-deploys",
   "document-erased",

@@ -1,6 +1,7 @@
 /**
- * Rewrites the concerns and the time limit of a MongoDB command. With one member, every concern that can be met is met
- * at once, and waiting for it would only cost real time. The server still gets whatever it would reject.
+ * Rewrites the read concern, write concern and time limit of a MongoDB command. The replica set has one member, so
+ * every satisfiable concern is met at once, and waiting for it would only cost real time. Invalid values are passed on
+ * unchanged, so that the server rejects them.
  */
 import { at, type Document, numberOf } from "../bson.ts";
 import { nameOf } from "../wire.ts";
@@ -26,7 +27,8 @@ export function rewriteConcerns(command: Document, lockStep: LockStep): void {
     if (w === "majority") write.set("w", 1);
     for (const name of ["j", "fsync"]) if (write.get(name) === true) write.delete(name);
   }
-  // The time limit applies in virtual time, so a valid one must never expire in the server.
+  // The simulator enforces `maxTimeMS` in virtual time. Raise a valid limit to the maximum, so that it never expires in
+  // the real server.
   const limitMs = numberOf(command.get("maxTimeMS"));
   if (Number.isInteger(limitMs) && limitMs > 0 && limitMs < TIME_MS_MAX) command.set("maxTimeMS", TIME_MS_MAX);
   const read = command.get("readConcern");

@@ -29,7 +29,10 @@ export class Login {
   readonly #host: Host;
   readonly #flags: Flags;
   readonly #id: number;
-  /** False in a repro from before the login accepted passwords that are in no flag. */
+  /**
+   * True if a login may use any password, and not only those in the server's command-line flags. False only when
+   * replaying a run that was recorded before this was supported.
+   */
   readonly #acceptsAny: boolean;
   /** The state of the SCRAM login in progress (RFC 5802), or null before it starts. */
   #scram: { readonly hash: string; readonly user: string; readonly messages: string } | null = null;
@@ -80,8 +83,8 @@ export class Login {
   }
 
   /**
-   * Completes a SCRAM login. In SCRAM the server must prove that it knows the password too, so it tries the keys
-   * that Node guests have derived, and then the configured passwords.
+   * Completes a SCRAM login. In SCRAM the server must prove that it knows the password too. It therefore tries the keys
+   * that simulated Node programs have derived from their passwords, and then the configured passwords.
    */
   #finish(final: string): Document {
     const [rest, proof] = final.split(",p=");

@@ -1,17 +1,21 @@
 /**
- * Gives an order to the results that MongoDB takes from hash tables, whose order differs between processes. A strict
- * server sorts them by a hash with a `salt` from the seed. Without a salt, they are sorted by value.
+ * Makes the order of results deterministic where MongoDB takes them from hash tables, whose order differs between
+ * processes. In strict mode, the results are sorted by a hash with a `salt` from the run's seed, so that runs see
+ * different orders. Without a salt, they are sorted by value.
  */
 import { type Document, document, type Value } from "../bson.ts";
 
-/** The temporary field that holds a document's position. */
+/** The name of the temporary field that holds a document's sort key, a salted hash of its `_id`. */
 const PLACE = "seedbedPlace";
 
 function hashOf(value: Value, salt: string): Document {
   return document({ $toHashedIndexKey: document({ salt: document({ $literal: salt }), value }) });
 }
 
-/** Returns an expression for the elements of the array `input`, in their order. */
+/**
+ * Returns an aggregation expression that sorts the array `input` by a salted hash of each element, or by value if
+ * `salt` is null.
+ */
 export function orderedArray(input: Value, salt: string | null): Document {
   if (salt === null) return document({ $sortArray: document({ input, sortBy: 1 }) });
   // A pair is compared by its hash first, and by its value if two hashes are equal.
@@ -19,7 +23,10 @@ export function orderedArray(input: Value, salt: string | null): Document {
   return document({ $map: document({ input: orderedArray(pairs, null), in: document({ $last: "$$this" }) }) });
 }
 
-/** Returns the pipeline stages that order documents by their `_id`. */
+/**
+ * Returns the pipeline stages that sort documents by a salted hash of their `_id`, or by the `_id` itself if `salt` is
+ * null.
+ */
 export function orderingStages(salt: string | null): Document[] {
   // Inhibit optimization after the added sort, which the optimizer would otherwise drop in favour of a later sort.
   const barrier = document({ $_internalInhibitOptimization: new Map() });

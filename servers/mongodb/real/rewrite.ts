@@ -16,7 +16,10 @@ import { orderedArray, orderingStages } from "./order.ts";
 export type Simulated = {
   readonly now: Raw | null;
   readonly newId: () => Raw;
-  /** Returns the salt that orders the results of an operator (order.ts), or null if they are to be sorted. */
+  /**
+   * Returns the salt of the hash by which an operator's unordered results are sorted (order.ts), or null to sort them
+   * by value.
+   */
   readonly saltFor: (operator: string) => string | null;
 };
 
@@ -116,7 +119,7 @@ function expression(value: Value, context: Simulated): Value {
   const operator = nameOf(value);
   if (!SET_OPERATORS.has(operator) && operator !== "$setDifference") return value;
   const salt = context.saltFor(operator);
-  // The order of $setDifference is undefined too, but it repeats.
+  // The order of $setDifference is unspecified too, but it is deterministic, so it changes only if there is a salt.
   return salt === null && operator === "$setDifference" ? value : orderedArray(value, salt);
 }
 

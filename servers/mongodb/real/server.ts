@@ -244,7 +244,10 @@ export class Server {
     this.#after(EXPIRY_PERIOD_US, () => this.#expire());
   }
 
-  /** The salt is the same throughout a run, so that episodes can compare the replies of several executions. */
+  /**
+   * Returns the salt that shuffles an operator's unordered results, or null unless the server is in strict mode. The
+   * salt is the same throughout a run, so that the replies of repeated executions of a request can be compared.
+   */
   #saltFor(operator: string): string | null {
     return this.#lockStep.simulates(`other orders of MongoDB's ${operator}`) ? this.#lockStep.stableSeed : null;
   }

@@ -121,7 +121,7 @@ export class Transactions {
 
   #conflicts(command: Document): boolean {
     const field = STATEMENTS.get(nameOf(command)) ?? "";
-    // A command within a transaction may have no concerns of its own.
+    // Remove `readConcern` and `writeConcern`, which MongoDB does not allow on a command inside a transaction.
     for (let trial = new Map([...command].filter(([name]) => !name.endsWith("Concern"))); ; ) {
       const fields = this.#mongod.ownTransaction();
       const reply = this.#mongod.send(new Map([...trial, ...fields, ["startTransaction", true]]));

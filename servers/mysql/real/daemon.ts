@@ -94,7 +94,10 @@ export class Daemon {
     return createOnce(home, () => (fs.existsSync(image) ? image : null), make)!;
   }
 
-  /** Starts the server from an image. Without `hasZones`, it forgets the names of time zones, as older repros need. */
+  /**
+   * Starts the server from `image`, a saved data directory. If `hasZones` is false, it deletes the named time zones, so
+   * that runs recorded by older releases replay unchanged.
+   */
   start(image: string, flags: readonly string[], hasZones: boolean): void {
     // Always restore the redo log: MariaDB may write it through a memory mapping, which does not update its
     // modification time.
@@ -133,7 +136,8 @@ export class Daemon {
   /** Returns the lock that the connection's statement is waiting for, or undefined if it is not waiting. */
   waitOf({ id }: Backend): Wait | undefined {
     const status = this.#own!.query("SHOW ENGINE INNODB STATUS")[0]![2]!;
-    // Skip the text before the transactions, which names the thread of the latest error of a foreign key.
+    // Skip the text before the list of transactions, because its section on the latest foreign key error also names a
+    // thread id.
     const transactions = status.split("\n---TRANSACTION ").slice(1);
     const transaction = transactions.find((each) => each.includes(` thread id ${id}, OS thread`));
     const [, structures, rows, changes] = LOCK_WAIT.exec(transaction ?? "") ?? [];

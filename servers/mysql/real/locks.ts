@@ -1,16 +1,22 @@
 /**
- * Finds the deadlocks of MySQL's waiting statements. Such a statement is interrupted in the real server (work.ts), so it
- * loses the locks that its undoing releases, and its place in the lock's queue. This file makes up for both where a
- * deadlock depends on them.
+ * Finds deadlocks among MySQL statements that wait for locks. The simulator interrupts such a statement in the real
+ * server, and retries it later (work.ts). The statement thereby loses the locks that its rollback releases, and its
+ * place in the lock queue. This file compensates for both where a deadlock depends on them.
  */
 import type { Daemon } from "./daemon.ts";
 import type { Session } from "./session.ts";
 
 const INSERTS = /^\s*(?:insert|replace)\b/;
-/** Matches the table of a plain INSERT. The text is needed, because `code` lacks quoted names. */
+/**
+ * Captures the table name of a plain INSERT. Apply it to the statement's original `text`, because its normalized `code`
+ * has quoted names blanked out.
+ */
 const INSERTED_TABLE = /\binto\s+(?:`?[\w$]+`?\.)?`?([\w$]+)/i;
 
-/** True if the session's waiting statement would hold row locks that its interruption has released. */
+/**
+ * True if the simulator's interruption of the session's waiting statement has released row locks, which the statement
+ * would keep while it waits in a normal server.
+ */
 export function losesLocks({ isParked, work, mayBeInTransaction }: Session): boolean {
   return isParked && work!.wait?.hasLocks === true && (!mayBeInTransaction || INSERTS.test(work!.statement.code));
 }
@@ -28,7 +34,10 @@ export function whileBlocked(waiters: readonly Session[], act: () => void): Sess
   return waiters.filter(({ work }) => work!.wait === null);
 }
 
-/** True if connection `id` waits for itself. `holders` maps each waiting connection to those that block it. */
+/**
+ * True if connection `id` is on a cycle of the wait-for graph. `holders` maps each waiting connection to the
+ * connections that block it.
+ */
 export function isOnCycle(id: number, holders: ReadonlyMap<number, readonly number[]>): boolean {
   const reached = new Set(holders.get(id));
   for (const each of reached) for (const next of holders.get(each) ?? []) reached.add(next);
@@ -43,7 +52,8 @@ export function rivalsOf(session: Session, sessions: Iterable<Session>, daemon: 
   if (!checksDuplicate(session)) return [];
   const { place, sharedIn } = session.work!.wait!;
   const rivals = [...sessions].filter((it) => it !== session && checksDuplicate(it) && it.work!.wait!.place === place);
-  // In a table that refers to itself, the shared lock may be that of a parent row.
+  // If the table has a foreign key to itself, the wait for a shared lock may be a check of a parent row, and not of a
+  // duplicate key.
   return rivals.length === 0 || daemon.refersToItself(sharedIn!) ? [] : rivals;
 }
 
@@ -51,7 +61,7 @@ function checksDuplicate({ isParked, work }: Session): boolean {
   if (!isParked || work!.wait?.sharedIn === undefined) return false;
   const { code, text } = work!.statement;
   const isPlain = /^\s*insert\b[^;]*(?:;[\s;]*)?$/.test(code) && !/\bselect\b/.test(code);
-  // With several rows, IGNORE can succeed although the duplicate is still there.
+  // An INSERT IGNORE of several rows can succeed although the duplicate key is still there.
   const maySkip = /^\s*insert\s+ignore\b/.test(code) && /\)\s*,\s*\(/.test(code);
   return isPlain && !maySkip && INSERTED_TABLE.exec(text)?.[1] === work!.wait.sharedIn;
 }

@@ -4,13 +4,19 @@ import type { LockStep } from "../../kit/real-server.ts";
 import { brief, type Statement } from "./statement.ts";
 import { ZONEINFO, zoneStatements } from "./zones.ts";
 
-/** Matches the global settings that Seedbed emulates or needs, or that do not bind `root`, as which sessions run. */
+/**
+ * Matches an assignment to a global setting that cannot have its usual effect. Either Seedbed emulates or depends on
+ * the setting, or the setting does not restrict `root`, the user of all sessions.
+ */
 const IGNORED_GLOBAL =
   /(?:\b(?:global|persist)\s+|@@(?:global|persist)\.)(max_(?:user_)?connections|read_only|innodb_deadlock_detect|connect_timeout)\s*:?=/;
 const PRIVILEGES = /(?:^|;)\s*(?:grant|revoke)\s/;
 const NAMED_ZONE = /\bconvert_tz\s*\(|\btime_zone\s*=\s*['"](?!system)[a-z]/i;
 
-/** Lists what the statement leaves untested. Throws ServerError if the run cannot go on without its effect. */
+/**
+ * Checks whether a statement uses a feature that is not simulated, and lists that feature as untested. In strict mode,
+ * throws ServerError instead if the run would need the feature's effect.
+ */
 export function checkOptions({ code, text }: Statement, lockStep: LockStep): void {
   const refuse = (what: string, remedy: string): never => {
     throw new ServerError(`Seedbed cannot simulate ${what} (in: ${brief(text)})`, remedy);

@@ -106,12 +106,15 @@ export class Server {
     }
   }
 
-  /** Retries a waiting statement. Of several inserts of one key, the heaviest goes first, and the others may deadlock. */
+  /**
+   * Retries a statement that waits for a lock. If several INSERTs wait for the same key, the transaction with the
+   * highest InnoDB weight goes first. If it inserts, the others fail with a deadlock.
+   */
   #retry(session: Session): void {
     const rivals = this.#isCorrected ? rivalsOf(session, this.sessions, this.daemon) : [];
     const [first, ...others] = [session, ...rivals].sort((x, y) => weightOf(y) - weightOf(x));
     const { work } = first!;
-    // The rivals must stay interrupted, or one of them could insert first.
+    // Do not resume the other waiting INSERTs of this key during the attempt, or one of them could insert first.
     first!.attempt({ isAlone: rivals.length > 0 });
     const hasInserted = first!.work !== work && work!.result?.error === null && work!.result.affected > 0;
     for (const each of others) {
@@ -131,7 +134,7 @@ export class Server {
     const earlier = all.slice(0, all.includes(session) ? all.indexOf(session) : undefined);
     for (const each of whileBlocked(earlier.filter(losesLocks), act)) {
       each.finish(each.work!);
-      // The timer runs the session's queued commands.
+      // Set an empty timer, because the session runs its queued commands after each of its timers.
       this.after(0, each, () => {});
     }
   }
@@ -212,7 +215,7 @@ export class Server {
   #breakDeadlocks(): void {
     const suspects = [...this.#suspects].reverse();
     this.#suspects.clear();
-    // A statement that has lost its locks goes first, or another would take them.
+    // First rerun the statements whose interruption released row locks, or another statement would take those locks.
     const losers = this.#isCorrected ? [...this.waiters].filter(losesLocks) : [];
     const inTransactions = [...this.sessions].filter(
       (each) => each.mayBeInTransaction && each.isParked && each.work!.wait?.hasLocks,
@@ -225,7 +228,8 @@ export class Server {
     });
     for (const each of completed) each.finish(each.work!);
     const candidates = [...suspects, ...parked].filter(({ isParked }) => isParked);
-    // InnoDB rolls back the lightest transaction of a cycle. Among equals, it takes the one that closed the cycle.
+    // InnoDB's deadlock victim is the transaction with the lowest weight (changed rows and locks) on the cycle. In a
+    // tie, it is the one that closed the cycle.
     if (this.#isCorrected) candidates.sort((x, y) => weightOf(x) - weightOf(y));
     for (const each of candidates) {
       if (!each.isParked || !isOnCycle(each.backend.id, holders)) continue;

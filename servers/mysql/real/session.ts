@@ -99,8 +99,8 @@ export class Session {
   }
 
   /**
-   * Runs or retries the current command, and wakes the other sessions if it may have released locks. With `isAlone`, no
-   * waiting statement takes its locks again meanwhile.
+   * Runs or retries the current command, and wakes the other sessions if it may have released locks. Other sessions'
+   * waiting statements may be rerun first, so that they hold their locks meanwhile. `isAlone` prevents that.
    */
   attempt({ isAlone = false }: { readonly isAlone?: boolean } = {}): void {
     const work = this.work!;

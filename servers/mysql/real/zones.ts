@@ -35,7 +35,10 @@ function zonesIn(folder: string): [name: string, zone: Zone][] {
   });
 }
 
-/** Parses the 32-bit data of a zoneinfo file. Returns null for another file, and for the slim format, which has none. */
+/**
+ * Parses the 32-bit data block of a zoneinfo (TZif) file. Returns null if the bytes are not such a file, or are in the
+ * "slim" format, which leaves that block empty.
+ */
 function parseZone(bytes: Buffer): Zone | null {
   if (bytes.length < HEADER_BYTES || bytes.toString("latin1", 0, 4) !== "TZif") return null;
   const [timeCount, typeCount, textLength] = [32, 36, 40].map((at) => bytes.readUInt32BE(at)) as [

@@ -85,7 +85,10 @@ const UNTESTED: readonly (readonly [RegExp, string])[] = [
   [/\bdeadlock_timeout\s*(?:=|to\b)/i, "deadlock_timeout, because deadlocks are detected at once"],
 ];
 
-/** Returns what a statement, or a setting in the form `name=value`, leaves untested. */
+/**
+ * Returns descriptions of the features that `text` uses and that are not simulated. `text` is a statement, or a setting
+ * in the form `name=value`.
+ */
 export function untestedIn(text: string): string[] {
   return UNTESTED.flatMap(([pattern, what]) => (pattern.test(text) ? what : []));
 }

@@ -14,7 +14,10 @@ export type QueueDefinition = {
 
 /** Returns RabbitMQ's reason why a value is invalid, or undefined if it is valid. */
 type Validator = (field: Field, table: Table) => string | undefined;
-/** The validator of an argument, and the one type of queue that takes it. Without that type, both types take it. */
+/**
+ * The validator of a queue argument, and the only queue type that accepts the argument. If `only` is absent, both
+ * classic and quorum queues accept it.
+ */
 type Argument = readonly [validator: Validator, only?: "classic" | "quorum" | "stream"];
 
 /** The longest time to live, ten years. */
@@ -31,7 +34,10 @@ const integer =
   };
 const ofType = (type: Field["type"], field: Field): string | undefined =>
   field.type === type ? undefined : `{unacceptable_type,${typeOf(field)}}`;
-/** In `reason`, `%` stands for the value. */
+/**
+ * Returns a validator that accepts only the space-separated strings in `values`. `reason` is its error text, in which
+ * `%` stands for the rejected value.
+ */
 const oneOf =
   (values: string, reason: string): Validator =>
   (field) =>
@@ -43,7 +49,10 @@ const version: Validator = (field, table) =>
 const needsExchange: Validator = (_, table) =>
   fieldIn(table, "x-dead-letter-exchange") ? undefined : "routing_key_but_no_dlx_defined";
 
-/** The queue arguments that this broker checked before the behaviour `correctsBrokers`. */
+/**
+ * The queue arguments that this emulator validated before release 0.11.0. Replays of runs from that time still validate
+ * only these.
+ */
 const FIRST_ARGUMENTS: { readonly [name: string]: Argument } = {
   "x-expires": [integer(1)],
   "x-message-ttl": [integer(0)],
@@ -134,7 +143,10 @@ export function requireSame(subject: string, name: string, received: unknown, cu
   if (received !== current) throw inequivalent(subject, name, `'${received}'`, `'${current}'`);
 }
 
-/** Throws AmqpError if a redeclaration's arguments differ from the existing ones. Default: those of a queue. */
+/**
+ * Throws AmqpError if a redeclaration's arguments differ from the existing ones. `names` lists the arguments to
+ * compare, by default all that the queue's type accepts.
+ */
 export function requireSameArguments(subject: string, received: Table, current: Table, names?: string[]): void {
   const type = queueTypeOf(current);
   // RabbitMQ reports the first difference, and compares the arguments of a quorum queue in another order.

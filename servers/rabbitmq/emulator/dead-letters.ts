@@ -1,4 +1,6 @@
-/** Dead-lettering: reroutes a message that its queue gives up, and records its history in the header x-death. */
+/**
+ * Dead-lettering: reroutes a message that its queue discards, and records the message's history in the header x-death.
+ */
 import {
   type Field,
   fieldIn,
@@ -26,7 +28,8 @@ export function deadLetterOrDrop(message: Message, from: Queue, reason: Reason):
   try {
     const outcomes = vhost.queuesFor(letter).map((queue) => isCycle(letter, queue.name) || queue.publish(letter));
     const mustArrive = from.text("x-dead-letter-strategy") === "at-least-once" && from.limits.overflow !== "drop-head";
-    // RabbitMQ would keep such a letter, and try again every three minutes.
+    // RabbitMQ would keep an at-least-once dead letter that is unroutable or rejected, and retry every three minutes.
+    // That is not emulated.
     if (mustArrive && (outcomes.length === 0 || outcomes.includes(false)))
       throw unsupported("an at-least-once dead letter that is unroutable or rejected");
   } catch (error) {

@@ -36,7 +36,10 @@ export class Limits {
     return this.#blocked.has(publisher);
   }
 
-  /** Call this after the queue's length has changed. */
+  /**
+   * Blocks or unblocks a quorum queue's publishers according to its length limits. Call it after the queue's length has
+   * changed.
+   */
   update(): void {
     if (this.#exceeds(1)) for (const publisher of this.#publishers) this.#blocked.add(publisher);
     else if (!this.#exceeds(RESUME_SHARE)) this.#blocked.clear();

@@ -19,9 +19,9 @@ export type Entry = {
    */
   readonly expiresMs: number | null;
   readonly redelivered: boolean;
-  /** How often the message has returned to its quorum queue. Absent if it never has. */
+  /** How many times the message has been requeued in its quorum queue. Absent if it never has. */
   readonly returns?: number;
-  /** True if the message has returned to the front of its quorum queue. */
+  /** True if the message was requeued at the front of its quorum queue. */
   readonly isAhead?: boolean;
 };
 
@@ -37,7 +37,7 @@ export type Consumer = {
   readonly isNotified: boolean;
 };
 
-/** How often a message may return to a quorum queue without `x-delivery-limit`. */
+/** How many times a message may be requeued in a quorum queue that does not set `x-delivery-limit`. */
 const DELIVERY_LIMIT = 20;
 /** In a quorum queue, the priorities above this one are high, and all others are normal. */
 const NORMAL_PRIORITY_MAX = 4;
@@ -95,7 +95,10 @@ export class Queue {
     this.vhost.broker.wake(this);
   }
 
-  /** Returns false if the queue is full, and rejects the message. `publisher` is its channel, if it has one. */
+  /**
+   * Enqueues a message. Returns false if the queue is full and rejects it. `publisher` is the publishing channel, or
+   * undefined for a dead letter.
+   */
   publish(message: Message, publisher?: object): boolean {
     if (this.limits.rejects(message, publisher)) {
       if (this.limits.overflow === "reject-publish-dlx") deadLetterOrDrop(message, this, "maxlen");
@@ -141,14 +144,18 @@ export class Queue {
     if (this.unacknowledged.delete(entry)) this.#discard(entry, reason);
   }
 
-  /** `isNack` is true if the client has asked for this, and false if its channel has closed. */
+  /**
+   * Puts an unacknowledged message back in the queue, unless it has exceeded the delivery limit. `isNack` is true if
+   * the client asked for the requeue, and false if its channel has closed.
+   */
   requeue(entry: Entry, isNack = false): void {
     if (!this.unacknowledged.delete(entry)) return;
     const returns = (entry.returns ?? 0) + 1;
     const limit = this.integer("x-delivery-limit") ?? DELIVERY_LIMIT;
     const isSpent = this.isQuorum && limit >= 0 && returns > limit;
     this.#discard(entry, isSpent ? "delivery_limit" : undefined);
-    // Without a limit, a quorum queue puts a rejected message at its back.
+    // A quorum queue requeues a nacked message at the back if its delivery limit is disabled (negative), and otherwise
+    // at the front.
     const place = this.isQuorum && { id: this.#lastId + 1, returns, isAhead: limit >= 0 || !isNack };
     if (!isSpent) this.add({ ...entry, redelivered: true, ...place });
     if (!this.isQuorum) this.#trim();
@@ -204,14 +211,20 @@ export class Queue {
     return candidates.find(({ hasRoom }) => hasRoom());
   }
 
-  /** Returns a message's rank. Higher ranks are delivered first. In a quorum queue, returned messages lead. */
+  /**
+   * Returns a message's rank. Higher ranks are delivered first. In a quorum queue, messages that were requeued at the
+   * front rank highest.
+   */
   #rankOf({ message: { properties }, returns, isAhead }: Entry): number {
     const { priority = 0 } = properties;
     if (this.isQuorum) return isAhead ? 2 : Number(!returns && priority > NORMAL_PRIORITY_MAX);
     return priority && Math.min(priority, this.integer("x-max-priority") ?? 0);
   }
 
-  /** Removes the next ready message. In a quorum queue, every third turn goes to the oldest, whatever its priority. */
+  /**
+   * Removes and returns the next ready message. In a quorum queue, every third delivery takes the oldest message,
+   * whatever its priority.
+   */
   #shift(): Entry | undefined {
     const [first] = this.ready;
     if (!this.isQuorum || first === undefined || first.isAhead || ++this.#taken % 3 > 0) return this.ready.shift();

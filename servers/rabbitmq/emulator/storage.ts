@@ -1,8 +1,8 @@
 /**
  * Accounts for the memory of everything that clients make the broker hold, and persists the durable objects. Like
  * RabbitMQ, it writes in batches: immediately if a reply or a confirm depends on a change, and otherwise after a delay.
- * A crash loses the latest batches, but never part of one. A strict broker does not sync a batch that concerns only the
- * messages of classic queues, so a power loss can lose such a batch after its confirms.
+ * A crash loses the latest batches, but never part of one. In strict mode, the broker does not fsync a batch that
+ * concerns only the messages of classic queues, so a power loss can lose those messages after they were confirmed.
  */
 import type { Disk, Host, Timer } from "../../../sim/host.ts";
 import { Journal } from "../../../systems/kit/journal.ts";
@@ -40,7 +40,7 @@ export class Storage<Value> {
   #journal: Journal | null = null;
   #timer: Timer | null = null;
   #written: Promise<void> | null = null;
-  /** True if one of `#changes` needs a sync. */
+  /** True if any of the changes that wait for the next batch needs an fsync. */
   #needsSync = false;
   /** The number of batches that are being written, and need a sync. */
   #syncsDue = 0;

@@ -41,7 +41,7 @@ type Parts = RedisParts & {
 
 /** The offset of Sentinel's port from the main port, which gives 26379 by default. */
 const SENTINEL_OFFSET = 20_000;
-/** How long after connecting to a node a client is assumed to listen to Sentinel's announcements. */
+/** The time that a client is assumed to need, after connecting to a node, to subscribe to Sentinel's announcements. */
 const SUBSCRIBING_MS = 1_000;
 
 export class Failover {
@@ -100,8 +100,9 @@ export class Failover {
   }
 
   /**
-   * Returns the steps of a failover. The replica lags first. A primary that then dies or freezes is replaced halfway
-   * through the rest of the fault, and returns as the replica at its end.
+   * Returns the timed steps of a failover fault. First the replica lags. If the primary then dies or freezes, the
+   * replica is promoted halfway through the remaining time, and the old primary returns as the replica when the fault
+   * ends.
    */
   #stepsOf({ kind, primary, lagUs = 0, forUs }: Fault): Step[] {
     const { replication } = this;
@@ -149,7 +150,10 @@ export class Failover {
     this.#frozen!.set(socket, served);
   }
 
-  /** Leaves those connections of a frozen node open forever whose clients can hear Sentinel's announcement. */
+  /**
+   * Leaves a frozen node's connections open and unanswered forever, if their clients can learn of the failover from
+   * Sentinel. Those are the clients that connected to the node's own port and have had time to subscribe.
+   */
   #abandonFrozen(): void {
     for (const [socket, { isDirect, openedMs }] of this.#frozen ?? [])
       if (isDirect && openedMs + SUBSCRIBING_MS <= performance.now()) this.#frozen!.delete(socket);
@@ -190,7 +194,8 @@ export class Failover {
 
   #accept(socket: Socket, node: Node, isDirect: boolean): void {
     socket.on("close", () => this.#sockets.delete(socket));
-    // Reading the clock is a trigger point, which older repros must not meet.
+    // Reading the clock is a point at which a fault can be triggered. Skip it when replaying a run from before release
+    // 0.11.0, which had no such point here.
     const openedMs = IS_CORRECTED ? performance.now() : 0;
     const served = { node, isDirect, openedMs, leave: this.#parts.serve(socket, node.redis) };
     if (this.#frozen !== null && node === this.replication.down) this.#freeze(socket, served);

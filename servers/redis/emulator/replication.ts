@@ -1,7 +1,8 @@
 /**
- * Emulates a primary and its replica in one process, for `--replicated yes`. The replica applies the primary's journal
- * lazily, only when a client observes it, and not at all while it lags. A failover loses the writes since the lag
- * began. A server that is not strict has no such lag: it loses the latest writes that no client has seen on the replica.
+ * Emulates a Redis primary and its replica in one process, for `--replicated yes`. The replica applies the primary's
+ * journal lazily, only when a client observes it, and not at all while a fault makes it lag. A failover loses the
+ * writes since the lag began. Outside strict mode (editions before "0.11") there is no lag, and a failover loses the
+ * latest writes that no client has seen on the replica.
  */
 import { publish } from "./channels.ts";
 import { Client } from "./client.ts";
@@ -36,7 +37,8 @@ export class Replication {
     const commands = new Map([...COMMANDS, ...this.#commands()]);
     const nodeOf = (port: number): Node => {
       const journal = (change: Change): void => {
-        // A lagging replica removes its expired keys itself. The primary may have extended their life.
+        // Do not journal the changes of a lagging replica. It removes expired keys on its own, although the primary may
+        // have extended their TTL.
         if (node.redis.isReplica && this.#unreplicated !== null) return;
         node.applied = this.#journal.push({ change, atMs: parts.nowMs() });
         parts.journal(change);
@@ -68,7 +70,10 @@ export class Replication {
     this.#unreplicated = new Set();
   }
 
-  /** Applies all outstanding journal entries to the replica, unless it lags. Call it before it serves any command. */
+  /**
+   * Applies all outstanding journal entries to the replica, unless the replica lags. Call this before the replica
+   * serves any command.
+   */
   catchUp(): void {
     if (this.#unreplicated !== null) return;
     const { replica } = this;

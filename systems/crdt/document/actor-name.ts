@@ -1,4 +1,4 @@
-/** Draws the name under which a document writes. */
+/** Generates the random actor name (replica id) that identifies a document's updates. */
 import type { Actor } from "../causal/clock.ts";
 
 const NAME_BYTES = 6;

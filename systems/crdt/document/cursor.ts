@@ -97,7 +97,10 @@ function listAt(place: Place): OriginList<unknown> {
   return place.get();
 }
 
-/** Returns a checksum of the generations on the path to `place`, or null if nothing on that path was ever erased. */
+/**
+ * Returns a checksum of the generations (erasure counts) of the keys and items on the path to `place`. Returns null if
+ * none of them was ever erased.
+ */
 function checksumOfGenerations(place: Place): number | null {
   const generations = generationsOf(place);
   return generations.some((generation) => generation > 0) ? checksumOfJson(generations) : null;

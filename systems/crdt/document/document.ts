@@ -100,9 +100,15 @@ type Call = {
  * excludes them, so a peer's `changesSince` sends them again.
  */
 const WAITING_COUNT_MAX = 100_000;
-/** The same limit for partial states. */
+/**
+ * Maximum number of received partial states (deltas) that may wait for their causal dependencies. Further ones are
+ * dropped.
+ */
 const EARLY_COUNT_MAX = 1_000;
-/** Missing updates of up to this total size are sent as they are, without trying whether a partial state is smaller. */
+/**
+ * If the updates that a peer lacks have at most this many bytes, they are sent as they are, without checking whether a
+ * state delta would be smaller.
+ */
 const FEW_BYTES = 256;
 const NO_RECORD = crdtRecord({});
 const ASYNC_UPDATE = "An update cannot be an async function or return a promise. Await first, and then update.";
@@ -335,7 +341,10 @@ export class CrdtDocument<F extends RecordFields> {
     return message.early === undefined && message.changes.every(({ actor, sequence }) => version.has(actor, sequence));
   }
 
-  /** Applies the parts of a message whose dependencies have arrived, and lets the others wait. */
+  /**
+   * Applies the updates and the state in a received message if their causal dependencies have arrived, and buffers them
+   * otherwise.
+   */
   #take({ schema, changes, snapshot, early }: Message, call: Call): void {
     const { version } = this.#states.committed;
     this.#adopt(schema);
@@ -408,7 +417,8 @@ export class CrdtDocument<F extends RecordFields> {
       touchesErased ||= role !== "neither";
       call.onlyErases &&= role === "erases";
     }
-    // Erased content must not reach peers through the log. They receive a partial state instead.
+    // Clear the log of recent updates, so that peers cannot get erased content from it. They receive a state delta
+    // instead.
     if (touchesErased) this.#log.clear();
     else this.#log.add(change);
     call.touchesErased ||= touchesErased;
@@ -425,7 +435,8 @@ export class CrdtDocument<F extends RecordFields> {
         if (theirs.state[field] === undefined) continue;
         if (call.patches !== null) diff(shape, old[field], merged[field], new PatchWriter(call.patches).at(field));
         if (!this.#listeners.hasSubscribers) continue;
-        // The marks of a partial state tell what is new, without the cost of encoding the field twice.
+        // A partial state comes with an index (`marks`) of the updates that changed each field. Use it to detect a
+        // change, instead of encoding the field twice to compare it.
         const isChanged = isPartial
           ? theirs.marks.children?.get(field)?.since(before)
           : !equalStates(this.#schema.named.fields[field]!, old[field], merged[field]);
@@ -433,7 +444,8 @@ export class CrdtDocument<F extends RecordFields> {
       }
     });
     this.#history.merge(this.#schema.shape, committed.state, theirs, before);
-    // In format 2, either side's log may hold content that the other side has erased.
+    // Keep the log of recent updates only in format 1, or if this document was empty. In format 2, either side's log
+    // may hold content that the other side has erased.
     if ("log" in theirs && (this.format === 1 || before.isEmpty)) {
       const news = theirs.log.filter(({ actor, sequence }) => !before.has(actor, sequence));
       this.#log.merge(news, theirs.version);
@@ -455,7 +467,7 @@ export class CrdtDocument<F extends RecordFields> {
   }
 }
 
-/** Returns the version from which applying `changes` has led to `version`. */
+/** Returns the version vector from before `changes` were applied, given the `version` after them. */
 function withoutChanges(version: Clock, changes: readonly Change[]): Clock {
   const earlier = new Map(changes.toReversed().map(({ actor, sequence }) => [actor, sequence - 1]));
   return Clock.of(version.entries.map(({ actor, counter }) => ({ actor, counter: earlier.get(actor) ?? counter })));

@@ -88,7 +88,10 @@ function search(record: RecordType, checksum: number): RecordType | null {
   return null;
 }
 
-/** Returns the signature of a record without its added fields. It equals that of `crdtRecord`, but is built faster. */
+/**
+ * Returns the type signature of a record without the fields that `isAdded` selects. The result equals the signature
+ * that `crdtRecord` would compute, but is built faster.
+ */
 function signatureOf(fields: readonly Field[], isAdded: (index: number) => boolean): Uint8Array {
   const kept = fields.filter(({ index }) => !isAdded(index));
   const isChanged = ({ index, inner }: Field): boolean => isAdded(index) || (inner?.some(isChanged) ?? false);

@@ -31,14 +31,18 @@ export function erase(parent: Place, key: unknown): void {
   } else parent.emit({ kind: "presence", key, generation: generationAt(parent, key) + 1, op: null } satisfies Erasure);
 }
 
-/** Returns the generation of each level on the path to a place, outermost first. A field always has 0. */
+/**
+ * Returns the generation (erasure count) of each key or item on the path to a value, outermost first. A record's field
+ * cannot be erased, so it always has 0.
+ */
 export function generationsOf({ parent, key }: Place): number[] {
   return parent === null ? [] : [...generationsOf(parent), generationAt(parent, key)];
 }
 
 /**
- * Tells whether `op` erases something, edits a value that has been erased, or does neither. `state` must already contain
- * the operation. A sequence of updates can hold erased content only in or before one of the first two kinds.
+ * Classifies `op`: it erases something, edits a value that has been erased, or does neither. `state` must already
+ * contain the operation. In a sequence of updates, erased content can occur only up to the last operation that erases
+ * or that edits an erased value.
  */
 export function erasureRoleOf(shape: Shape, state: unknown, op: unknown): ErasureRole {
   if (shape.kind === "record") {
@@ -78,8 +82,9 @@ function generationAt(parent: Place, key: unknown): number {
 }
 
 /**
- * Returns the dot for a new erasure of a map's key. Concurrent writes survive an erasure, so concurrent erasures can drop
- * different values, and each must raise the generation. Each writer therefore counts from a checksum of its own name.
+ * Returns the dot for a new erasure of a map's key. Concurrent writes survive an erasure, so concurrent erasures can
+ * drop different values, and each must raise the key's erasure count. To keep their dots distinct, each writer starts
+ * its counters at a checksum of its own name.
  */
 function nextErasure(map: Place, key: unknown): Dot {
   const actor = erasureActorOf(map, key);
@@ -88,14 +93,18 @@ function nextErasure(map: Place, key: unknown): Dot {
   return { actor, counter: low === first ? high! + 1 : first };
 }
 
-/** True if an actor in a map's causal context counts the erasures of a key. */
+/**
+ * True if `actor`, from a map's causal context, is not a real writer but a pseudo-actor whose dots count the erasures
+ * of one key.
+ */
 export function isErasureActor(actor: string): boolean {
   return actor.startsWith("~");
 }
 
 /**
- * Returns the name under which a map's causal context counts the erasures of a key. A map keeps no entry for an absent
- * key, and the name does not contain the key. No document's actor begins with "~".
+ * Returns the pseudo-actor whose dots count a key's erasures in the map's causal context. The count lives there because
+ * a map keeps no entry for an absent key. The name is a checksum, so that it does not contain the erased key, after a
+ * "~", with which no real actor begins.
  */
 function erasureActorOf(map: Place, key: unknown): string {
   return `~${checksumOfJson([...map.names(), map.nameOf(key)]).toString(36)}`;

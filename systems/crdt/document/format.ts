@@ -25,7 +25,10 @@ export type Encoded = { readonly actor: string; readonly sequence: number; reado
 export type Received = Encoded & {
   readonly format: Format;
   readonly needs: Clock;
-  /** Null if the update has not been decoded yet, because its actor's record was unknown. */
+  /**
+   * The update's operations. Null if they are not decoded yet, because the record type of the update's author was
+   * unknown when it arrived.
+   */
   readonly ops: readonly RecordOp[] | null;
 };
 /** One update of a document, with its operations. */
@@ -38,8 +41,9 @@ export type Snapshot = { readonly version: Clock; readonly heads: Clock; readonl
  */
 export type Save = Snapshot & { readonly log: Change[] };
 /**
- * A state of format 2, for a document that has the updates in `base`. It is whole if `base` is empty. Otherwise both
- * clocks leave out the actors whose updates `base` implies. history.ts explains the other fields.
+ * A state delta in binary format 2, for a receiver that already has the updates in `base`. If `base` is empty, it is
+ * the whole state. Otherwise `version` and `base` omit the actors whose updates are all causal predecessors of `base`.
+ * history.ts explains the other fields.
  */
 export type Delta = Snapshot & {
   readonly base: Clock;
@@ -60,9 +64,13 @@ export type Message = {
 type Header = { reader: ByteReader; format: Format; kind: number; schema: Schema; written: RecordType | null };
 
 const KIND = { version: 0, changes: 1, snapshot: 2 } as const;
-/** The bit of the kind byte that says that a signature follows. */
+/** The flag in the header's kind byte that is set if the record's type signature follows. */
 const HAS_SIGNATURE = 4;
-/** The bits of the byte that describes an actor of a state in format 2. */
+/**
+ * The flags that an encoded state of format 2 has for each actor in its version vector. They say whether the actor's
+ * last update is a causal head, whether a later update that depends on it follows, and whether the delta's `base` has
+ * the actor.
+ */
 const ACTOR = { isHead: 1, hasSuccessor: 2, hasBase: 4 } as const;
 
 export function changeOf(schema: Schema, dot: Dot, needs: Clock, ops: readonly RecordOp[]): Change {
@@ -91,7 +99,7 @@ export function encodeVersion(schema: Schema, version: Clock): Uint8Array {
 export function decodeVersion(schema: Schema, bytes: Uint8Array | ArrayBuffer): [Clock, Format] {
   const header = open(schema, bytes);
   const { reader, format, kind } = header;
-  // An answer in format 2 describes its own fields, so the record of a peer in format 1 need not be known.
+  // Only a document in format 1 must recognize the peer's record type. A reply in format 2 describes its own fields.
   if (schema.format === 1) demandRecord(header);
   if (kind !== KIND.version) reader.failBefore("expected the result of version().");
   const version = Clock.read(reader);

@@ -14,7 +14,10 @@ const UPDATE_OVERHEAD_BYTES = 32;
 
 export class History {
   #marks: Marks = new Marks();
-  /** The updates that came in a snapshot of format 1, which has no marks. A peer that lacks one gets the whole state. */
+  /**
+   * The updates that arrived in a snapshot of binary format 1, which does not record what each update changed. A peer
+   * that lacks any of them is sent the whole state.
+   */
   readonly #unmarked: Clock = new Clock();
   /**
    * For each actor, an update that depends on the actor's last one, if any is known. A peer that has this successor has
@@ -39,7 +42,7 @@ export class History {
     else if (delta !== null) this.#marks.absorb(shape, state, delta.marks.since(before) ?? new Marks());
     for (const dot of (delta?.unmarked ?? theirs.version).entries)
       if (!before.has(dot.actor, dot.counter)) this.#unmarked.raiseTo(dot);
-    // If a snapshot of format 1 has a single head, that update depends on all others.
+    // If a snapshot of format 1 has a single causal head, that update depends on all other updates in the snapshot.
     const head = delta === null && theirs.heads.size === 1 ? theirs.heads.entries[0] : undefined;
     for (const { actor, counter } of theirs.version.entries) {
       const have = before.get(actor);

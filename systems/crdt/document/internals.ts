@@ -25,7 +25,10 @@ export type Internals = {
   readonly committed: Place;
   readonly recorders: Set<Recorder>;
   isUpdating(): boolean;
-  /** Adds a follower, and returns the function that removes it. */
+  /**
+   * Registers a callback that gets the patches of each change before any listener does. Returns the function that
+   * removes the callback.
+   */
   follow(follower: Follower): () => void;
   /**
    * Runs an atomic update like the document's `update`, but also allows edits of values that a table or movable list
@@ -34,7 +37,10 @@ export type Internals = {
   update<R>(edit: (root: Place) => R, origin: unknown): R;
 };
 
-/** Registered globally, so that the undo history of a second copy of the library works with this copy's documents. */
+/**
+ * The property key of a document's internals. The symbol is registered globally, so that an undo history from a second
+ * copy of the library works with this copy's documents.
+ */
 const INTERNALS = Symbol.for("seedbed.crdt.internals");
 
 export function attachInternals(document: object, internals: Internals): void {

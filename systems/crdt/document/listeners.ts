@@ -9,7 +9,10 @@ import { copyPlain, type Patch } from "./patch-list.ts";
  * send to a peer's `receive`.
  */
 export type DocumentEvent<Field = string> = {
-  /** The changed fields of the document's own record. Empty if only fields that it does not know have changed. */
+  /**
+   * The names of the changed fields. Fields that only other versions of the record have are left out, so the list can
+   * be empty.
+   */
   fields: readonly Field[];
   /** The encoded change. In format 2, it has only what was new to the document. */
   changes: Uint8Array;

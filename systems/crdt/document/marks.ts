@@ -29,15 +29,22 @@ export type Cause = { readonly dot: Dot; readonly bytes: number };
 type Entries = ReadonlyMap<ValueKey, { readonly value: unknown }>;
 
 /**
- * A peer whose version lies inside a span receives the whole span. So spans are joined only while the result has at
- * most `SPAN_BYTES`, plus `SPAN_SHARE` of the later spans, which that peer lacks anyway.
+ * The base limit on the size of a span, which is a group of one actor's consecutive inserts. A peer that has only part
+ * of a span is sent all of it. So spans are joined only while the result has at most `SPAN_BYTES`, plus `SPAN_SHARE` of
+ * the size of the later spans, which that peer lacks anyway.
  */
 const SPAN_BYTES = 32;
 const SPAN_SHARE = 0.25;
-/** A limit that keeps the sum of sizes from a peer encodable. */
+/**
+ * The cap on the estimated size of a group of inserts. Peers supply such sizes, and without a cap their sum could be
+ * too large to encode.
+ */
 const BYTES_MAX = 1e12;
 
-/** One node of the index. */
+/**
+ * A node of the change index, a tree that mirrors a document's state. Each node records which updates changed one
+ * value.
+ */
 export class Marks {
   /** Each actor's last update that changed this value in a way that `spans` and `children` do not record. */
   changed: Clock = new Clock();
@@ -99,7 +106,8 @@ export class Marks {
       }
       this.children?.delete(idOf(key));
     }
-    // The operation removed keys, or its key has left the state. Such a change is recorded for the whole collection.
+    // The operation removed keys, or its key is no longer in the state. Drop those keys' child nodes, and record the
+    // change on the collection itself.
     for (const key of keys) if (!entries.has(idOf(key))) this.children?.delete(idOf(key));
     this.changed.raiseTo(cause.dot);
   }
@@ -118,7 +126,7 @@ export class Marks {
     else this.spans!.set(actor, thinned([...spans!, { sequence, counter, bytes }]));
   }
 
-  /** Returns a copy with only the marks of updates that `version` lacks, or null if there are none. */
+  /** Returns a copy of this change index with only the updates that `version` lacks, or null if there are none. */
   since(version: Clock): Marks | null {
     let news: Marks | null = null;
     for (const dot of this.changed.entries)
@@ -136,7 +144,10 @@ export class Marks {
     return news;
   }
 
-  /** Takes over `news`, the marks of later updates, after their changes were merged into `state`. */
+  /**
+   * Merges `news`, a change index of later updates, into this index. The changes of those updates must already be
+   * merged into `state`.
+   */
   absorb(shape: Shape, state: unknown, news: Marks): void {
     this.changed.merge(news.changed);
     for (const [actor, spans] of news.spans ?? [])
@@ -149,7 +160,10 @@ export class Marks {
     for (const id of this.children?.keys() ?? []) if (partOf(shape, state, id) === null) this.children!.delete(id);
   }
 
-  /** Encodes the marks of `state`. A child is identified by its position in the state, to avoid repeating its key. */
+  /**
+   * Encodes this change index, which describes `state`. A child node is identified by its position in the state, to
+   * avoid repeating its key.
+   */
   write(writer: ByteWriter, shape: Shape, state: unknown): void {
     const ids = this.children === null ? [] : idsOf(shape, state);
     const count = ids.filter((id) => this.children!.has(id)).length;
@@ -168,7 +182,7 @@ export class Marks {
     }
   }
 
-  /** Decodes the marks of `state`, whose updates must all be in `version`. */
+  /** Decodes the change index that describes `state`. Fails if the index names an update that is not in `version`. */
   static read(reader: ByteReader, shape: Shape, state: unknown, version: Clock): Marks {
     const marks = new Marks();
     const header = reader.uint("the header of a mark");
@@ -193,7 +207,7 @@ function entriesOf(shape: Shape, state: unknown): Entries | null {
   return shape.kind === "map" || shape.kind === "set" ? (state as { entries: Entries }).entries : null;
 }
 
-/** Returns the sorted names of a value's parts. */
+/** Returns the field names of a record, or the keys of a collection, in sorted order. */
 function idsOf(shape: Shape, state: unknown): ValueKey[] {
   if (shape.kind !== "record") return [...(entriesOf(shape, state)?.keys() ?? [])].sort(compareKeys);
   return [...shape.fields.keys()].filter((field) => (state as RecordState)[field] !== undefined).sort();
@@ -202,26 +216,31 @@ function idsOf(shape: Shape, state: unknown): ValueKey[] {
 /** The shape of a value that has no parts, such as a set's member. */
 const NO_PARTS = { kind: "register" } as Shape;
 
-/** Returns the part of a value that has this name, or null if there is none. */
+/** Returns the shape and state of the record field or collection entry `id`, or null if there is no such entry. */
 function partOf(shape: Shape, state: unknown, id: ValueKey): { shape: Shape; state: unknown } | null {
   if (shape.kind === "causal") return partOf(shape.inner, (state as Causal<unknown>).store, id);
   if (shape.kind === "record") return { shape: shape.fields.get(id as string)!, state: (state as RecordState)[id] };
   const entry = entriesOf(shape, state)?.get(id);
   if (entry === undefined) return null;
-  // The empty value of an erased key is not encoded. A reader creates it from its own record, whose fields may have
-  // other positions, so no mark may refer to them.
+  // Treat an erased key's value as a leaf. That empty value is not encoded: a decoder creates it from its own record
+  // type, whose fields may have other positions, so the change index must not refer to those fields.
   const hasParts = "inner" in shape && !(shape.kind === "table" && isStillErased(tableOf(state).get(id)!));
   return { shape: hasParts ? shape.inner : NO_PARTS, state: entry.value };
 }
 
-/** Extends a span by the one that follows it. Counters start again from 1 in a key that was erased. */
+/**
+ * Extends a group of consecutive inserts by the next group. It keeps the lower of the two counters, because counters
+ * restart from 1 in a key that was erased.
+ */
 function extend(span: Span, next: Span): void {
   span.sequence = next.sequence;
   span.counter = Math.min(span.counter, next.counter);
   span.bytes = Math.min(span.bytes + next.bytes, BYTES_MAX);
 }
 
-/** Joins adjacent spans as far as the limits allow. It modifies the spans. */
+/**
+ * Joins adjacent spans (groups of inserts) as far as `SPAN_BYTES` and `SPAN_SHARE` allow. It modifies the given spans.
+ */
 function thinned(spans: readonly Span[]): Span[] {
   const kept = [spans.at(-1)!];
   let laterBytes = 0;

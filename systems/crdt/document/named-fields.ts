@@ -17,7 +17,7 @@ export function withNamedFields(type: AnyType): AnyType {
   if (!isRecord(type)) return type;
   const fields = new Map(Object.entries(type.fields).map(([name, inner]) => [name, withNamedFields(inner)]));
   const names = [...fields.keys()].sort();
-  // A decoded string is slow as the key of a property, so an operation gets the record's own string.
+  // Intern the field names of decoded operations, because a freshly decoded string is slow as a property key.
   const interned = new Map(names.map((name) => [name, name]));
   const blank: RecordState = Object.fromEntries(names.map((name) => [name, undefined]));
   const namesIn = (state: RecordState): string[] => names.filter((name) => state[name] !== undefined);

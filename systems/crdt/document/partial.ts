@@ -1,6 +1,7 @@
 /**
- * Cuts a partial state out of a document's state. A partial state is a delta: a peer that lacks only the marked updates
- * merges it, and gets the same result as from the whole state. It shares objects with the state, so encode it at once.
+ * Extracts a partial state (a delta) from a document's state, given an index of what certain updates changed
+ * (marks.ts). A peer that lacks only those updates gets the same result from merging the delta as from merging the
+ * whole state. The delta shares objects with the state, so encode it at once.
  */
 import { type Actor, Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
@@ -22,7 +23,10 @@ type OmitDot = (actor: Actor, counter: number) => void;
 
 const NO_MARKS = new Marks();
 
-/** Returns the part of `state` that the updates in `marks` have changed. Registers and plain counters stay whole. */
+/**
+ * Returns a delta with the parts of `state` that the change index `marks` lists as changed. Registers and plain
+ * counters are included whole.
+ */
 export function cut(shape: Shape, state: unknown, marks: Marks): unknown {
   switch (shape.kind) {
     case "record": {
@@ -59,7 +63,9 @@ export function cut(shape: Shape, state: unknown, marks: Marks): unknown {
   }
 }
 
-/** Returns the marked entries of a table, and those with the given `ids`. */
+/**
+ * Returns a table with only the entries that the change index `marks` lists as changed, and those with the given `ids`.
+ */
 function cutTable(shape: TableShape | MovableShape, table: AnyTable, marks: Marks, ids: readonly ValueKey[]): AnyTable {
   const part: AnyTable = new Map();
   for (const id of new Set([...(marks.children?.keys() ?? []), ...ids])) {
@@ -72,7 +78,10 @@ function cutTable(shape: TableShape | MovableShape, table: AnyTable, marks: Mark
   return part;
 }
 
-/** A list does not record when an element was deleted, so after any delete, all deleted dots are sent. */
+/**
+ * Returns a delta of a Fugue or RGA list, with the inserts in the change index `marks`. A list does not record when an
+ * element was deleted, so if the index has any delete, the delta has all deleted dots.
+ */
 function cutOrigins<C>(list: OriginList<C>, marks: Marks): OriginList<C> {
   return list.since((actor) => marks.firstCounter(actor), !marks.changed.isEmpty);
 }
@@ -96,8 +105,9 @@ function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): Identifier
 }
 
 /**
- * Returns the marked part of a dot store, and reports each live dot that it leaves out. `kept` has the dots that the
- * enclosing key of a map names. Those are in the partial state's context, so leaving them out would remove them.
+ * Returns the part of a dot store that the change index `marks` lists as changed, and calls `omit` for each live dot
+ * that it leaves out. The dots in `kept`, which the enclosing map key refers to, are always included. They are in the
+ * delta's causal context, so a merge would treat their absence as a removal.
  */
 function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock, omit: OmitDot): unknown {
   const isKept = (actor: Actor, counter: number): boolean => kept.get(actor) === counter;

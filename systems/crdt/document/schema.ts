@@ -1,4 +1,7 @@
-/** The record and the format in which a document reads and writes. A schema is immutable, and a document replaces it. */
+/**
+ * The record type and the binary format with which a document reads and writes. A schema is immutable: a document
+ * replaces its schema when it learns new fields or changes its format.
+ */
 import type { CrdtType } from "../crdt.ts";
 import { isRecord, type RecordState, type RecordType } from "../types/record.ts";
 import { isContainer, tableOf } from "./container.ts";
@@ -9,20 +12,26 @@ import { type Shape, shapeOf } from "./shape.ts";
 import { type Declared, unite } from "./signature.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
-/** What is derived from a record. All documents that have the record share it. */
+/** The parts of a schema that are computed from the record type alone. All documents of that type share them. */
 type Derived = Pick<Schema, "named" | "shape" | "signature" | "checksum">;
 
 const DERIVED = new WeakMap<RecordType, Derived>();
 
 export class Schema {
   readonly format: Format;
-  /** The application's record. */
+  /** The record type that the application declared, without any fields learned from peers. */
   readonly own: RecordType;
-  /** The record with all fields that the document has learned from peers. In format 1, it is the application's. */
+  /**
+   * The application's record type plus all fields that the document has learned from peers. In format 1, it has only
+   * the application's fields.
+   */
   readonly union: RecordType;
-  /** The variant of `union` that encodes the names of fields, and can merge partial states. */
+  /**
+   * The document's record type, including learned fields, in the variant that encodes fields by name and can merge
+   * partial states.
+   */
   readonly named: RecordType;
-  /** The variant of `union` that encodes in `format`. */
+  /** The document's record type, including learned fields, in the variant that encodes in the current `format`. */
   readonly encoding: RecordType;
   readonly shape: Shape;
   readonly signature: Uint8Array;

@@ -72,7 +72,9 @@ export type SetShape = { readonly kind: "set"; readonly type: OrSetType<unknown>
 export type CounterShape = {
   readonly kind: "counter";
   readonly name: string;
-  /** True if the state is an `MvStore` with an entry for each update. */
+  /**
+   * True if the counter's state is a multi-value store (`MvStore`) with one entry for each addition, instead of totals.
+   */
   readonly hasEntries?: true;
   read(state: unknown): number;
   add(writer: Writer, amount: number): unknown;

@@ -69,7 +69,7 @@ export function unite(known: RecordType, signature: Uint8Array, { own, earlier, 
 
 class Union {
   readonly #codecs: readonly AnyCodec[];
-  /** The number of unknown fields that may still be added. */
+  /** How many more fields that the application does not know may be accepted from the peer's record. */
   #room: number;
 
   constructor(codecs: readonly AnyCodec[], room: number) {
@@ -77,7 +77,10 @@ class Union {
     this.#room = room;
   }
 
-  /** Combines the type at `path` with the peer's type. `known` is undefined inside an unknown field. */
+  /**
+   * Returns the union of `known`, the local type at `path`, and the peer's type there, which `signature` describes.
+   * `known` is undefined inside a field that only the peer has.
+   */
   of(known: AnyType | undefined, signature: Uint8Array, path: readonly string[], depth: number): AnyType {
     if (known !== undefined && hasSignature(known, signature)) return known;
     if (depth > DEPTH_MAX) throw new DecodeError(0, `an unknown field has more than ${DEPTH_MAX} nested types.`);

@@ -87,8 +87,8 @@ export class States {
 
   /**
    * Merges a snapshot, or throws CrdtError if it is invalid. An empty document adopts the snapshot's state without
-   * copying it. `compare` is called with the states before and after the merge. If the snapshot `isPartial`, its
-   * records may lack fields. Otherwise the missing fields are added to it.
+   * copying it. `compare` is called with the states before and after the merge. With `isPartial`, the snapshot is a
+   * delta whose records may omit fields. Otherwise any missing fields are added to the snapshot, with empty values.
    */
   merge(theirs: Snapshot, isPartial: boolean, compare: (before: RecordState, after: RecordState) => void): void {
     const { state, version, heads } = this.committed;

@@ -22,7 +22,10 @@ type Changes = {
   readonly inner: Map<ValueKey, Changes>;
 };
 
-/** Each splice shifts the rest of a text or list, so one with more splices than this in a change is read again. */
+/**
+ * Maximum number of splices from one change that are applied to the snapshot of a text or list. Each splice shifts the
+ * remaining elements, so beyond this number the snapshot is rebuilt from the state.
+ */
 const SPLICES_MAX = 64;
 
 /** Returns the snapshot of a state. */
@@ -117,7 +120,8 @@ function updateItems(
   changes: Changes,
 ): readonly Item[] {
   const items = reorder(list, before, changes.own);
-  // A patch lacks the ids inside its new items, so those items are read from the state.
+  // A patch does not have the ids of items nested in the items that it inserts, so build the inserted items from the
+  // state.
   const inserted = new Set(changes.own.flatMap((patch) => ("position" in patch ? patch.insertedIds! : [])));
   for (const id of new Set([...inserted, ...(changes.inner.keys() as Iterable<string>)])) {
     const position = list.positionOf(id);

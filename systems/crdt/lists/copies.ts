@@ -40,7 +40,10 @@ export class Copies {
   }
 }
 
-/** Writes a marker with the number of copies, and then the copies. Writes nothing if there are none. */
+/**
+ * Encodes a list's records of elements that an undo has restored as copies: an extension marker (extensions.ts) with
+ * their number, and then each record. Writes nothing if there are none.
+ */
 export function writeCopies(writer: ByteWriter, copies: readonly Copy[]): void {
   writeMarker(writer, copies.length);
   for (const copy of copies) {

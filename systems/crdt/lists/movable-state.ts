@@ -33,7 +33,10 @@ type Item = Slot & { readonly dot: Dot; length: number; isLive: boolean; leaf: T
 type Index = {
   readonly items: Map<string, Item>;
   readonly visible: RunTree<Item>;
-  /** The slots that an item has left, or that lost to a concurrent move. An erasure deletes them too. */
+  /**
+   * For each item id, its former slots (position markers): those that it has moved from, or that lost to a concurrent
+   * move. Erasing the item deletes these slots too.
+   */
   readonly former: Map<string, Dot[]>;
 };
 
@@ -163,8 +166,8 @@ export class MovableList<S> {
   }
 
   /**
-   * Discards the cached visible order, and the parts of erased items that came from a state without the erasure. It
-   * must be called after a merge into the slots or the table.
+   * Discards the cached visible order. Also deletes the slots and entries of erased items that a merge has brought back
+   * from a replica without the erasure. Call this after every merge into the slots or the table.
    */
   dropIndex(): void {
     this.#index = null;

@@ -2,9 +2,9 @@
 import type { RunPlace } from "./origin-run.ts";
 
 /**
- * Finds runs by their elements. All elements are numbered from 0, by actor and then by counter. `starts` has the number
- * of each actor's first element, and the total at its end. `keys` is sorted, and has a number for each run: that of its
- * first element times the number of runs, plus the run's position.
+ * An index for finding the run that contains a list element. All elements are numbered from 0, by actor and then by
+ * counter. `starts` has the number of each actor's first element, followed by the total. `keys` is sorted, and has one
+ * key for each run: `firstElementNumber * runCount + runPosition`.
  */
 type Lookup = { readonly starts: readonly number[]; readonly keys: Float64Array };
 
@@ -24,7 +24,10 @@ function startsOf(runs: readonly RunPlace[], actorCount: number): number[] {
   return starts;
 }
 
-/** A run that ends beyond its actor's elements gets a negative key, which `hasGap` refuses. */
+/**
+ * Returns a sort key for each run: `firstElementNumber * runCount + runPosition`. A run that extends beyond its actor's
+ * elements gets a negative key, which `hasGap` rejects.
+ */
 function keysOf(runs: readonly RunPlace[], starts: readonly number[]): Float64Array {
   const keys = new Float64Array(runs.length);
   for (let i = 0; i < runs.length; i++) {

@@ -140,7 +140,8 @@ export class OriginList<C> {
   }
 
   #prepareBehind(actor: Actor, left: RunPosition<OriginRun<C>> | null, content: C): ListInsert<C> {
-    // The stamp below must exceed those of all runs, so the runs of a decoded list have to be loaded first.
+    // The new insert's timestamp must exceed those of all existing elements, so first finish the lazy loading of a
+    // decoded list.
     if (this.#deferred !== null) this.#loadDeferred();
     const dot = { actor, counter: this.#nextCounter(actor) };
     let right: Dot | null = null;
@@ -367,8 +368,8 @@ export class OriginList<C> {
   }
 
   /**
-   * Postpones the decoder's calls of `load`, which the given function makes, until more than the visible `content` is
-   * needed. Many lists are only read.
+   * Makes a decoded list load lazily, because many lists are only read. `content` is the visible content. The callback
+   * `load` adds the list's runs, and is called when more than that content is first needed.
    */
   loadLater(content: C, load: () => void): void {
     this.#deferred = { content, load };

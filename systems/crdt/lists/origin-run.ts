@@ -45,7 +45,10 @@ export type ListInsert<C> = {
   readonly right: Dot | null;
   readonly stamp: number;
   readonly content: C;
-  /** True if a document's undo restores deleted elements: the content copies the consecutive dots that end at `left`. */
+  /**
+   * True if this insert comes from an undo that restores deleted elements. Its content is a copy of the elements with
+   * consecutive dots that end at `left`.
+   */
   readonly isCopy?: true;
 };
 export type ListDelete = { readonly kind: "delete"; readonly ranges: readonly DotRange[] };

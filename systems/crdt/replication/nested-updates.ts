@@ -1,4 +1,7 @@
-/** Handles the updates that the callbacks of another update make. */
+/**
+ * Handles re-entrant updates of a replica: those made from inside the `prepare` or `describe` callback of another
+ * update.
+ */
 import type { Host, PlainData } from "../../../sim/host.ts";
 
 const WARNING =
@@ -7,8 +10,9 @@ const WARNING =
 
 export class NestedUpdates {
   /**
-   * True while `describe` runs. Its update is in the state but not yet in the journal, so a nested update must wait.
-   * Recovery would drop a record that precedes an earlier one.
+   * True while the user's `describe` callback runs. The update that it describes is in the state but not yet in the
+   * journal, so a nested update must wait. Otherwise the two would be journaled out of order, and recovery would drop
+   * the nested one.
    */
   isDescribing = false;
   #hasWarned = false;
@@ -22,7 +26,10 @@ export class NestedUpdates {
     }
   }
 
-  /** Warns once that `prepare` has updated its own object. A replica cannot tell if the operation is from before that. */
+  /**
+   * Warns once that a `prepare` callback has made a nested update of the same object. The replica cannot tell whether
+   * the callback computed its own operation before that update, in which case both may get the same dot.
+   */
   warn(host: Pick<Host, "log">): void {
     if (!this.#hasWarned) host.log(WARNING, undefined, "warn");
     this.#hasWarned = true;

@@ -23,8 +23,9 @@ export type MvEntry<T> = {
   readonly dot: Dot;
   readonly value: T;
   /**
-   * Present in a fallback write, whose `value` is undefined if it unsets a register. In a counter, it identifies the
-   * addition that the write restores or cancels. Otherwise it is empty.
+   * Present only in a fallback write: a write made by an undo, which counts only while no ordinary write is live. In a
+   * counter, the string identifies the addition that the write restores or cancels. In other types it is empty. A
+   * fallback write that unsets a register has an undefined `value`.
    */
   readonly fallback?: string;
 };
@@ -49,7 +50,10 @@ export type MvOp<T> = {
  * intersect.
  */
 const FEW = 8;
-/** The markers of a fallback write with a value, and of one without. */
+/**
+ * The marker numbers that flag an encoded write as made by an undo: `FALLBACK` if the write has a value, and `UNSET` if
+ * it has none.
+ */
 const FALLBACK = 1;
 const UNSET = 2;
 
@@ -97,7 +101,10 @@ export function mvStore<T>(
   };
 }
 
-/** Returns the writes that determine the value of a register or flag: the ordinary ones, or else the fallbacks. */
+/**
+ * Returns the writes that determine the value of a register or flag: the ordinary live writes, or if there are none,
+ * the fallback writes that undos have made.
+ */
 export function effectiveEntries<T>({ entries }: MvStore<T>): readonly MvEntry<T>[] {
   if (entries.every(isOrdinary)) return entries;
   return entries.some(isOrdinary) ? entries.filter(isOrdinary) : entries.filter((entry) => !isUnset(entry));

@@ -50,7 +50,10 @@ export type MapOp<K, O> =
       readonly kind: "remove";
       readonly clock: Clock;
       readonly keys: readonly K[];
-      /** Present if a document erases the key. The dot only enters the causal context, where undo histories look for it. */
+      /**
+       * Present if this remove permanently erases the key. The dot is added only to the causal context, where undo
+       * histories look for it to detect the erasure.
+       */
       readonly erasure?: Dot;
     };
 
@@ -136,7 +139,7 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
   };
 }
 
-/** Returns the erasure of the operation's innermost remove, if it has one. */
+/** Returns the dot that records a permanent erasure, if the operation erases a key of this map or of a nested map. */
 function erasureOf(op: MapOp<unknown, unknown> | null): Dot | undefined {
   if (op?.kind === "update") return erasureOf(op.op as MapOp<unknown, unknown>);
   return op?.kind === "remove" ? op.erasure : undefined;

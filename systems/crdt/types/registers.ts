@@ -124,7 +124,10 @@ export type CounterType = CrdtType<Counter, MvOp<number>> & {
   valueOf(store: MvStore<number>): number;
 };
 
-/** In a counter, the prefix that turns a fallback's identity into the identity of the fallback that cancels it. */
+/**
+ * A counter entry that an undo writes has an id in `fallback`. An entry whose id is this prefix plus another id cancels
+ * the entry with that other id.
+ */
 export const CANCELS = "-";
 
 const counterStore = mvStore(integerCodec, { name: "counter", tag: TYPE_TAG.counter });
@@ -143,13 +146,15 @@ export const counter: CounterType = {
   },
   valueOf: ({ entries }) => {
     let sum = 0;
-    // If several users delete a counter and undo that, their fallbacks restore the same additions, which count once.
+    // If several users delete a counter and undo that, each undo restores the same additions under the same `fallback`
+    // ids. Count each id once.
     const shared = new Map<string, number>();
     for (const { value = 0, fallback } of entries) {
       if (fallback === undefined) sum += value;
       else shared.set(fallback, value);
     }
-    // A cancellation counts only while its addition does, because another user may have removed that addition.
+    // Count an entry that cancels an addition only while that addition is present, because another user may have
+    // removed it.
     for (const [identity, value] of shared) {
       let target = identity;
       while (target.startsWith(CANCELS) && shared.has(target)) target = target.slice(CANCELS.length);

@@ -168,8 +168,8 @@ export function isErasure({ kind, op }: { readonly kind: string; readonly op: un
 }
 
 /**
- * Returns the entry to which an operation or another state's entry applies, after erasing the entry if `theirs` has a
- * higher generation. Returns null if `theirs` has a lower one.
+ * Returns the local entry to which `theirs`, an operation or another replica's entry, applies. If `theirs` has a higher
+ * generation (erasure count), the local entry is erased first. Returns null if `theirs` has a lower one.
  */
 function entryFor(inner: AnyType, table: AnyTable, id: ValueKey, theirs: AnyOp | Entry): Entry | null {
   const generation = generationOf(theirs);
@@ -219,7 +219,8 @@ function write(codec: ValueCodec<unknown>, inner: AnyType, writer: ByteWriter, t
   for (const entry of sorted(table)) {
     const { key, presence, value, generation = 0 } = entry;
     codec.write(writer, key);
-    // The marker's lowest bit says that an erased key is still unused, so that its empty flag and value are omitted.
+    // Encode the key's erasure count, doubled. An odd number (one less) means that the key is unused since its erasure,
+    // so its empty presence flag and value are omitted.
     const isUnused = isStillErased(entry) && equalStates(inner, value, inner.create());
     writeMarker(writer, 2 * generation - Number(isUnused));
     if (isUnused) continue;

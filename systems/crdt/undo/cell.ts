@@ -28,20 +28,22 @@ export type CellTarget = {
 export type Cell = {
   /** The ids of the cell's live writes. If there are none, it is [""]. */
   readonly writes: readonly string[];
-  /** The ids of the live writes that are fallbacks and have the cell's value. */
+  /** The ids of the live fallback writes (writes made by an undo) whose value equals the cell's current value. */
   readonly fallbacks: readonly string[];
   readonly value: unknown;
   isEqual(a: unknown, b: unknown): boolean;
   /** Returns the value that the cell would have without the given writes. At least one other write must remain. */
   valueWithout(writes: ReadonlySet<string>): unknown;
   /**
-   * Sets the cell to `value`, as a fallback if the cell has such writes. Returns true if that changes its visible value,
-   * ignoring whether an enclosing container is hidden. Returns null if the document's format cannot write that value.
+   * Sets the cell to `value`. With `isFallback`, the write loses to concurrent ordinary writes, if the cell's type
+   * supports that. Returns true if the cell's visible value changes, ignoring whether an enclosing container is hidden.
+   * Returns null if the document's format cannot write that value.
    */
   write(value: unknown, options: { readonly isFallback: boolean }): boolean | null;
   /**
-   * Replaces this user's live write by `value`, and keeps the concurrent writes of others. Returns false if that needs
-   * no operation, or the document's format has none. It is absent if the cell holds only one write at a time.
+   * Replaces this user's live write by `value`, and keeps the concurrent writes of others. Returns false if no
+   * operation is needed, or if the document's format cannot express it. This method is absent if the cell holds only
+   * one write at a time.
    */
   replaceOwn?(value: unknown, options: { readonly isFallback: boolean }): boolean;
 };
@@ -157,7 +159,8 @@ function presenceCell(place: Place, key: string): Cell {
       return next !== value;
     },
     replaceOwn: (next, { isFallback }) => {
-      // Format 1 has no fallbacks, and an ordinary delete would hide the key that another user has added too.
+      // Format 1 has no fallback writes, which lose to concurrent edits. An ordinary delete would hide a key that
+      // another user has added too, so write nothing.
       if (!next && place.format === 1) return false;
       write(next, isFallback, ownWriteOf(store, place));
       return true;

@@ -14,9 +14,9 @@ import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Renaming, Ste
 import { isCreatedBy, liveParts, ownAdditions, partOf } from "./step.ts";
 
 /**
- * The result of reverting one part of a step: whether that counts as an undo, or the reason why its type cannot be
- * reverted. It counts if the value changed, or if this user's share of an edit that several users made was taken back.
- * An obstacle that `isPartial` lets the rest of the step be undone.
+ * The result of reverting one entry of an undo step. True means that the undo had an effect: the value changed, or this
+ * user's share of an edit that several users made was taken back. An `Obstacle` says why the entry's type cannot be
+ * reverted. If it has `isPartial`, the rest of the step is still undone.
  */
 type Outcome = boolean | Obstacle;
 type Obstacle = { readonly obstacle: string; readonly isPartial?: boolean };
@@ -29,14 +29,18 @@ type Site = {
   readonly place: Place;
   readonly part: string;
   readonly renamings: Renaming[];
-  /** True for an undo in format 2, whose writes are fallbacks. A redo repeats an edit, so its writes are ordinary. */
+  /**
+   * True if the reverting writes are fallback writes, which lose to concurrent ordinary writes. That holds for an undo
+   * in format 2. A redo repeats an edit, so its writes are ordinary.
+   */
   readonly isFallback: boolean;
 };
 
 /**
- * Makes the operations that revert `step`. `isEffective` in the result is false if the history should go on to the next
- * step. It must be called inside an update, because it throws TypeError for an irreversible edit only after changing
- * the other parts. Hidden values are reverted too, or restoring them later would bring the step's edits back.
+ * Emits the operations that revert an undo step. If `isEffective` in the result is false, the undo history should go on
+ * to the next step. Call this inside an update, because it throws TypeError for an irreversible edit only after
+ * changing the other parts. Values in deleted keys and items are reverted too, or restoring them later would bring the
+ * step's edits back.
  */
 export function revert(
   step: Step,
@@ -104,13 +108,15 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   const { place, part, renamings, isFallback } = site;
   const target = { aspect: entry.aspect, place, key: entry.key };
   const cell = cellOf(target);
-  // Fallbacks with one value count as one write, because their users have restored the same earlier write. A redo with
-  // a value wins over fallbacks anyway, and leaves those of other users in place, so that these users can redo too.
+  // Treat fallback writes (writes made by undos) with the same value as one write, because their users have restored
+  // the same earlier write. A redo that writes a value wins over fallback writes anyway, so it leaves those of other
+  // users in place, and these users can redo too.
   const sharesWrite = (isFallback || entry.value === undefined) && cell.fallbacks.some((name) => entry.own.has(name));
   const own = sharesWrite ? new Set([...entry.own, ...cell.fallbacks]) : entry.own;
   let others = cell.writes.filter((name) => !own.has(name));
   if (others.length === cell.writes.length) return isFallback && wasAlsoMadeByPeer(entry, cell, place);
-  // The redo of a write that was only withdrawn puts it back next to the concurrent writes, instead of over them.
+  // If the undo only removed this user's write, the redo adds that write again as a concurrent value, and does not
+  // supersede the other users' writes.
   if (entry.aspect === "register" && own.has("") && entry.value !== undefined && place.format === 2 && !sharesWrite)
     others = cell.writes.filter((name) => name !== "" && (!own.has(name) || !name.endsWith(`@${place.actor}`)));
   const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
@@ -131,8 +137,9 @@ function withdraw(entry: CellEntry, cell: Cell, site: Site): boolean | null {
 }
 
 /**
- * True if the earlier value can take the place of this user's write without competing with other users' values. Format
- * 1 has no fallbacks, so there the others must have made the same edit, or undone it.
+ * True if an undo can replace this user's write by the earlier value, without competing with other users' concurrent
+ * values. That always holds in format 2, where an undo's writes lose to concurrent ones. In format 1, the other users
+ * must have made the same edit, or undone it.
  */
 function isReplaceable({ own, value, written }: CellEntry, cell: Cell, { format }: Place): boolean {
   return format === 2 || [value, written].some((each) => cell.isEqual(each, cell.valueWithout(own)));
@@ -160,7 +167,8 @@ function revertCounter(entry: CounterEntry, { step, place, part, renamings, isFa
   // Restored additions need a new dot even if they sum to 0, so that earlier undo steps can still refer to them.
   if (amount === 0 && (removed.length === 0 || !wasPresent)) return false;
   const before = isPresent(place);
-  // Other users may restore or cancel some of the same additions, so each one gets an identity and counts only once.
+  // Other users' undos may restore or cancel some of the same additions, so give each addition an id by which the
+  // counter deduplicates it.
   const shared = netAdditions(isFallback ? removed : []);
   let rest = [...shared.values()].reduce((left, value) => left - value, amount);
   const restored = parts.filter(({ fallback }) => fallback !== undefined);
@@ -194,7 +202,10 @@ function netAdditions(entries: readonly MvEntry<number>[]): Map<string, number> 
   return net;
 }
 
-/** Removes this user's additions from a counter in a map if they cancel out, so that they no longer keep its key. */
+/**
+ * Removes this user's additions from a counter in a map if they sum to zero, so that they no longer keep the counter's
+ * key present.
+ */
 function withdrawAdditions(place: Place): void {
   if (ownAdditions(place).length === 0) return;
   const { read } = place.shape as CounterShape;
@@ -215,7 +226,8 @@ function revertKey({ wasPresent }: KeyEntry, { place }: Site): Outcome {
   const isEmpty = typeof value === "number" ? value === 0 : Object.keys(value as object).length === 0;
   if (isEmpty) place.removeFromMap();
   else {
-    // Withdraw this user's share in the key, so that it disappears once the other users have undone their edits too.
+    // The key's value is not empty. If only other users' writes remain in it, remove this user's updates of the key, so
+    // that the key disappears once those users have undone their edits too.
     let hasOwnWrites = false;
     type.store.nested!.forEachLive(place.get(), (actor) => (hasOwnWrites ||= actor === place.actor));
     if (!hasOwnWrites) place.removeFromMap(ownClockOf(place));

@@ -26,7 +26,10 @@ export type ListEntry = {
   readonly deleted: (DotRange & { readonly content: Content })[];
 };
 export type CellEntry = CellTarget & {
-  /** The ids of the writes from before the step that it replaced, and in `value` the value that they gave the cell. */
+  /**
+   * The ids of the earlier writes that this undo step's edits replaced. `value`, below, is the value that those writes
+   * gave the cell.
+   */
   readonly replaced: readonly string[];
   readonly value: unknown;
   /** The value that this step's writes give the cell. */
@@ -46,7 +49,7 @@ export type CounterEntry = {
    * peer has already removed with the counter's key.
    */
   parts: { readonly amount: number; readonly own: Set<string>; readonly fallback: string | undefined }[];
-  /** The additions from before the step that it removed with the counter's map key. */
+  /** The counter's earlier additions that this step removed by deleting the counter's key from its map. */
   readonly removed: MvEntry<number>[];
   /** True if this user had a live addition in the `counter` before the step. */
   readonly hadShare: boolean;
@@ -204,7 +207,8 @@ function recordCell(step: Step, target: CellTarget): () => void {
     if (added.length === 0 && replaced.length === 0) return;
     const value = kept.size > 0 && replaced.length > 0 ? before.valueWithout(kept) : before.value;
     const written = kept.size > 0 && added.length > 0 ? after.valueWithout(kept) : after.value;
-    // An undo that only withdraws a write adds none. It can be redone while the other writes remain, or none does.
+    // An undo that only removes a write adds no new one. Record the remaining writes and "" (no write) instead, so that
+    // it can be redone while the cell still has those writes, or has none.
     const own = new Set(added.length > 0 ? added : [...kept, ""]);
     step.set(
       part,
@@ -267,8 +271,8 @@ function entryOf<E extends Entry>(step: Step, first: E): E {
 }
 
 /**
- * Returns the key of a part of the document in an undo step. It encodes the part's aspect, its path and the generations
- * along that path, so an erasure gives the part a new key.
+ * Returns the key under which an undo step stores a part of the document. The key encodes the kind of entry (`aspect`),
+ * the part's path, and the erasure counts along that path, so an erasure gives the part a new key.
  */
 export function partOf({ aspect, place, key }: Pick<CellTarget, "place" | "key"> & Pick<Entry, "aspect">): string {
   const generations = generationsOf(aspect === "presence" || aspect === "slot" ? place.at(key) : place);

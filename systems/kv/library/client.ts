@@ -53,7 +53,8 @@ export function createKvClient(host: Host, options: KvOptions): KvClient {
   warnOfUnknownOptions(host, options);
   const client = createClient(host, {
     servers: members.map((name, i) => ({ id: i + 1, address: { host: name, port } })),
-    // Only the time limits the attempts, because servers refuse many of them quickly during an election.
+    // Limit the attempts by time and not by count, because servers refuse many attempts in quick succession during an
+    // election.
     settings: { ...KV_CLIENT_DEFAULTS, operationTimeoutUs, attemptTimeoutUs, attemptsMax: Number.MAX_SAFE_INTEGER },
     transport: dialStreams,
   });

@@ -63,7 +63,7 @@ export function settingsOf(options: KvOptions): KvSettings {
   return { members, raftPort, clientPort, founders, folder, raft, timeoutUs, attemptTimeoutUs };
 }
 
-/** Logs a warning for each group of options that contains a misspelt name. */
+/** Logs a warning if `options`, or an object nested in it, has an unknown and probably misspelt key. */
 export function warnOfUnknownOptions(host: Host, options: KvOptions): void {
   const names = "members raftPort clientPort founders folder raft timeoutUs attemptTimeoutUs";
   warnOfUnknown(host, "the KV store", options, { names });

@@ -28,7 +28,10 @@ export type GmOptions = {
    * the next round.
    */
   readonly floodUs: number;
-  /** Maximum number of records in one message. With 1, a node that is itself leaving can confirm a leave. */
+  /**
+   * Maximum number of records in one message. With 1, a peer's confirmation of a leave cannot also say whether that
+   * peer is leaving, so `leave` may be confirmed by a node that is leaving too.
+   */
   readonly recordsPerMessageMax: number;
   /** Maximum number of record versions in one synchronization message. */
   readonly versionsPerMessageMax: number;

@@ -191,7 +191,8 @@ class RouteTable implements Routes {
       () => {
         this.#isTimed = false;
         this.#advertise();
-        // If a listener has changed the graph, its change must be reported first.
+        // Prune the nodes that no record mentions, unless a listener has just changed the graph. That change must be
+        // reported to the listeners first.
         if (this.#hasStrays && !this.#isTimed) this.#forgetStrays();
       },
       { sync: true },

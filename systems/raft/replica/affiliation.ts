@@ -1,6 +1,7 @@
 /**
- * Keeps a replica apart from other groups. It holds the identity of the replica's disk, decides whose messages may pass,
- * exchanges hellos, and detects that the disk is left over from an earlier group.
+ * Keeps a replica apart from other Raft groups. It holds the identity of the group that the replica's disk belongs to,
+ * and filters messages by that identity. It also exchanges hello messages, in which hosts name their groups, to detect
+ * a disk that is left over from an earlier group.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { LimitedLog } from "../../kit/limited-log.ts";
@@ -27,20 +28,34 @@ const REMEDY =
   "start with the option join, and call addMember or replaceMember.";
 
 export class Affiliation {
-  /** The identity of this replica's disk. It is null on a disk of release 0.10.0, on an empty disk, and in a founding. */
+  /**
+   * The identity of the group that this replica's disk belongs to. It is null for a disk of release 0.10.0, for an
+   * empty disk, and while a new group is still agreeing on its identity.
+   */
   group: GroupId | null = null;
-  /** The founding that this replica takes part in, or null if its group is known. No Raft message passes meanwhile. */
+  /**
+   * The running agreement on a new group's identity, or null if this replica's group is known. No Raft message is sent
+   * or received until the agreement ends.
+   */
   founding: Founding | null = null;
   /** True if the replica waits to be added, and its disk belongs to no group, so that any group may take it. */
   isFree = false;
-  /** The reason why this member stays out, or null. A refusal ends as soon as its cause does. */
+  /**
+   * The reason why this member refuses to participate, such as a disk from another group, or null. It is cleared as
+   * soon as the cause disappears.
+   */
   refusal: string | null = null;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #member: Affiliate;
-  /** The latest hello of each host of another group, since this member last knew a leader. */
+  /**
+   * The latest hello message from each host that belongs to another group. The map is cleared whenever this member
+   * knows a leader.
+   */
   readonly #strangers: Map<string, Hello> = new Map();
-  /** The time at which this member, without a leader, next sends hellos. It is null while a leader is known. */
+  /**
+   * The time at which this member next asks its peers which group they belong to. It is null while a leader is known.
+   */
   #helloDueUs: number | null = null;
 
   constructor(host: Host, settings: Settings, member: Affiliate) {
@@ -59,7 +74,10 @@ export class Affiliation {
     return ballot === null && !isFree && this.founding === null && !this.admits(group);
   }
 
-  /** Sends a hello to the host `name`, which has or claims the member id `id`. */
+  /**
+   * Sends a hello message, which names this replica's group, to the host `name`. That host has or claims the member id
+   * `id`.
+   */
   sendHello({ name, id }: { readonly name: string; readonly id: NodeId }, isReply: boolean, poll: number = 0): void {
     const { node, machine, group, facts } = this.#member;
     group.port.sendNote(name, {
@@ -89,14 +107,16 @@ export class Affiliation {
 
   onHello(hello: Hello): void {
     const { founding } = this;
-    // Founders send their ballots to each other anyway, so they need no replies.
+    // Reply, unless both hosts are still agreeing on a new group's identity. Such hosts send each other their Paxos
+    // ballots periodically anyway.
     if (!hello.isReply && (founding === null || hello.ballot === null)) this.sendHello(hello, true, hello.poll);
     const isForeign = this.isForeign(hello);
     const warning = isForeign
       ? `has the disk of another group (${nameOf(hello.group)}, not ${nameOf(this.group)}).`
       : (founding?.warningAbout(hello) ?? null);
     if (warning !== null) {
-      // Hosts outside the group share a topic, because the number of topics must be bounded.
+      // All hosts outside the group share one topic of the rate-limited log, because the number of topics must be
+      // bounded.
       const seat = this.#member.machine.roster.seats.find(({ name }) => name === hello.name);
       this.#member.log.writeIfNew(`hello ${seat?.id}`, "warn", `${hello.name} ${warning}`);
     }
@@ -122,7 +142,7 @@ export class Affiliation {
     else for (const seat of this.#member.machine.roster.seats) this.sendHello(seat, false);
   }
 
-  /** Makes this replica's disk belong to a group, and forgets what it has heard of others. */
+  /** Sets the group that this replica belongs to, and forgets the hosts of other groups that it has heard from. */
   join(group: GroupId | null): void {
     this.group = group;
     this.isFree = false;
@@ -141,9 +161,10 @@ export class Affiliation {
   }
 
   /**
-   * Returns the reason to refuse this disk if hosts of another group, which has a leader, leave its own group no quorum.
-   * A member that can still work is therefore never refused. A damaged disk knows no quorum, and is refused if such a
-   * group expects it.
+   * Returns the reason to refuse this replica's disk as left over from another group, or null. The disk is refused if
+   * so many peers belong to another group, which has a leader, that the disk's own group has no quorum. A member that
+   * can still work is therefore never refused. For a damaged disk, the quorum is unknown, so that disk is refused if
+   * the other group has a leader and knows this member's id.
    */
   #foreignDisk(): string | null {
     const { node, group } = this.#member;

@@ -22,7 +22,10 @@ export type ReplicaBackup = {
   readonly index: number;
 };
 
-/** The contents of a valid backup: the origin of a group that is restored from it, and that group's first snapshot. */
+/**
+ * The contents of a valid backup. `origin` is derived from its checksum, and becomes a part of the restored group's
+ * identity. `state` is that group's first snapshot.
+ */
 export type Restore = { readonly origin: number; readonly state: Uint8Array };
 
 const MAGIC = Uint8Array.from("seedbed/raft backup\0", (character) => character.charCodeAt(0));

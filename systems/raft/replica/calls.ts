@@ -61,9 +61,12 @@ export type MemberView = {
   readonly node: RaftNode | null;
   /** The reason why the replica accepts no calls, or null if it does. If this is null, `node` is not. */
   readonly problem: string | null;
-  /** False until the member has its group's first state. Commands and reads wait for that. */
+  /** False until the member has the initial state that its group has agreed on. Commands and reads wait for that. */
   readonly isReady: boolean;
-  /** True if the group may still have members of release 0.10.0, so that nothing new may be written to its log. */
+  /**
+   * True if the group may still have members of release 0.10.0, so that no entry in a newer format may be written to
+   * its log.
+   */
   readonly isLegacy: boolean;
 };
 
@@ -258,7 +261,10 @@ export class Calls {
     });
   }
 
-  /** Returns the time on the clock of the calls' deadlines, which stands still while a snapshot blocks the thread. */
+  /**
+   * Returns the monotonic time minus the time for which snapshots have blocked the thread. The deadlines of calls use
+   * this clock, so that a snapshot does not use up their timeouts.
+   */
   #activeUs(node: RaftNode): number {
     return this.#host.clock.monotonicUs() - node.snapshotBlockedUs;
   }
@@ -269,7 +275,8 @@ export class Calls {
     const { term, leader } = node;
     if (leader === 0 || !this.#member.isReady) return;
     if (call.hasClient && this.#member.isLegacy) {
-      // The call began at a founder that has since found out that it belongs to a group of release 0.10.0.
+      // The call began before this member knew its group. That group has turned out to run release 0.10.0, which does
+      // not support client ids.
       this.finish(number, () => resultOf({ error: new ReplicaError("refused", NO_CLIENT_IDS) }));
     } else if (data === null) {
       if (call.term !== 0) return;
@@ -315,7 +322,7 @@ export class Calls {
   }
 }
 
-/** Returns the options of an error that has the signal's reason as its cause, or undefined unless it is aborted. */
+/** Returns error options whose `cause` is the signal's abort reason, or undefined if the signal is not aborted. */
 export function causeOf(signal: AbortSignal | undefined): { readonly cause: unknown } | undefined {
   return signal?.aborted ? { cause: signal.reason } : undefined;
 }

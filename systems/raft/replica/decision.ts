@@ -14,7 +14,10 @@ export type Request = { readonly kind: "add" | "remove" | "replace"; readonly na
 export type Situation = {
   readonly roster: Roster;
   readonly configuration: Configuration;
-  /** How a leader has last seen each founder, in the order of their ids. It is empty if the group has no record. */
+  /**
+   * For each initial member, in the order of their ids: whether a leader has ever heard from it, and whether it then
+   * had `canChange`. Empty if the group has not recorded this.
+   */
   readonly founders: readonly Sighting[];
   /**
    * The hosts' replies to status queries that were sent after this version of the roster was applied, by host name.
@@ -23,7 +26,10 @@ export type Situation = {
   readonly reports: ReadonlyMap<string, Report | "old" | "foreign">;
   /** The group's version of the state machine. */
   readonly version: number;
-  /** The version that each host's code has declared since this version of the roster was applied, by host name. */
+  /**
+   * The state machine version that each host's code declares, by host name. Only replies since the last applied change
+   * of the intended membership count.
+   */
   readonly versions: ReadonlyMap<string, number>;
   /** True once every running host has had enough time to reply to the status query. */
   readonly isSurveyOver: boolean;
@@ -108,8 +114,8 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
 
 /**
  * Checks that all members are upgraded before the first membership change, which writes formats that release 0.9.0
- * cannot read. Only the host that the call names may be down, and founders that have been seen with `canChange`.
- * Returns null if the change may proceed.
+ * cannot read. Every member must reply, except the host that the call names and initial members that a leader has
+ * already seen running with `canChange`. Returns null if the change may proceed.
  */
 function checkUpgraded({ name }: Request, { roster, founders, reports, isSurveyOver }: Situation): Decision | null {
   const rule = "Before the first change, every member must run this version with canChange";

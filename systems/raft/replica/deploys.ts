@@ -39,7 +39,10 @@ export class Deploys {
     this.#owner = owner;
   }
 
-  /** Proposes a new version if all voters have it. A leader that is in office calls it with the replies to its poll. */
+  /**
+   * Proposes a new version of the state machine if the code of all voters supports it. Called on a leader that has
+   * applied all entries of earlier terms. `facts` has the members' replies to the leader's current poll.
+   */
   onFacts(node: RaftNode, facts: ReadonlyMap<NodeId, Facts>): void {
     const { voters, outgoing } = node.configuration;
     const to = Math.min(...[...voters, ...outgoing].map((id) => facts.get(id)?.version ?? 0));
@@ -69,7 +72,10 @@ export class Deploys {
     }
   }
 
-  /** Logs a change of the version, and that a group in the format of 0.10.0 cannot have one. Call it after each input. */
+  /**
+   * Logs each change of the state machine's version. Also warns once if the code declares a version while the group
+   * still uses the format of release 0.10.0, which has no versions. Call it after each input of the Raft node.
+   */
   follow(node: RaftNode): void {
     const { log, machine } = this.#owner;
     const { declared, current } = machine.versions;

@@ -20,7 +20,10 @@ type Owner = {
   readonly log: LimitedLog;
 };
 
-/** Number of election timeouts after which an unchanged digest is sent again, for members that have missed it. */
+/**
+ * Number of election timeouts after which a member resends its unchanged digest of the commands that threw, for peers
+ * that have missed it.
+ */
 const REPEAT_TIMEOUTS = 2;
 const REMEDY = "Run the same apply on all members, and replace each member whose state is wrong.";
 
@@ -30,9 +33,15 @@ export class Divergence {
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #owner: Owner;
-  /** For each member, a digest that it has sent and that this member has not compared yet, because it lags. */
+  /**
+   * For each peer, a received digest of the commands that threw. It cannot be compared until this member has applied as
+   * many commands as the digest covers.
+   */
   readonly #pending: Map<NodeId, ThrowDigest> = new Map();
-  /** For each member whose hash differs, the lowest number of commands at which the difference was seen. */
+  /**
+   * For each peer that disagrees about which commands threw, the lowest command count at which its hash differed from
+   * this member's.
+   */
   readonly #differences: Map<NodeId, number> = new Map();
   /** The hash that was last sent to all members, or null if the digest should be sent again soon. */
   #sentHash: number | null = 0;
@@ -48,12 +57,16 @@ export class Divergence {
     const { roster, throws } = this.#owner.machine;
     if (!roster.seats.some(({ id, name }) => id === note.id && name === note.name)) return;
     if (note.wantsReply) this.#send(note.name, false);
-    // Keep the older of two digests. A member that always lags would never reach the newest.
+    // A digest that is ahead of this member waits in `#pending`. Keep the older of two such digests, because a member
+    // that always lags would never reach the newest.
     if (note.count <= throws.count) this.#compare(note.id, note);
     else if (!this.#pending.has(note.id)) this.#pending.set(note.id, note);
   }
 
-  /** Compares the digests that this member has caught up with, and sends its own if due. Call it after each input. */
+  /**
+   * Compares the peers' digests of the commands that threw, once this member has applied the commands that they cover.
+   * Also sends this member's own digest if it is due. Call it after each input of the Raft node.
+   */
   follow(): void {
     const { throws, roster } = this.#owner.machine;
     if (throws.hash === 0 && this.#pending.size === 0 && this.message === null) return;
@@ -82,10 +95,12 @@ export class Divergence {
     const own = this.#owner.machine.throws.hashAt(count);
     const knownAt = this.#differences.get(id) ?? Infinity;
     if (own === undefined) return;
-    // The other member may not know of a new difference, because only the side that threw has sent its digest.
+    // Send this member's digest soon after a new mismatch. The peer may not know of the mismatch, because a member on
+    // which nothing threw has sent no digest.
     if (own !== hash && knownAt === Infinity) this.#sentHash = null;
     if (own !== hash) this.#differences.set(id, Math.min(knownAt, count));
-    // Equal hashes from before the difference prove nothing. A member sends them while it replays its log.
+    // Clear a mismatch only if the hashes are equal at or after its position. A peer that replays its log also sends
+    // hashes from before that position, and those prove nothing.
     else if (count >= knownAt) this.#differences.delete(id);
     this.#report();
   }

@@ -10,7 +10,7 @@ import { withVersion } from "../../kit/sealed.ts";
 import { BLOB, decode, encode, listOf, type Shape, struct, TEXT } from "../../kit/shape.ts";
 import type { Entry } from "../message.ts";
 
-/** One piece of the library's replicated state. */
+/** One named piece of the state that the library replicates beside the user's state, such as the client sessions. */
 export type Part = {
   /** The key under which the part is stored. */
   readonly name: string;
@@ -32,7 +32,10 @@ const SECTION: Shape<Section> = struct({ name: TEXT, bytes: BLOB });
 const ENTRY = withVersion(ENVELOPE_VERSION, SECTION);
 const SECTIONS = withVersion(ENVELOPE_VERSION, listOf(SECTION));
 
-/** Returns the data of a log entry whose `bytes` every member passes to the part `name`. */
+/**
+ * Encodes a log entry for the part of the library's replicated state that is called `name`. Every member passes `bytes`
+ * to that part's `apply`.
+ */
 export function partEntry(name: string, bytes: Uint8Array): Uint8Array {
   return encode(ENTRY, { name, bytes });
 }
@@ -44,7 +47,10 @@ export function applyPartEntry(parts: readonly Part[], entry: Entry): number {
   return part.apply(bytes, entry);
 }
 
-/** Returns the chunks of a snapshot with these parts and the user's serialized state. */
+/**
+ * Encodes a snapshot as a list of chunks. It holds `parts`, the library's own replicated state, and then the user's
+ * serialized `state`.
+ */
 export function wrap(parts: readonly Pick<Part, "name" | "save">[], state: Uint8Array): readonly Uint8Array[] {
   const sections = parts.flatMap((part) => {
     const bytes = part.save();
@@ -53,14 +59,19 @@ export function wrap(parts: readonly Pick<Part, "name" | "save">[], state: Uint8
   return [MAGIC, encode(SECTIONS, sections), state];
 }
 
-/** Splits a snapshot that `wrap` has made into the serialized parts and the user's state. */
+/**
+ * Splits a snapshot that `wrap` has made into the sections of the library's own state, and the user's serialized state.
+ */
 export function unwrap(bytes: Uint8Array): { readonly sections: readonly Section[]; readonly state: Uint8Array } {
   const reader = new ByteReader(bytes.subarray(MAGIC.length));
   const sections = SECTIONS.read(reader).map((section) => ({ ...section, bytes: section.bytes.slice() }));
   return { sections, state: bytes.slice(bytes.length - reader.remaining) };
 }
 
-/** Loads each part from its section, and resets the parts that have none. */
+/**
+ * Loads each part of the library's replicated state from the snapshot section with its name. A part without a section
+ * is reset.
+ */
 export function loadParts(parts: readonly Part[], sections: readonly Section[]): void {
   for (const { name } of sections) if (!parts.some((part) => part.name === name)) throw unknownPart(name);
   for (const part of parts) part.load(sections.find(({ name }) => name === part.name)?.bytes ?? null);

@@ -26,7 +26,7 @@ export class EventLog {
   readonly #member: Observed & { readonly log: LimitedLog };
   readonly #node: RaftNode;
   readonly #outageUs: number;
-  /** The peers whose loss has been logged, each with the time of its last contact before that. */
+  /** The peers that have been logged as unresponsive, each with the time at which its silence began. */
   readonly #lostPeers: Map<NodeId, number> = new Map();
   /** The time from which a leader has expected responses from each follower. It is empty on other members. */
   #expectedUs: Map<NodeId, number> = new Map();
@@ -69,7 +69,8 @@ export class EventLog {
     const { heartbeatUs, electionTimeoutUsMax } = this.#settings.raft;
     const wasBlocked = nowUs - this.#nextCheckUs > electionTimeoutUsMax;
     this.#nextCheckUs = nowUs + heartbeatUs;
-    // After a block, as by a large snapshot, the peers only seem silent until their queued messages are processed.
+    // Skip the checks if this thread was blocked, for example by a large snapshot. The peers then seem silent until
+    // their queued messages are processed.
     if (wasBlocked) return;
     this.#checkPeers(nowUs);
     this.#checkQuorum(nowUs);
@@ -90,11 +91,13 @@ export class EventLog {
   #logConfiguration(): void {
     const { appliedConfiguration, applied: index } = this.#node;
     const before = this.#configuration;
-    // A new member may apply a configuration before the roster that has its names.
+    // A new member may apply a configuration before it knows the host names of all ids in it. Log the configuration
+    // only once it does.
     const ids = membersOf(appliedConfiguration);
     if (this.#namesOf(ids).length < ids.length) return;
     this.#configuration = appliedConfiguration;
-    // A snapshot brings a new object for the same configuration. A joint configuration is followed by the final one.
+    // Do not log a joint configuration, because the final one follows. Compare by value, because a snapshot brings a
+    // new object for the same configuration.
     if (isJoint(appliedConfiguration) || JSON.stringify(before) === JSON.stringify(appliedConfiguration)) return;
     const voters = this.#namesOf(appliedConfiguration.voters);
     const learners = this.#namesOf(appliedConfiguration.learners);
@@ -110,7 +113,7 @@ export class EventLog {
     this.#member.log.write("snapshot", "info", message, () => ({ index, bytes }));
   }
 
-  /** Logs the followers that a leader has lost, and the lost peers that have returned. */
+  /** Logs the followers that have stopped responding to this leader, and the peers that respond again. */
   #checkPeers(nowUs: number): void {
     const { id: self, isLeader, configuration } = this.#node;
     const { group, log } = this.#member;

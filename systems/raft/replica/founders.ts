@@ -3,9 +3,9 @@
  *
  * A founder is an initial member of the group. Its id is its position in `options.members`, and until its first
  * snapshot it takes its voters from that list. With another list it would count another quorum, and split the group.
- * The file `founders` therefore records the list, before the identity is written. That file's list is empty for a
- * member that joined later. Version 2 of the file also has the group's identity, or the founder's ballot until that is
- * agreed. Release 0.10.0 reads only version 1, and so stays out of a group that has an identity.
+ * The file `founders` therefore records the list, before the member id is written. That file's list is empty for a
+ * member that joined later. Version 2 of the file also has the group's identity, or the founder's Paxos ballot until
+ * the identity is agreed. Release 0.10.0 reads only version 1, and so stays out of a group that has an identity.
  *
  * A host may get a new name in its old position, unless the group has `canChange`, whose calls identify members by
  * name.
@@ -28,7 +28,7 @@ export type FoundersFile = {
   readonly founders: readonly string[];
   /** The identity of the group, or null if it has none yet. */
   readonly group: GroupId | null;
-  /** The member's part in the agreement on the group's identity, or null if that is over. */
+  /** This member's durable Paxos state in the agreement on the group's identity, or null if that agreement is over. */
   readonly ballot: Ballot | null;
 };
 
@@ -51,7 +51,10 @@ export type Start = {
   /** True if the group is being created, so that an empty folder may be formatted as an initial member. */
   readonly isFirst: boolean;
   readonly canChange: boolean;
-  /** The origin of a group that these options would found (group-id.ts). */
+  /**
+   * Where a new group with these options would get its initial state: `FROM_INITIAL`, or the checksum of the backup to
+   * restore (group-id.ts).
+   */
   readonly origin: number;
   /** Called before an empty folder is formatted. It may throw to prevent that. */
   readonly onFounding: () => void;
@@ -105,11 +108,15 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
   return identity;
 }
 
-/** Prepares a folder that holds no member for a new founder. */
+/**
+ * Prepares a folder without a member id for an initial member of a new group. It records the list of initial members
+ * and a Paxos ballot, and rejects if this start may not create a group.
+ */
 async function beginFounding(host: DiskHost, start: Start): Promise<Identity> {
   const { name, folder, members, origin } = start;
   const begun = (await readIntactFounders(host, folder))?.ballot ?? null;
-  // A restore that a crash has interrupted continues without `isClusterFirst`. Its member has never taken part.
+  // A restore that a crash has interrupted may continue without `isClusterFirst`. That is safe, because this member has
+  // never participated in Raft.
   const isInterrupted = begun !== null && begun.origin !== FROM_INITIAL;
   if (members !== null && isInterrupted && origin === FROM_INITIAL)
     throw new MismatchError("A restore into its folder was interrupted. Start it with the same option restore again.");
@@ -137,7 +144,8 @@ export async function readGroup(host: DiskHost, folder: string): Promise<GroupId
   if (file === undefined || file?.ballot != null) return undefined;
   if (file?.group != null) return file.group;
   const names = (await listFolder(host.disk, folder)) ?? [];
-  // An interrupted erasure can leave segments behind. Without an id and a list of founders, they belong to no member.
+  // An interrupted erasure can leave log segments behind. Without the files for the member id and the initial members,
+  // those segments belong to no member.
   if (file === null && !names.includes(IDENTITY_NAME)) return undefined;
   return names.some((name) => segmentOf(name) !== null) ? null : undefined;
 }

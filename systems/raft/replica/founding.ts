@@ -1,10 +1,10 @@
 /**
- * Finds the identity of a new founder's group, before the founder exchanges any Raft message. A majority of new founders
- * agrees on a random identity with single-decree Paxos (Lamport, "Paxos Made Simple"). A founder that starts later takes
- * the identity of a group that has kept its place free.
+ * Determines the identity of a new group, before a founder (an initial member) exchanges any Raft message. A majority
+ * of new founders agrees on a random identity with single-decree Paxos (Lamport, "Paxos Made Simple"). A founder that
+ * starts later adopts the identity of a running group in which its member id is still unused.
  *
- * Paxos needs no message types of its own here. Each founder repeatedly sends its durable ballot to the others, and that
- * serves as its prepare request, promise, proposal and acceptance.
+ * Paxos needs no message types of its own here. Each founder repeatedly sends its durable ballot to the others, and
+ * that serves as its prepare request, promise, proposal and acceptance.
  */
 import type { Host } from "../../../sim/host.ts";
 import { drawNonce, FROM_INITIAL, FROM_UPGRADE, type GroupId } from "../group-id.ts";
@@ -15,8 +15,8 @@ import type { Settings } from "./options.ts";
 import type { Note } from "./port.ts";
 
 /**
- * The result of a founding: the group's identity, null for a group of release 0.10.0, or "used" if a running group has
- * known another disk under this founder's id.
+ * The result of an initial member's search for its group: the group's identity, null for a group of release 0.10.0, or
+ * "used" if a running group has known another disk under this member's id.
  */
 export type Founded = GroupId | null | "used";
 
@@ -42,13 +42,25 @@ export class Founding {
   readonly #founders: readonly string[];
   readonly #id: number;
   readonly #startUs: number;
-  /** The latest hello of each host, with the time of its arrival. */
+  /**
+   * The latest hello message from each host, which names that host's group or Paxos ballot, with the time of its
+   * arrival.
+   */
   readonly #heard: Map<string, { readonly hello: Hello; readonly atUs: number }> = new Map();
-  /** The time of the latest sign of a group without an identity that has a leader. */
+  /**
+   * The time of the latest heartbeat that carried no group identity. Such a heartbeat shows that a group of an earlier
+   * release has a leader.
+   */
   #oldLeaderUs = -Infinity;
-  /** The time of the latest sign of a founder that runs an earlier release, and has an empty log. */
+  /**
+   * The time of the latest vote or pre-vote request from an initial member that runs an earlier release, and has an
+   * empty log.
+   */
   #oldFounderUs = -Infinity;
-  /** True if a greeting or a report has shown that a group with this origin has used this founder's id. */
+  /**
+   * True if a peer's message has shown that this member's id is already used, in a group that could be the one that
+   * this member was started for.
+   */
   #isUsed = false;
   /** The time from which this founder may start a ballot of its own. */
   #retryUs = 0;
@@ -65,7 +77,10 @@ export class Founding {
     this.ballot = ballot;
   }
 
-  /** Takes a note, and the identity that came with it. Like `onOldMessage`, it is called from a synchronous handler. */
+  /**
+   * Handles a message of the membership protocol. `group` is the group identity that came with the message. Like
+   * `onOldMessage`, this is called from a synchronous handler.
+   */
   onNote(note: Note, group: GroupId | null): void {
     if (note.kind === "hello") {
       this.#heard.set(note.name, { hello: note, atUs: this.#host.clock.monotonicUs() });
@@ -74,7 +89,10 @@ export class Founding {
       this.#isUsed ||= this.#hasOrigin(group);
   }
 
-  /** Takes a Raft message that has no identity. A candidate with a log does not count: it may be a lone survivor. */
+  /**
+   * Handles a Raft message without a group identity, which is a sign of a group of an earlier release. A vote request
+   * from a node with a non-empty log is ignored, because that node may be the only one left of its group.
+   */
   onOldMessage(message: Message): void {
     if (message.to !== this.#id || !this.#hasOrigin(null)) return;
     const nowUs = this.#host.clock.monotonicUs();
@@ -82,7 +100,10 @@ export class Founding {
     if ((message.kind === "vote" || message.kind === "pre-vote") && message.lastIndex === 0) this.#oldFounderUs = nowUs;
   }
 
-  /** Resolves with the result of the founding, or with undefined if the replica is stopped first. */
+  /**
+   * Runs the agreement on the group's identity, and resolves with its result. Resolves with undefined if the replica is
+   * stopped first.
+   */
   async run(steps: FoundingSteps): Promise<Founded | undefined> {
     const { name, clock } = this.#host;
     const others = this.#founders.filter((founder) => founder !== name);
@@ -105,7 +126,10 @@ export class Founding {
     return undefined;
   }
 
-  /** Returns the reason why this founding cannot end while the other hosts run as they do now, or null if it can. */
+  /**
+   * Returns an error message if the group cannot be created because other hosts have a different `restore` option.
+   * Returns null if there is no such conflict.
+   */
   conflict(): string | null {
     const others = this.#recent().filter((hello) => this.#hasOtherState(hello));
     const count = this.#founders.length;
@@ -114,7 +138,10 @@ export class Founding {
     return `Its first state differs from that of ${others.map(({ name }) => name).join(", ")}. ${SAME_RESTORE}`;
   }
 
-  /** Returns a warning about the sender of a hello, which continues the sender's name, or null if there is none. */
+  /**
+   * Returns a warning if the sender of `hello` starts from another initial state, or has known an earlier disk of this
+   * host. Otherwise returns null. The caller puts the sender's name before the text.
+   */
   warningAbout(hello: Hello): string | null {
     if (this.#hasOtherState(hello)) return `has another first state. ${SAME_RESTORE}`;
     if (hello.place !== "used") return null;
@@ -125,7 +152,10 @@ export class Founding {
     return ballot === null ? group !== null && !this.#hasOrigin(group) : ballot.origin !== this.ballot.origin;
   }
 
-  /** A founder without a backup gives way to one that restores, so that a forgotten option founds no empty group. */
+  /**
+   * Returns true if the sender restores a backup and this member does not. This member then waits, so that a forgotten
+   * `restore` option does not create an empty group.
+   */
   #givesWayTo({ ballot }: Hello): boolean {
     return this.ballot.origin === FROM_INITIAL && ballot !== null && ballot.origin !== FROM_INITIAL;
   }
@@ -144,22 +174,28 @@ export class Founding {
     if (own.promised % ROUND === this.#id && own.accepted < own.promised && isPrepared)
       return { ...own, accepted: own.promised, nonce: latest.nonce || drawNonce(this.#host.random) };
     if (this.#host.clock.monotonicUs() < this.#retryUs || !this.#isMajority(this.#ballots(this.#recent()))) return null;
-    // Give a silent founder the time to show that it restores a backup, or runs an earlier release.
+    // Before starting a ballot, give each initial member that has not been heard yet some time to show that it restores
+    // a backup, or runs an earlier release.
     const isSilent = (name: string): boolean => name !== this.#host.name && !this.#heard.has(name);
     if (this.#founders.some(isSilent) && !this.#hasWaited()) return null;
     this.#attempts += 1;
     return { ...own, promised: (Math.floor(highest / ROUND) + 1) * ROUND + this.#id };
   }
 
-  /** Returns the result for a founder that is one of several, or undefined if it is not known yet. */
+  /**
+   * Returns the result of the agreement on the group's identity, for a group with several initial members. Returns
+   * undefined if it is not known yet.
+   */
   #result(): Founded | undefined {
     const { origin, accepted, nonce } = this.ballot;
     const recent = this.#recent();
     const isChosen = accepted > 0 && this.#isMajority(this.#ballots().filter((it) => it.accepted === accepted));
     if (isChosen || recent.some(({ group }) => group?.nonce === nonce)) return { origin, nonce };
-    // A founder of an earlier release could not read this release's formats, so found the group in the old ones.
+    // An initial member that runs an earlier release could not read this release's formats. Create the group in the old
+    // formats, without an identity.
     if (accepted === 0 && this.#isRecent(this.#oldFounderUs) && !this.#isUsed) return null;
-    // A majority of new founders founds its own group, even if a survivor of an earlier group is running.
+    // If a majority of the initial members is new, wait for their Paxos result. They create their own group, even if a
+    // member of an earlier group is still running.
     if (this.#isMajority(this.#ballots(recent))) return undefined;
     const members = recent.filter(({ group }) => group !== null && this.#hasOrigin(group));
     const hasWaited = this.#hasWaited();
@@ -172,14 +208,21 @@ export class Founding {
     return this.#canChange && this.#isUsed ? "used" : null;
   }
 
-  /** Returns the result for a sole founder, which listens for a group that knows it until it has elected itself. */
+  /**
+   * Returns the result for the only initial member of a group: "used" if a running group knows its id, and otherwise a
+   * new identity. Returns undefined until the member has elected itself or an election timeout has passed, so that such
+   * a group has time to make contact.
+   */
   #soleResult(isLeader: boolean): Founded | undefined {
     if (this.#isUsed) return "used";
     if (!isLeader && !this.#hasWaited()) return undefined;
     return { origin: this.ballot.origin, nonce: drawNonce(this.#host.random) };
   }
 
-  /** Returns this founder's ballot, and those in the hellos of founders that want to found the same group. */
+  /**
+   * Returns this member's Paxos ballot, and the ballots in `hellos` from the initial members that want to create the
+   * same group.
+   */
   #ballots(hellos: readonly Hello[] = [...this.#heard.values()].map(({ hello }) => hello)): Ballot[] {
     const { origin, count } = this.ballot;
     const isPeer = ({ name, id, ballot }: Hello): boolean =>
@@ -187,7 +230,10 @@ export class Founding {
     return [this.ballot, ...hellos.filter(isPeer).map(({ ballot }) => ballot!)];
   }
 
-  /** Returns true if a group with this identity could be the one that this founder was started for. */
+  /**
+   * Returns true if the group with this identity could be the one that this member was started for: both start from the
+   * same backup, or both from none.
+   */
   #hasOrigin(group: GroupId | null): boolean {
     const origin = group === null || group.origin === FROM_UPGRADE ? FROM_INITIAL : group.origin;
     return origin === this.ballot.origin;

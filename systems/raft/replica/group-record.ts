@@ -1,6 +1,7 @@
 /**
- * The replicated record of how a group began: whether its first state is committed, which identity an upgrade has given
- * it, and which of its founders have taken part. The leader writes its entries (polls.ts).
+ * The replicated record of how a group began: whether its initial state is committed, which identity it got in an
+ * upgrade from release 0.10.0, and which of its initial members have taken part. The leader proposes the log entries
+ * that change this record (polls.ts).
  */
 import { concatenate } from "../../kit/bytes.ts";
 import { withVersion } from "../../kit/sealed.ts";
@@ -8,11 +9,17 @@ import { BLOB, decode, encode, FLAG, listOf, nullable, oneOf, struct, UINT, unio
 import { GROUP_ID, type GroupId } from "../group-id.ts";
 import { type Part, partEntry } from "./envelope.ts";
 
-/** Whether a leader has ever had a reply from a founder, and whether the founder then had the option `canChange`. */
+/**
+ * What leaders know of an initial member: "unseen" if it has never replied, "changeable" if it last replied with the
+ * option `canChange`, and "fixed" if without.
+ */
 export type Sighting = "unseen" | "fixed" | "changeable";
 
 export type RecordChange =
-  /** A piece of the first state. Piece 0 discards the pieces of an earlier leader that did not finish. */
+  /**
+   * A chunk of the group's initial state, which the leader replicates through the log. Chunk 0 discards the chunks of
+   * an earlier leader that did not finish.
+   */
   | {
       readonly kind: "first-state";
       readonly piece: number;
@@ -42,7 +49,10 @@ const STORED = withVersion(
 );
 const EMPTY: Stored = { isCurrent: false, upgradedTo: null, founders: [], pieces: [] };
 
-/** The record that a backup holds. A restored group has its first state, and knows nothing of the earlier group. */
+/**
+ * The `GroupRecord` that is written into a backup. It says that the initial state is complete, and holds nothing about
+ * the group that the backup came from.
+ */
 export const RESTORED_RECORD: Pick<Part, "name" | "save"> = {
   name: NAME,
   save: () => encode(STORED, { ...EMPTY, isCurrent: true }),
@@ -54,13 +64,22 @@ export function recordEntry(change: RecordChange): Uint8Array {
 
 export class GroupRecord implements Part {
   readonly name: string = NAME;
-  /** True once the first state or the upgrade is applied. From then on, the group uses formats that 0.10.0 lacks. */
+  /**
+   * True once the group's initial state, or its upgrade from release 0.10.0, has been applied from the log. From then
+   * on, the group uses formats that 0.10.0 cannot read.
+   */
   isCurrent = false;
   /** The identity that the upgrade from release 0.10.0 has given the group, or null if there was no such upgrade. */
   upgradedTo: GroupId | null = null;
-  /** The sighting of each founder, in the order of their ids. Empty until a leader has recorded it. */
+  /**
+   * For each initial member, in the order of their ids: whether a leader has heard from it, and whether it then had
+   * `canChange`. Empty until a leader has recorded this.
+   */
   founders: readonly Sighting[] = [];
-  /** The pieces of the first state that have been applied, while the last piece is missing. */
+  /**
+   * The chunks of the group's initial state that have been applied from the log so far. The list is emptied when the
+   * last chunk completes the state.
+   */
   pieces: readonly Uint8Array[] = [];
   readonly #onFirstState: (bytes: Uint8Array, version: number) => void;
 

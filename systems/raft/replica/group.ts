@@ -125,7 +125,8 @@ export class Group implements PortOwner {
   onNote(note: Note, group: GroupId | null): void {
     const { affiliation, polls, requests } = this.#member;
     affiliation.founding?.onNote(note, group);
-    // The report of a waiting host has no identity if its disk has none, and any group may read it.
+    // A host that waits to be added sends its status report without a group identity if its disk has none. Any group
+    // may accept such a report.
     const isOffer = note.kind === "report" && note.id === 0 && group === null;
     if (note.kind === "hello") {
       affiliation.onHello(note);
@@ -138,10 +139,13 @@ export class Group implements PortOwner {
     this.#member.onChange();
   }
 
-  /** Replies to a question from outside this member's group. A report would offer the disk to that group. */
+  /**
+   * Replies to a status query from outside this member's group. The reply normally just names this member's group,
+   * because a status report would offer its disk to the other group.
+   */
   #replyToStranger(question: Extract<Note, { kind: "question" }>, group: GroupId | null): void {
     if (this.affiliation.founding === null) this.affiliation.sendHello(question, true);
-    // A founder of release 0.10.0 waits for this report before it takes part.
+    // An initial member that runs release 0.10.0 waits for this status report before it participates in Raft.
     else if (group === null && question.survey === NO_SURVEY)
       this.port.sendNote(question.name, this.reportFor(question));
   }
@@ -149,7 +153,8 @@ export class Group implements PortOwner {
   #onOwnNote(note: Exclude<Note, { kind: "hello" | "throws" }>, group: GroupId | null): void {
     const { id, roster } = this.#member.machine;
     if (note.kind === "question") {
-      // Reply to a membership call only when this member is ready for changes.
+      // Reply to the status query of a membership change only once this member's folder has the list of initial
+      // members, which a change requires. Reply to other queries at once.
       if (this.#member.isRecorded || note.survey === NO_SURVEY) this.port.sendNote(note.name, this.reportFor(note));
     } else if (note.kind === "report") {
       this.#member.requests.onReport(note);

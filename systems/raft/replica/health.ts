@@ -11,13 +11,19 @@ export type ReplicaHealth = {
   readonly applied: number;
   /** The number of entries in this member's log, including those that it keeps after a snapshot for lagging members. */
   readonly logEntries: number;
-  /** The total size of the data in those entries. The log's files are larger, because they are deleted in segments. */
+  /**
+   * The total size of the data in the log's entries. The log's files are larger, because they are deleted only in whole
+   * segments.
+   */
   readonly logBytes: number;
   /** The index of the last log entry in this member's snapshot, or 0 if it has no snapshot. */
   readonly snapshotIndex: number;
   /** The size of this member's snapshot, or 0 if it has none. */
   readonly snapshotBytes: number;
-  /** How often this member has seen another member become the leader since it started. The first leader counts. */
+  /**
+   * The number of leader changes that this member has seen since it started, including the first leader that it learned
+   * of.
+   */
   readonly leaderChanges: number;
   /** The list of `members()`, with each member's lag and last contact. It is empty unless this member serves calls. */
   readonly members: readonly MemberHealth[];

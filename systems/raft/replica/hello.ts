@@ -1,6 +1,6 @@
 /**
- * The hello is the note in which a host says which group it belongs to. It is the only message that passes between
- * different groups. Release 0.10.0 ignores it.
+ * Defines the hello message, in which a host says which Raft group it belongs to. It is the only message that passes
+ * between different groups. Release 0.10.0 ignores it.
  */
 import { U16, U32, U48 } from "../../kit/fixed-shapes.ts";
 import { type Fields, FLAG, nullable, oneOf, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";
@@ -15,11 +15,14 @@ export type Facts = {
   readonly initial: number | null;
 };
 
-/** A founder's durable state in the agreement on the group's identity (founding.ts). */
+/** The durable Paxos state of an initial member, in the agreement on a new group's identity (founding.ts). */
 export type Ballot = {
-  /** The origin of the identity that the founder wants. Only founders with equal `origin` and `count` cooperate. */
+  /**
+   * Where this member wants the new group's initial state to come from: `FROM_INITIAL`, or the checksum of a backup.
+   * Only members with equal `origin` and `count` cooperate.
+   */
   readonly origin: number;
-  /** The number of founders. */
+  /** The number of initial members of the group. */
   readonly count: number;
   /** The highest ballot number that the founder has joined, or 0. It accepts no proposal with a lower number. */
   readonly promised: number;
@@ -33,22 +36,26 @@ export type Hello = {
   readonly name: string;
   /** The sender's member id, or 0 while it waits to be added. */
   readonly id: NodeId;
-  /** The identity of the sender's disk, or null if it has none. */
+  /** The identity of the group that the sender's disk belongs to, or null if the disk has none. */
   readonly group: GroupId | null;
-  /** The sender's ballot while it is founding a group, and otherwise null. */
+  /** The sender's Paxos state while it takes part in the agreement on a new group's identity, and otherwise null. */
   readonly ballot: Ballot | null;
   /** True if the sender waits to be added, and its disk belongs to no group. */
   readonly isFree: boolean;
   readonly hasLeader: boolean;
   /**
-   * Whether the sender's group has a place for the receiver as a founder, and whether a disk has ever taken that
-   * place.
+   * The status of the receiver's member id in the sender's group. "free" means that the id is reserved for the receiver
+   * as an initial member, and no disk has used it yet. "used" means that a disk has used it, or may have. "none" means
+   * that the sender knows no such member.
    */
   readonly place: "none" | "free" | "used";
   readonly isReply: boolean;
   /** The number of the leader's poll, which a reply repeats. It is 0 outside a poll. */
   readonly poll: number;
-  /** The sender's facts, or null while its folder is not ready for an upgrade. */
+  /**
+   * The sender's code version and options, for the leader's poll. Null until the sender's folder has the list of
+   * initial members, which an upgrade of the group requires.
+   */
   readonly facts: Facts | null;
 };
 

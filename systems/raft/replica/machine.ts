@@ -2,10 +2,10 @@
  * The state machine of a replica. It contains the user's state and the roster, which is the group's intended
  * membership.
  *
- * A command entry is JSON, which has a client id only once the group is upgraded. A roster entry begins with its
- * format's version byte instead, on which a member of release 0.9.0 stops before it calls `apply`. Until a group of
- * release 0.10.0 is upgraded, a snapshot has only the user's bytes, preceded by `MAGIC` and the roster from the first
- * membership change on. envelope.ts has the later formats.
+ * A command entry is JSON. It may have a client id only once the group is upgraded from release 0.10.0. A roster entry
+ * begins with its format's version byte instead, on which a member of release 0.9.0 stops before it calls `apply`.
+ * Until the upgrade, a snapshot has only the user's bytes, preceded by `MAGIC` and the roster if the membership has
+ * ever changed. envelope.ts has the later formats.
  */
 import type { Host } from "../../../sim/host.ts";
 import { ByteReader, concatenate } from "../../kit/bytes.ts";
@@ -89,7 +89,10 @@ export class Machine<State, Command> implements StateMachine {
     return this.record.isCurrent;
   }
 
-  /** Forgets a restored state, after the folder that held it has been erased. */
+  /**
+   * Resets the state machine to the result of `initial`. Called after the folder has been erased, to drop a state that
+   * was restored from a backup.
+   */
   reset(): void {
     loadParts(this.#allParts(), []);
     this.state = this.#initialState();
@@ -144,7 +147,8 @@ export class Machine<State, Command> implements StateMachine {
   /** Calls the user's `apply` for one command. */
   #execute({ index }: Entry, command: Command): Outcome {
     try {
-      // Without `version`, the function may have an optional third parameter of its own, which must keep its default.
+      // Pass the context only if the options declare a `version`. Otherwise, the user's `apply` may have an optional
+      // third parameter of its own, which must keep its default.
       const result =
         this.#definition.version === undefined
           ? this.#definition.apply(this.state, command)
@@ -213,14 +217,18 @@ export class Machine<State, Command> implements StateMachine {
     }
   }
 
-  /** Returns the first snapshot of a group that is restored from the current state. */
+  /**
+   * Serializes the current state for a backup. The result becomes the first snapshot of a group that is restored from
+   * that backup.
+   */
   backup(): readonly Uint8Array[] {
     return wrap([RESTORED_RECORD, ...this.parts], this.encodeState());
   }
 
   /** Serializes the user's state. Throws if that is impossible. */
   encodeState(): Uint8Array {
-    // The state of a halted machine may be half migrated, or older than its parts.
+    // Refuse if the machine has halted at a version change. The user's state may then be half migrated, or older than
+    // the library's own replicated state.
     if (this.versions.problem !== null) throw new Error(this.versions.problem);
     const bytes = this.#encode(this.state);
     // Check that the user's codec can decode its own output. A snapshot replaces the log, so an unreadable snapshot
@@ -229,7 +237,10 @@ export class Machine<State, Command> implements StateMachine {
     return bytes;
   }
 
-  /** Replaces the result of this member's `initial` with the group's first state. */
+  /**
+   * Replaces the result of this member's own `initial` with the initial state that the leader has replicated through
+   * the log.
+   */
   #takeFirstState(bytes: Uint8Array, version: number): void {
     this.versions.enter(version);
     if (this.isHalted) return;

@@ -60,12 +60,15 @@ export class Member<State, Command> implements GroupMember, Requester {
   /** The background work on the folder that continues after `start`, such as joining a group. Shutdown waits for it. */
   #background: Promise<void> | null = null;
   #events: EventLog | null = null;
-  /** Cancels the notification of the listeners at the end of the host. Undefined if none is registered. */
+  /**
+   * Cancels the final status notification, which the listeners get if the host ends. Undefined if that notification is
+   * not registered.
+   */
   #cancelFinalNotice: (() => void) | undefined;
-  /** The host names of the founders, as the folder records them. */
+  /** The host names of the group's initial members, as the folder records them. */
   #founders: readonly string[] = [];
   #stopped: Promise<void> | null = null;
-  /** The promise of closing the Raft node, or null until a halt or the shutdown has begun that. */
+  /** Resolves when the Raft node is closed. Null until a halt or the shutdown begins to close the node. */
   #closed: Promise<void> | null = null;
   #isClosed = false;
 
@@ -118,7 +121,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   /** Takes a backup of the state that a linearizable read sees. */
   async backup(): Promise<ReplicaBackup> {
     let backup: ReplicaBackup;
-    // The query returns nothing, because its result would be copied.
+    // Pass the backup out through a variable, because `read` would make a deep copy of the query's result.
     await this.calls.read(() => {
       const { applied: index, appliedTerm: term } = this.node!;
       backup = { bytes: encodeBackup(this.machine.backup()), group: this.status().group, term, index };
@@ -185,8 +188,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   /**
-   * Takes this member out of its group, because its code cannot continue the group's log. The node stops at once, so
-   * that it serves no read from the state. A node that is still booting is closed by `#boot`.
+   * Stops this member from serving, because its code cannot apply the rest of the group's log. The Raft node stops at
+   * once, so that it serves no further read. A node that is still booting is closed by `#boot`.
    */
   #halt(problem: string): void {
     this.#host.mark("raft.halted");
@@ -207,8 +210,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   /**
-   * Stores the identity of an upgraded group, and requests the snapshot that replaces `initial` as the source of this
-   * member's state.
+   * Completes the upgrade of a group from release 0.10.0. It stores the group's new identity, and requests a snapshot,
+   * so that later boots load the state from that snapshot and no longer depend on `initial`.
    */
   async #completeUpgrade(node: RaftNode, group: GroupId): Promise<void> {
     this.#host.log(`All members are upgraded, and the group has the identity ${textOfGroup(group)}.`);
@@ -291,7 +294,8 @@ export class Member<State, Command> implements GroupMember, Requester {
     const { node } = this;
     const { founding } = affiliation;
     if (node !== null && founding !== null) this.#inBackground(() => this.#found(node, founding));
-    // A crash may have prevented the snapshot that follows the upgrade.
+    // A group that was upgraded from release 0.10.0 needs a snapshot that compacts the start of its log. A crash may
+    // have prevented that snapshot, so request it again.
     if (group?.origin === FROM_UPGRADE) node?.compactFirstEntry();
     this.onChange();
   }
@@ -331,7 +335,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     await this.#boot({ ...file, id, isRecorded: true, isNew: true });
   }
 
-  /** Finds the identity of a new founder's group, and stores it before the node may exchange messages. */
+  /** Runs the agreement on a new group's identity, and stores the result before the node may exchange Raft messages. */
   async #found(node: RaftNode, founding: Founding): Promise<void> {
     const { affiliation, group } = this;
     const founders = this.#founders;
@@ -354,8 +358,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   /**
-   * Erases the folder of a new founder whose id is in use, and waits to be added again. Nothing is lost, because the
-   * node has exchanged no Raft message and applied no command.
+   * Erases the folder of a new initial member whose id another disk has already used, and waits to be added to the
+   * group. Nothing is lost, because the node has exchanged no Raft message and applied no command.
    */
   async #withdraw(node: RaftNode): Promise<void> {
     const reason = "Its disk is new, although isClusterFirst is set and the group has known an earlier one.";

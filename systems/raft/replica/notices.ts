@@ -94,7 +94,10 @@ export class Notices {
   }
 }
 
-/** Calls a listener, and logs its error. If the listener returns a promise, it returns one that never rejects. */
+/**
+ * Calls a listener, and logs any error that it throws or rejects with. Returns null, or a promise that never rejects if
+ * the listener has returned a promise.
+ */
 export function callListener<T>(host: Host, listener: (event: T) => unknown, event: T): Promise<unknown> | null {
   try {
     const result = listener(event) as PromiseLike<unknown> | undefined;

@@ -29,9 +29,9 @@ export type ReplicaOptions<State, Command, Result> = {
   /** The port for traffic between the members. It is the same on every member. */
   readonly port: number;
   /**
-   * The bytes of a backup, from which a new group takes its first state instead of `initial`. Give every founder the
-   * same backup, an empty folder and `isClusterFirst`. Later boots may keep this option. A member stays out if its
-   * folder belongs to a group that was not restored from this backup.
+   * The bytes of a backup, from which a new group takes its initial state instead of from `initial`. Give every initial
+   * member the same backup, an empty folder and `isClusterFirst`. Later boots may keep this option. A member refuses to
+   * participate if its folder belongs to a group that was not restored from this backup.
    */
   readonly restore?: Uint8Array;
   /**
@@ -146,12 +146,16 @@ export const REPLICA_DEFAULTS: RaftOptions = {
   segmentBytes: 4_194_304,
 };
 
-/** The default of `snapshotBytesPerEntry`. Snapshots then cost a command a few percent of its processor time. */
+/**
+ * The default of `snapshotBytesPerEntry`. With this value, snapshots add a few percent to the processor time per
+ * command.
+ */
 const SNAPSHOT_BYTES_PER_ENTRY = 256;
 
 /**
- * Returns the defaults that suit the user's Raft options. A threshold of snapshots grows with the state only if the
- * user has not set it, and chunks in datagrams stay small, because one lost fragment loses the whole chunk.
+ * Returns the defaults that suit the user's Raft options. A snapshot threshold grows with the state only if the user
+ * has not set that threshold. Snapshot chunks stay small on the datagram transport, because one lost fragment loses the
+ * whole chunk.
  */
 function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
   return {

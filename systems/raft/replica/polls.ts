@@ -1,9 +1,9 @@
 /**
- * The duties of a leader towards its group's record (group-record.ts). It replicates the first state of a new group, and
- * regularly polls the members for their facts. From the replies, it upgrades a group of release 0.10.0, and records
- * which founders have taken part.
+ * The leader's updates of the replicated record of how its group began (group-record.ts). The leader replicates the
+ * initial state of a new group, and regularly polls the members for their code versions and options. From the replies,
+ * it upgrades a group of release 0.10.0, and records which initial members have taken part.
  *
- * Only replies to the current poll count, because a member may have been rolled back since an earlier one.
+ * Only replies to the current poll count, because a member's code may have been rolled back since an earlier poll.
  */
 import type { Host } from "../../../sim/host.ts";
 import { membersOf } from "../configuration.ts";
@@ -26,7 +26,7 @@ export type Pollster = MemberView & {
   readonly facts: Facts | null;
 };
 
-/** Size of the pieces in which the first state enters the log. A piece fits in a datagram. */
+/** Size of the chunks in which a new group's initial state is written to the log. A chunk fits in a datagram. */
 const PIECE_BYTES = 32_768;
 const DIFFERENT_INITIALS =
   "The members of this upgraded group have started from different results of options.initial, so their states may " +
@@ -37,11 +37,20 @@ export class Polls {
   readonly #settings: Settings;
   readonly #member: Pollster;
   readonly #facts: Map<NodeId, Facts> = new Map();
-  /** The current poll: its random number, the leader's term and `record.isCurrent` at its start, and its end. */
+  /**
+   * The leader's current poll of the members' versions and options. `number` is a random id that replies repeat. `term`
+   * and `isCurrent` are the values at its start, and a change of either starts a new poll before `endUs`.
+   */
   #poll = { number: 0, term: 0, isCurrent: false, endUs: 0 };
-  /** The first state that this member is proposing in `term`, and the number of its next piece. */
+  /**
+   * The encoded initial state that this leader is writing to the log in `term`, and the number of the next chunk to
+   * propose. Null if there is none.
+   */
   #firstState: { readonly term: number; readonly bytes: Uint8Array; piece: number } | null = null;
-  /** The log index of this leader's last proposal of an upgrade or of sightings. The next one waits for it. */
+  /**
+   * The log index of this leader's last entry that upgrades the group, or records which initial members have replied.
+   * The next such proposal waits until this index is applied.
+   */
   #proposedIndex = 0;
   #isDue = false;
 
@@ -51,7 +60,10 @@ export class Polls {
     this.#member = member;
   }
 
-  /** Called after each input of the Raft node. On a leader, it starts a poll when one is due. */
+  /**
+   * Called after each input of the Raft node. On a leader, it polls the members for their code versions and options
+   * when that is due.
+   */
   follow(node: RaftNode): void {
     const { machine, affiliation } = this.#member;
     const { isCurrent } = machine.record;
@@ -77,7 +89,10 @@ export class Polls {
     this.#schedule(node);
   }
 
-  /** Returns true if the node leads a group whose founding is over, and has applied all entries of earlier terms. */
+  /**
+   * Returns true if the node is the leader, has applied all entries of earlier terms, and is no longer agreeing on its
+   * group's identity.
+   */
   #isInOffice(node: RaftNode): boolean {
     return node.isLeader && node.appliedTerm === node.term && this.#member.affiliation.founding === null;
   }
@@ -98,14 +113,18 @@ export class Polls {
     if (affiliation.group === null) this.#proposeUpgrade(node);
     else if (!machine.record.isCurrent) this.#proposeFirstState(node);
     else {
-      // A crash may have prevented the snapshot that follows the upgrade, or a lagging follower the compaction.
+      // A group that was upgraded from release 0.10.0 must compact the start of its log. Try again, because a crash may
+      // have prevented the snapshot, or a lagging follower may have prevented the compaction.
       if (affiliation.group.origin === FROM_UPGRADE) node.compactFirstEntry();
       this.#proposeSightings(node);
       this.#member.deploys.onFacts(node, this.#facts);
     }
   }
 
-  /** Proposes this member's state, which is still the result of its `initial`, as the first state of all members. */
+  /**
+   * Proposes this leader's state, which is still the result of its `initial`, as the initial state of all members. The
+   * state enters the log in chunks.
+   */
   #proposeFirstState(node: RaftNode): void {
     if (this.#firstState?.term !== node.term)
       this.#firstState = { term: node.term, bytes: this.#member.machine.encodeState(), piece: 0 };
@@ -127,7 +146,8 @@ export class Polls {
     const group = { origin: FROM_UPGRADE, nonce: drawNonce(this.#host.random) };
     this.#proposedIndex = node.propose(recordEntry({ kind: "upgrade", group }));
     if (this.#proposedIndex === 0) return;
-    // The next poll may miss a member, so record now that all have been seen.
+    // All current members have replied to this poll. Record those replies in the log now, because the next poll may
+    // miss a member.
     this.#proposeSightings(node, true);
     if (new Set([...this.#facts.values()].flatMap(({ initial }) => initial ?? [])).size > 1)
       this.#host.log(DIFFERENT_INITIALS, undefined, "error");

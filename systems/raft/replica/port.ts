@@ -50,7 +50,10 @@ export type Report = Sender & {
   readonly isIdUsed: boolean;
 };
 
-/** The sender's record of the commands that threw (divergence.ts). `wantsReply` requests that of the receiver. */
+/**
+ * A message with the sender's digest of the commands for which `apply` threw (divergence.ts). `wantsReply` asks for the
+ * receiver's digest.
+ */
 export type ThrowsNote = Sender & ThrowDigest & { readonly kind: "throws"; readonly wantsReply: boolean };
 
 export type Note =
@@ -106,10 +109,16 @@ export class Port {
    */
   readonly #routes: string[] = [];
   readonly #heardUs: Map<NodeId, number> = new Map();
-  /** Like `#heardUs`, but only for the messages that count as contact (see `isOneWay`). */
+  /**
+   * The time of the last Raft message from each member, not counting the kinds that a member also sends while it
+   * receives nothing (`isOneWay`).
+   */
   readonly #contactUs: Map<NodeId, number> = new Map();
   readonly #greetedUs: Map<NodeId, number> = new Map();
-  /** The latest request for a vote between each pair of members, which waits for the end of a founding. */
+  /**
+   * The vote requests that are held back until the new group's identity is agreed. For each sender and receiver, a
+   * function sends or delivers the latest request.
+   */
   readonly #held: Map<string, () => void> = new Map();
   #transport: Transport | null = null;
   #peers: readonly NodeId[] | null = null;
@@ -149,7 +158,8 @@ export class Port {
   }
 
   /**
-   * Passes on the requests for votes that were made during the founding, so that the first election need not time out.
+   * Sends or delivers the vote requests that were held back while the group's identity was being agreed. The first
+   * election then need not time out.
    */
   release(): void {
     for (const resume of [...this.#held.values()]) resume();
@@ -239,7 +249,8 @@ export class Port {
       this.#holdOutgoing(message);
       return;
     }
-    // The log of an upgraded group lacks the first state, so the receiver must wait for a snapshot instead.
+    // Drop an append that starts at the first entry, if the group was upgraded from release 0.10.0. Such a log lacks
+    // the initial state, so the receiver must wait for a snapshot instead.
     if (group?.origin === FROM_UPGRADE && message.kind === "append" && message.prevIndex === 0) return;
     // Send a greeting first if the receiver has been silent, because it may not know this member's name or its own id.
     const greeting = this.isHeard(to) || this.#isRecent(this.#greetedUs.get(to)) ? null : this.#owner.greetingFor(to);

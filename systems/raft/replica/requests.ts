@@ -137,7 +137,8 @@ export class Requests {
         }
         const seats = presentSeats(roster, configuration);
         group.ask(new Set([request.name, ...seats.map(({ name }) => name)]), survey.number);
-        // A report has the format of release 0.10.0, so only a hello can carry the version of the host's code.
+        // Ask for the version of the host's code with a hello message. The status report cannot carry that version,
+        // because it keeps the format of release 0.10.0.
         if (version > 0 && request.kind !== "remove")
           affiliation.sendHello({ name: request.name, id: 0 }, false, survey.number);
         if (roster.version === 0 && this.#member.isLegacy)

@@ -2,9 +2,10 @@
  * The replicated records of the commands that carry a client id, so that a repeated command is not applied again (Raft
  * thesis, section 6.3). Clients choose their own ids and do not register, unlike those of systems/kv/sessions.ts.
  *
- * An expired record raises its client's floor, and a command without a record is applied only if its sequence number
- * is above that floor. A forgotten client passes its floor on to a bucket that the hash of its id selects. A repeat is
- * therefore never applied, at the price of refusing some new clients that start with a low number.
+ * Each client has a floor: the highest sequence number whose record may have expired. A command without a record is
+ * applied only if its number is above that floor. The floor of an evicted client is merged into a bucket that the hash
+ * of its id selects. A repeat is therefore never applied, at the price of refusing some new clients that start with a
+ * low number.
  *
  * All members must expire the same records, so the limits are a part of the format and not options. The size of an
  * outcome decides only whether that outcome is kept, because an error's message may differ between members.
@@ -17,14 +18,20 @@ import type { Part } from "./envelope.ts";
 import type { Outcome } from "./outcome.ts";
 import { loadOutcome, storeOutcome } from "./stored-outcome.ts";
 
-/** The record of an applied command. Its stored outcome is empty once that has been dropped to save space. */
+/**
+ * The deduplication record of an applied command. `outcome` is its encoded result or error, or "" once that has been
+ * dropped to save space.
+ */
 type CommandRecord = [sequence: number, outcome: string];
-/** A client's highest sequence number that may have lost its record (-1 if none), and its records, oldest first. */
+/**
+ * The deduplication state of one client. `floor` is the highest sequence number whose record may have expired, or -1.
+ * `records` has the client's recent commands, oldest first.
+ */
 type Session = [floor: number, records: CommandRecord[]];
 type Stored = [sessions: [string, Session][], buckets: [number, number][]];
 
 const RECORDS_PER_CLIENT = 128;
-/** Number of records, and also of clients, that remain after an expiry. */
+/** Maximum number of deduplication records, and also of clients, that remain after old ones have been expired. */
 const COUNT_KEPT = 100_000;
 /** Total length of the stored outcomes that remain after an expiry, in characters. */
 const LENGTH_KEPT = 8_388_608;
@@ -37,7 +44,10 @@ export class Sessions implements Part {
   readonly name: string = "sessions";
   /** The sessions by client id. The client whose latest command is the oldest comes first. */
   #sessions: Map<string, Session> = new Map();
-  /** The highest floor of the forgotten clients, by the bucket of their ids. */
+  /**
+   * For each hash bucket of client ids, the highest sequence number of the clients that were evicted from it. A client
+   * without a session must use a higher number.
+   */
   #buckets: Map<number, number> = new Map();
   #recordCount = 0;
   /** The total length of the stored outcomes. */
@@ -84,7 +94,10 @@ export class Sessions implements Part {
     this.#length -= text.length;
   }
 
-  /** Expires the records of the clients that have been idle longest, and forgets the clients beyond the limit. */
+  /**
+   * Expires the deduplication records of the clients that have been idle longest, and evicts such clients while there
+   * are more than `COUNT_KEPT`.
+   */
   #expireIdle(): void {
     for (const [client, session] of this.#sessions) {
       const isForgotten = this.#sessions.size > COUNT_KEPT;

@@ -44,7 +44,10 @@ export function loadOutcome(text: string): Outcome {
   return isError ? { error: load(stored) } : { result: load(stored) };
 }
 
-/** Converts a value, and subtracts a lower bound of its length from the budget, so that a huge value fails early. */
+/**
+ * Converts a value to its JSON-compatible form. It subtracts a lower bound of the encoded length from `budget`, and
+ * throws once that is used up, so that a huge value fails early.
+ */
 function store(value: unknown, depth: number, budget: { length: number }): Stored {
   budget.length -= typeof value === "string" ? value.length + 1 : 1;
   if (budget.length < 0) throw new Error("it is too large");

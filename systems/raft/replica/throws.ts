@@ -25,7 +25,10 @@ export class Throws implements Part {
   hash = 0;
   /** The last error that `apply` threw in this process, with the log index of its command, or null if there is none. */
   last: { readonly index: number; readonly error: unknown } | null = null;
-  /** The digests after recent throws, oldest first. The first may be that of a snapshot instead. */
+  /**
+   * The command count and the running hash after each recent command that threw, oldest first. The first element may
+   * instead hold the values that were loaded from a snapshot.
+   */
   #history: ThrowDigest[] = [EMPTY];
 
   countSuccess(): void {
@@ -41,7 +44,10 @@ export class Throws implements Part {
     if (this.#history.length > 2 * HISTORY_MIN) this.#history.splice(0, HISTORY_MIN);
   }
 
-  /** Returns the hash after `count` commands, or undefined if that is too long ago. `count` must have been reached. */
+  /**
+   * Returns the hash of which commands threw among the first `count`, or undefined if the history no longer reaches
+   * back that far. This member must have applied at least `count` commands.
+   */
   hashAt(count: number): number | undefined {
     return this.#history.findLast((digest) => digest.count <= count)?.hash;
   }

@@ -47,7 +47,10 @@ export class Watchers {
     if (this.#watchers.size > 0) for (const watcher of this.#watchers) watcher.push(entry, outcome);
   }
 
-  /** Queues a snapshot notice for all listeners. Call it when the state changes other than by a command. */
+  /**
+   * Queues an `isSnapshot` event for all listeners, which tells them that they have missed changes. Call it when the
+   * state changes other than by a command.
+   */
   skip(): void {
     for (const watcher of this.#watchers) watcher.skip();
   }
@@ -60,7 +63,10 @@ class Watcher {
   readonly #queue: { readonly entry: Entry; readonly outcome: Outcome }[] = [];
   /** The number and total size of the undelivered commands, including those that `#deliver` has taken from the queue. */
   readonly #backlog = { count: 0, bytes: 0 };
-  /** True if a snapshot notice is due. No command is queued meanwhile, because the notice will cover it. */
+  /**
+   * True if the listener has missed changes, and is due an `isSnapshot` event. No command is queued meanwhile, because
+   * that event will cover it.
+   */
   #hasMissed = false;
   #isDelivering = false;
 
