@@ -1,3 +1,5 @@
+import { BlockList } from "node:net";
+import { MessageChannel, receiveMessageOnPort } from "node:worker_threads";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { recordVariableReads } from "./variable-reads.ts";
 
@@ -15,6 +17,19 @@ test("structuredClone copies the watched environment, also inside other values",
   const copy = structuredClone(config);
   expect([{ ...copy.list[0] }, { ...copy.byName.get("a") }, copy.since]).toEqual([env, env, new Date(0)]);
   expect(copy.self).toBe(copy);
+});
+
+test("a port sends the watched environment in any container, along with transfers and Node's own objects", () => {
+  const { port1, port2 } = new MessageChannel();
+  const buffer = new ArrayBuffer(4);
+  const error = new RangeError("invalid", { cause: process.env });
+  port1.postMessage({ set: new Set([process.env]), error, buffer, list: new BlockList() }, [buffer]);
+  const copy = receiveMessageOnPort(port2)?.message;
+  port1.close();
+  expect([{ ...[...copy.set][0] }, { ...copy.error.cause }]).toEqual([{ ...process.env }, { ...process.env }]);
+  expect([copy.error.name, copy.error.message]).toEqual(["RangeError", "invalid"]);
+  expect([buffer.byteLength, copy.buffer.byteLength]).toEqual([0, 4]);
+  expect(copy.list).toBeInstanceOf(BlockList);
 });
 
 test("structuredClone still rejects functions and other proxies", () => {

@@ -2,10 +2,10 @@
  * Records which environment variables a user's own code reads. A repro stores whether each was set, so that a replay can
  * distinguish another environment from nondeterminism. Values are never recorded, because they may be secrets.
  */
-import { types } from "node:util";
 import { isCalledByUser } from "../run/place.ts";
 import { runAs, UNWATCHED } from "../runtime/guards/guards.ts";
 import { guestUse } from "../runtime/guest-bridge/guest-use.ts";
+import { cloneProxyAs } from "./cloneable-proxy.ts";
 
 /** For each environment variable that was read, whether it was set. */
 export type Variables = { readonly [name: string]: boolean };
@@ -45,43 +45,14 @@ export function recordVariableReads(names: Set<string>): () => void {
       return Reflect.getOwnPropertyDescriptor(target, name);
     },
   });
-  // A proxy cannot be cloned, but the real `process.env` can.
-  const clone = structuredClone;
-  globalThis.structuredClone = (value, ...rest) => {
-    try {
-      return clone(value, ...rest);
-    } catch (error) {
-      if (Object(error).name !== "DataCloneError") throw error;
-      return clone(replacing(value, new Map([[watched, real]])) as typeof value, ...rest);
-    }
-  };
+  const endCloning = cloneProxyAs(watched, real);
   process.env = watched;
   guestUse.onVariable = note;
   return () => {
-    globalThis.structuredClone = clone;
+    endCloning();
     process.env = real;
     guestUse.onVariable = null;
   };
-}
-
-/**
- * Copies the arrays, maps and records in `value`, and substitutes the objects that `replacements` has. It adds its copies
- * to `replacements`, so that shared and cyclic references survive.
- */
-function replacing(value: unknown, replacements: Map<unknown, unknown>): unknown {
-  if (replacements.has(value)) return replacements.get(value);
-  if (value instanceof Map) {
-    const copy = new Map();
-    replacements.set(value, copy);
-    for (const [key, each] of value) copy.set(key, replacing(each, replacements));
-    return copy;
-  }
-  const isRecord = Object.prototype.toString.call(value) === "[object Object]";
-  if (types.isProxy(value) || !(isRecord || Array.isArray(value))) return value;
-  const copy = isRecord ? {} : [];
-  replacements.set(value, copy);
-  for (const [key, each] of Object.entries(value as object)) Reflect.set(copy, key, replacing(each, replacements));
-  return copy;
 }
 
 /** Returns whether each of the named variables is set in this process. */
