@@ -72,4 +72,5 @@ test("a final read that only observes the failure is counted", async () => {
     { ...CALM, workload },
   );
   expect(record.after).toMatchObject({ operations: 1, closingCalls: 2 });
+  expect(record.before).toMatchObject({ operations: 1, closingCalls: 2 });
 });

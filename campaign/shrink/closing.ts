@@ -7,8 +7,9 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
+import type { InputSize } from "../failures/repro.ts";
 import { type Pass, trying } from "./attempts.ts";
-import { calledIn, type Failing, failedUs, proofOf, withFaults, withSettings, workloadOf } from "./failing.ts";
+import { calledIn, type Failing, failedUs, proofOf, sizeOf, withFaults, withSettings, workloadOf } from "./failing.ts";
 
 function closingCallsIn({ input, details }: Failing): HistoryEvent[] {
   const endUs = chaosEndUs(input.settings);
@@ -22,13 +23,11 @@ export function closingCallsInProof({ input, details }: Failing): number {
   return proofOf(details).filter(({ callUs }) => callUs > chaosEndUs(input.settings)).length;
 }
 
-/**
- * Returns the number of calls between the end of the chaos phase and the violation. Returns 0 if the violation involves
- * none of these calls.
- */
-export function closingCallCount(failing: Failing): number {
+/** Returns the size of a run's input, with the closing calls up to the violation if it involves any of them. */
+export function sizeWithClosingCalls(failing: Failing): InputSize {
   const untilUs = closingCallsInProof(failing) === 0 ? 0 : failedUs(failing);
-  return closingCallsIn(failing).filter(({ timeUs }) => timeUs <= untilUs).length;
+  const closingCalls = closingCallsIn(failing).filter(({ timeUs }) => timeUs <= untilUs).length;
+  return { ...sizeOf(failing.input), ...(closingCalls > 0 && { closingCalls }) };
 }
 
 /**

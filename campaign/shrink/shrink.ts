@@ -11,7 +11,7 @@ import type { InputSize, ShrinkRecord } from "../failures/repro.ts";
 import type { Signature } from "../failures/signature.ts";
 import { type Attempt, keyOf, lookAhead, type Pass, skipped } from "./attempts.ts";
 import { Candidates } from "./candidates.ts";
-import { closingCallCount } from "./closing.ts";
+import { sizeWithClosingCalls } from "./closing.ts";
 import { type Failing, isReadable, partsOf, sizeOf, withoutScript, withSettings } from "./failing.ts";
 import type { BatchRunner, RunsAs } from "./batch-runner.ts";
 import { StageProgress } from "./stages.ts";
@@ -124,14 +124,13 @@ class Search {
     const untaped = tape === undefined || hasEnded ? null : await this.#candidates.prove({ ...proved, input });
     const smallest = untaped ?? withStoredTape(proved);
     const isCut = this.#cuts.has("time") || (this.#cuts.has("idle") && !isReadable(smallest));
-    const closingCalls = closingCallCount(smallest);
     const record = {
       signatures: kept,
       reason: reasonOf(smallest, kept[0]!), // `kept` is never empty
       attempts: this.#attempts,
       isComplete: hasEnded && isLast && !isCut,
-      before: sizeOf(this.#first.input),
-      after: { ...sizeOf(smallest.input), ...(closingCalls > 0 && { closingCalls }) },
+      before: sizeWithClosingCalls(this.#first),
+      after: sizeWithClosingCalls(smallest),
       tried: this.#tried,
     };
     return { smallest, record };
