@@ -18,7 +18,7 @@ export type CostRequest = Pick<Comparison, "baseline" | "limit"> & {
 };
 
 type Ended = { readonly report: CampaignReport; readonly exitCode: number };
-type Context = Pick<CostRequest, "saveTo"> & {
+type Context = CostRequest & {
   readonly store: Store;
   readonly flags: StoredFlags;
   readonly samples: Samples;
@@ -29,7 +29,7 @@ export function concludeCosts(ended: Ended, costs: CostReport | undefined, conte
   const { store, saveTo, onNotice } = context;
   const own = baselineFileOf(ended.report, { ...context, profiles: store.profiles });
   store.writeFile(CAMPAIGN_FILES.baseline, formatBaselineFile(own));
-  if (ended.report.interrupted === true) return ended;
+  if (ended.report.interrupted === true) return withoutComparison(ended, context);
   const isOver = rowsOverLimit(costs).length > 0;
   const unsettled =
     isOver || costs?.limit === undefined ? [] : (costs.outliers ?? []).filter(({ status }) => status === "open");
@@ -53,6 +53,21 @@ export function concludeCosts(ended: Ended, costs: CostReport | undefined, conte
   const vacuous = undone.length > 0 && { vacuous: [...(ended.report.vacuous ?? []), ...undone] };
   const exitCode = worstExit([ended.exitCode, exitOfVerdict(verdict)]);
   return { report: { ...ended.report, verdict, ...vacuous, ...(costs && { costs }) }, exitCode };
+}
+
+/**
+ * Concludes an interrupted campaign, which neither compares nor saves costs. It is unknown if a limit had to be checked.
+ */
+function withoutComparison(ended: Ended, { baseline, limit, saveTo, onNotice }: Context): Ended {
+  const because = "because the campaign was interrupted";
+  if (saveTo !== undefined) onNotice(`--save-baseline wrote nothing, ${because}.`);
+  if (limit === undefined) {
+    if (baseline !== undefined) onNotice(`--baseline compared no costs, ${because}.`);
+    return ended;
+  }
+  const { report } = ended;
+  const vacuous = [...(report.vacuous ?? []), `--cost-limit could not be checked, ${because}`];
+  return { ...ended, report: { ...report, verdict: report.verdict === "held" ? "unknown" : report.verdict, vacuous } };
 }
 
 /**

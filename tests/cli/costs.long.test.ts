@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { inProcess } from "./in-process.ts";
-import { temporaryFolder } from "./seedbed.ts";
+import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 /** Each write is synced `syncs` times. The timer changes the learned timing, and so the plans. */
 const sourceOf = ({
@@ -189,6 +189,27 @@ test("with a limit, a comparison that cannot be made is unknown, and has its rea
   }
   // Another version alone does not prevent a comparison.
   expect((await campaign({}, "--base b --workers 1 --cost-limit 1.25 --baseline older.json")).code).toBe(0);
+});
+
+test("an interrupted campaign says that it has compared and saved no costs, and is unknown with a limit", async () => {
+  fs.writeFileSync(path.join(cwd, "store.scenario.mjs"), sourceOf({ syncs: 3 }));
+  const interrupted = (flags) => {
+    let isSent = false;
+    const onErr = (text, kill) => {
+      if (isSent || !text.includes("held")) return;
+      isSent = true;
+      kill("SIGINT");
+    };
+    return seedbed(`campaign store.scenario.mjs --seeds unlimited --bail --verbose ${flags}`.split(" "), {
+      cwd,
+      onErr,
+    });
+  };
+  const limited = await interrupted(`${LIMITED} --out cut`);
+  expect(limited.stdout).toMatch(/^interrupted: unknown: --cost-limit could not be checked/m);
+  expect([limited.code, JSON.parse(read("cut/report.json")).verdict]).toEqual([130, "unknown"]);
+  const { stderr } = await interrupted("--workers 1 --baseline main.json --save-baseline unsaved.json");
+  expect(stderr).toMatch(/--save-baseline wrote nothing.*--baseline compared no costs/s);
 });
 
 test("wrong flags and a damaged baseline are refused before any run", async () => {
