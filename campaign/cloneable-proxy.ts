@@ -52,14 +52,14 @@ function substituted(root: unknown, proxy: object, real: object): unknown {
 /** Returns the keys and values that a clone of `value` copies. Returns none for a proxy. */
 function entriesOf(value: unknown): [unknown, unknown][] {
   if (typeof value !== "object" || value === null || types.isProxy(value) || ArrayBuffer.isView(value)) return [];
-  if (value instanceof Map || value instanceof Set) return [...value.entries()];
-  if (value instanceof Error) return Object.getOwnPropertyNames(value).map((key) => [key, Reflect.get(value, key)]);
+  if (types.isMap(value) || types.isSet(value)) return [...value.entries()];
+  if (types.isNativeError(value)) return Object.getOwnPropertyNames(value).map((key) => [key, Reflect.get(value, key)]);
   return Object.entries(value);
 }
 
 function emptyLike(value: object): object {
-  if (value instanceof Map) return new Map();
-  if (value instanceof Set) return new Set();
-  if (value instanceof Error) return Object.setPrototypeOf(new Error(), Object.getPrototypeOf(value));
+  if (types.isMap(value)) return new Map();
+  if (types.isSet(value)) return new Set();
+  if (types.isNativeError(value)) return Object.setPrototypeOf(new Error(), Object.getPrototypeOf(value));
   return Array.isArray(value) ? new Array(value.length) : {};
 }

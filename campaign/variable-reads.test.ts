@@ -32,6 +32,12 @@ test("a port sends the watched environment in any container, along with transfer
   expect(copy.list).toBeInstanceOf(BlockList);
 });
 
+test("a map counts as one even if it does not inherit from Map, like the one behind setEnvironmentData", () => {
+  const map = new Map([["env", process.env]]);
+  Object.setPrototypeOf(map, Object.create(null, Object.getOwnPropertyDescriptors(Map.prototype)));
+  expect({ ...structuredClone(map).get("env") }).toEqual({ ...process.env });
+});
+
 test("structuredClone still rejects functions and other proxies", () => {
   for (const value of [() => {}, new Proxy({}, {})])
     expect(() => structuredClone({ env: process.env, value })).toThrow(/could not be cloned/);
