@@ -102,20 +102,29 @@ test("a removed, renamed or retyped field is refused, also in the option earlier
   }
 });
 
-function loadAfterAdding(count: number, isAdded: (index: number) => boolean, isListed = false) {
+/**
+ * Returns a function that loads a save from before the fields were added. Each of its arguments selects the fields that
+ * one record of the option `earlier` lacks.
+ */
+function afterAdding(count: number, isAdded: (index: number) => boolean) {
   const fields = Array.from({ length: count }, (_, i) => [`field${i}`, pnCounter]);
-  const [old, type] = [fields.filter((_, i) => !isAdded(i)), fields].map((it) => crdtRecord(Object.fromEntries(it)));
-  const document = new CrdtDocument(old);
+  const without = (isLeftOut) => crdtRecord(Object.fromEntries(fields.filter((_, i) => !isLeftOut(i))));
+  const [document, type] = [new CrdtDocument(without(isAdded)), without(() => false)];
   for (const [i, field] of Object.values(document.fields).entries()) field.add(i + 1);
-  const loaded = CrdtDocument.load(type, document.save(), { earlier: isListed ? [old] : [] });
-  expect(loaded.read()).toEqual({ ...new CrdtDocument(type).read(), ...document.read() });
+  return (...listed: ((index: number) => boolean)[]) => {
+    const loaded = CrdtDocument.load(type, document.save(), { earlier: listed.map(without) });
+    expect(loaded.read()).toEqual({ ...new CrdtDocument(type).read(), ...document.read() });
+  };
 }
 
 test("the search finds earlier records up to its stated limits, and the option earlier all others", () => {
-  loadAfterAdding(200, (i) => i >= 50);
-  loadAfterAdding(14, (i) => i !== 1);
-  loadAfterAdding(25, (i) => i >= 20 && i !== 21);
-  loadAfterAdding(46, (i) => i >= 42 && i !== 43);
-  expect(() => loadAfterAdding(20, (i) => i % 2 === 0)).toThrow('list its record in the option "earlier"');
-  loadAfterAdding(20, (i) => i % 2 === 0, true);
+  afterAdding(200, (i) => i >= 50)();
+  afterAdding(14, (i) => i !== 1)();
+  afterAdding(25, (i) => i >= 20 && i !== 21)();
+  afterAdding(46, (i) => i >= 42 && i !== 43)();
+  const load = afterAdding(20, (i) => i % 2 === 0);
+  expect(() => load()).toThrow('list its record in the option "earlier"');
+  load((i) => i % 2 === 0);
+  // The listed record is one that followed the saved one.
+  load((i) => i % 2 === 0 && i > 0);
 });

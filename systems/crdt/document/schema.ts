@@ -93,8 +93,8 @@ export class Schema {
     if (checksum === this.checksum) return this.union;
     const listed = this.#declared.earlier.find((each) => checksumOf(each) === checksum) as RecordType | undefined;
     if (listed !== undefined) return listed;
-    const larger = this.#declared.earlier.filter((each) => !isPartOf(each, this.own)) as RecordType[];
-    for (const record of [this.own, ...larger, this.union]) {
+    // The search has a limit, so a listed record can lead to a predecessor that differs too much from `own`.
+    for (const record of [this.own, ...(this.#declared.earlier as RecordType[]), this.union]) {
       const found = findEarlier(record, checksum);
       if (found !== null) return found;
     }
