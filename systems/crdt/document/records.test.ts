@@ -86,10 +86,18 @@ test("an unknown record of format 1 is incompatible, and damage has no code", ()
 
 test("unknown fields may use a custom codec of the option codecs, or of a known field", () => {
   const codec = { ...textCodec, name: "custom", tag: 77 };
-  const type = crdtRecord({ list: crdt.fugueList(codec), tags: crdt.orSet(codec) });
-  const writer = open(type.fields);
+  const known = {
+    list: crdt.fugueList(codec),
+    register: crdt.mvRegister(codec),
+    latest: crdt.lwwRegister({ codec, nowUs: () => 0, aheadUsMax: 0 }),
+    map: crdt.crdtMap(textCodec, crdt.orSet(codec).store),
+    table: crdt.crdtTable(codec, fugueText),
+  };
+  const type = crdtRecord({ ...known, tags: crdt.orSet(codec) });
+  const writer = open({ title: fugueText, tags: type.fields.tags });
   writer.fields.tags.add("a");
-  for (const relay of [CrdtDocument.open(undefined, { codecs: [codec] }), open({ list: type.fields.list })]) {
+  const devices = Object.entries(known).map(([name, field]) => open({ title: fugueText, [name]: field }));
+  for (const relay of [CrdtDocument.open(undefined, { codecs: [codec] }), ...devices]) {
     relay.receive(writer.save());
     expect(CrdtDocument.load(type, relay.save()).read().tags).toEqual(["a"]);
   }

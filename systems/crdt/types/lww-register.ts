@@ -57,7 +57,9 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
   const take = (state: LwwRegister<T>, op: LwwOp<T> | null): void => {
     if (op !== null && (state.current === null || compareWrites(codec, op, state.current) > 0)) state.current = op;
   };
-  return {
+  // A document reads `codec`, to decode the unknown fields that use the same codec.
+  const type: LwwRegisterType<T> & Pick<LwwOptions<T>, "codec"> = {
+    codec,
     name: `lww-register(${codecName(codec)})`,
     signature: [TYPE_TAG.lwwRegister, codec.tag],
     create: () => ({ current: null }),
@@ -89,6 +91,7 @@ export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
     },
     read: (state) => copyOut<T | undefined>(codec, state.current?.value),
   };
+  return type;
 }
 
 function validate<T>(options: LwwOptions<T>, state: LwwRegister<T>, op: LwwOp<T>): Violation | null {
