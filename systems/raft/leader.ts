@@ -47,6 +47,8 @@ export const CATCH_UP_ENTRIES_MAX: number = 5_000;
 const CATCH_UP_SNAPSHOTS_MAX = 2;
 /** The approximate memory that a log entry takes in addition to its command. */
 const ENTRY_OVERHEAD_BYTES = 128;
+/** The size of a snapshot chunk that is expected to arrive within an election timeout, even over a slow link. */
+const SMALL_CHUNK_BYTES = 16_384;
 
 /** The parts of the Raft core that the leader's logic uses. */
 export type LeaderContext = {
@@ -369,12 +371,14 @@ export class Leadership {
   /**
    * Returns the time without progress after which messages to a follower are sent again. The time is longer for a
    * snapshot of several chunks over TCP, because a chunk is seldom lost there, and a duplicate would take bandwidth
-   * from the next chunk.
+   * from the next chunk. A large chunk may still be arriving over a slow link, so each retry doubles its time, up to a
+   * factor that is proportional to its size.
    */
-  #retryUs({ snapshot }: Progress): number {
+  #retryUs({ snapshot, backoff }: Progress): number {
     const { transport, chunkBytes, heartbeatUs, electionTimeoutUsMin } = this.#context.options;
     const isStreaming = transport === "connections" && snapshot !== null && snapshot.data.length > chunkBytes;
-    return isStreaming ? Math.max(2 * heartbeatUs, electionTimeoutUsMin) : 2 * heartbeatUs;
+    const factor = Math.min(backoff, Math.ceil(chunkBytes / SMALL_CHUNK_BYTES));
+    return isStreaming ? factor * Math.max(2 * heartbeatUs, electionTimeoutUsMin) : 2 * heartbeatUs;
   }
 
   onSnapshotReply(reply: SnapshotReply, nowUs: number): void {

@@ -29,6 +29,8 @@ export class Progress {
    */
   snapshot: Snapshot | null = null;
   snapshotOffset = 0;
+  /** The factor for the wait before a snapshot chunk is resent. Each retry within a transfer doubles it. */
+  backoff = 1;
   /**
    * True from the start of a snapshot transfer until the follower has reached the index of the leader's newest
    * snapshot.
@@ -130,6 +132,7 @@ export class Progress {
   startSnapshot(snapshot: Snapshot): void {
     this.#enter("snapshot");
     this.isCatchingUp = true;
+    this.backoff = 1;
     this.snapshot = snapshot;
     this.snapshotOffset = 0;
   }
@@ -155,6 +158,7 @@ export class Progress {
   retry(): void {
     if (this.state === "replicate") this.backTrack(this.match + 1);
     this.#isProbeOut = false;
+    this.backoff *= 2;
     // The whole snapshot was sent, but not acknowledged. Resend the first chunk, which makes a follower that has the
     // snapshot acknowledge it again.
     if (this.snapshot !== null && this.snapshotOffset >= this.snapshot.data.length) this.snapshotOffset = 0;

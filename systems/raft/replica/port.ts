@@ -268,16 +268,29 @@ export class Port {
   #sendTo(name: string, message: Message, group: GroupId | null = this.#owner.affiliation.group): void {
     if (this.#transport === null || name === this.#host.name) return;
     this.#transport.send(message, this.#routeTo(name), group ?? undefined);
-    if (this.#peers?.includes(message.to) === false)
-      this.#pruning ??= this.#host.timers.after(PRUNE_DELAY_US, this.#prune);
+    if (this.#peers?.includes(message.to) === false) this.#pruneLater();
   }
 
-  readonly #prune = (): void => {
+  /**
+   * Schedules the closing of connections to hosts outside the configuration, except to those that are still sending.
+   * The leader of a new member is such a host until its snapshot has arrived. On a slow link, a new connection to that
+   * leader would time out behind the snapshot's chunks.
+   */
+  #pruneLater(): void {
+    this.#pruning ??= this.#host.timers.after(PRUNE_DELAY_US, () => {
+      const senders = [...this.#heardUs.keys()].filter((id) => this.isHeard(id) && !this.#peers!.includes(id));
+      this.#prune(senders);
+      if (senders.length > 0) this.#pruneLater();
+    });
+  }
+
+  /** Closes all connections except those to the peers and to the members `spared`. */
+  #prune(spared: readonly NodeId[] = []): void {
     this.#pruning?.cancel();
     this.#pruning = null;
-    const names = this.#peers!.flatMap((id) => this.#owner.nameOf(id) ?? []);
+    const names = [...this.#peers!, ...spared].flatMap((id) => this.#owner.nameOf(id) ?? []);
     this.#transport?.setPeers(names.filter((name) => name !== this.#host.name).map((name) => this.#routeTo(name)));
-  };
+  }
 
   #routeTo(name: string): number {
     const route = this.#routes.indexOf(name);
