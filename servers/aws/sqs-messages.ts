@@ -2,23 +2,20 @@
 import { createHash } from "node:crypto";
 import type { Json } from "./sqs-checks.ts";
 
-/**
- * The escape character in stored message bodies. The SQS emulator fauxqs rejects surrogate pairs, so each surrogate is
- * stored as this character followed by its code unit in hex.
- */
-const ESCAPE = "\uF8FF";
-const ESCAPED = /[\u{10000}-\u{10FFFF}\uF8FF]/gu;
+/** The first character of a placeholder, which fauxqs stores in place of a body that it would wrongly reject. */
+const MARK = "\uF8FF";
+/** Matches a body that needs a placeholder: fauxqs rejects characters above U+FFFF, and the mark would be ambiguous. */
+const NEEDS_PLACEHOLDER = /[\u{10000}-\u{10FFFF}\uF8FF]/u;
+/** Matches a character that SQS rejects in a body. */
+const INVALID_CHARACTER = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
 
 const hashOf = (algorithm: string, text: string): string => createHash(algorithm).update(text).digest("hex");
-
-/** Returns the body that a client sent, given the one that fauxqs stores. */
-export function clientBody(stored: string): string {
-  return stored.replace(/\uF8FF([\da-f]{4})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
-}
 
 export class Translator {
   /** For each message id, when the message was sent, and the system attributes that fauxqs does not store. */
   readonly #sent: Map<string, { readonly atMs: number; readonly attributes: Json }> = new Map();
+  /** The bodies that have been replaced by placeholders. A placeholder contains the index of its body. */
+  readonly #bodies: string[] = [];
 
   /**
    * Converts a message from a client into the form that the SQS emulator fauxqs stores. `attributes` are the queue's
@@ -26,14 +23,19 @@ export class Translator {
    */
   toStored(message: Json, attributes: Json): Json {
     const body = String(message.MessageBody);
-    const units = (text: string): string[] => text.split("").map((unit) => ESCAPE + unit.charCodeAt(0).toString(16));
-    const stored = { ...message, MessageBody: body.replace(ESCAPED, (text) => units(text).join("")) };
+    const stored = { ...message, MessageBody: this.storedBody(body) };
     const id =
       message.MessageDeduplicationId ?? (attributes.ContentBasedDeduplication === "true" && hashOf("sha256", body));
-    if (!id || attributes.DeduplicationScope !== "messageGroup") return stored;
+    if (!id) return stored;
+    if (attributes.DeduplicationScope !== "messageGroup") return { ...stored, MessageDeduplicationId: id };
     // fauxqs deduplicates across the whole queue. To deduplicate per message group, prefix the id with the group and a
     // space, which neither can contain.
     return { ...stored, MessageDeduplicationId: `${message.MessageGroupId} ${id}` };
+  }
+
+  /** Returns the body that a client sent, given the one that fauxqs stores. */
+  clientBody(stored: string): string {
+    return stored.startsWith(MARK) ? (this.#bodies[Number.parseInt(stored.slice(1), 36)] ?? stored) : stored;
   }
 
   /** Records a message that fauxqs has accepted, and corrects its result in place. */
@@ -58,7 +60,17 @@ export class Translator {
       added.length === 0 ? message.Attributes : { ...message.Attributes, ...Object.fromEntries(added) };
     if (Attributes?.MessageDeduplicationId)
       Attributes.MessageDeduplicationId = Attributes.MessageDeduplicationId.split(" ").at(-1);
-    const Body = clientBody(message.Body);
+    const Body = this.clientBody(message.Body);
     return { ...message, Body, MD5OfBody: hashOf("md5", Body), Attributes };
+  }
+
+  /**
+   * Returns the body itself, or a placeholder. The placeholder is padded to the body's size in bytes, so that fauxqs
+   * applies the size limits of messages and batches correctly.
+   */
+  storedBody(body: string): string {
+    if (!NEEDS_PLACEHOLDER.test(body) || INVALID_CHARACTER.test(body)) return body;
+    const index = this.#bodies.push(body) - 1;
+    return MARK + index.toString(36).padEnd(Buffer.byteLength(body) - Buffer.byteLength(MARK));
   }
 }

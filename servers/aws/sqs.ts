@@ -39,6 +39,7 @@ export type QueueState = {
   readonly isPolled: boolean;
   /** The sequence number of the queue's latest change. A restore skips a queue whose version is unchanged. */
   readonly version: number;
+  /** The queue's messages, with the bodies that their clients sent. */
   readonly messages: readonly Stored[];
 };
 
@@ -119,8 +120,9 @@ export class Sqs {
   /** Returns a snapshot of all queues. Call it only inside a queued task of `Fauxqs`. */
   async read(): Promise<Map<string, QueueState>> {
     const all = new Map<string, QueueState>();
+    const translated = (stored: Stored): Stored => ({ ...stored, body: this.#translator.clientBody(stored.body) });
     for (const [name, { attributes, isPolled, version }] of this.#queues)
-      all.set(name, { attributes, isPolled, version, messages: await this.#messagesOf(name) });
+      all.set(name, { attributes, isPolled, version, messages: (await this.#messagesOf(name)).map(translated) });
     return all;
   }
 
@@ -139,7 +141,8 @@ export class Sqs {
       await this.#call("CreateQueue", { QueueName: name, Attributes: attributes });
       for (const { body, messageAttributes, messageGroupId, messageDeduplicationId, delayUntil = 0 } of messages)
         await this.#call("SendMessage", {
-          ...{ QueueUrl: urlOf(name), MessageBody: body, MessageAttributes: messageAttributes },
+          ...{ QueueUrl: urlOf(name), MessageAttributes: messageAttributes },
+          MessageBody: this.#isExact ? this.#translator.storedBody(body) : body,
           ...{ MessageGroupId: messageGroupId, MessageDeduplicationId: messageDeduplicationId },
           DelaySeconds: isFifo(name) ? 0 : Math.max(0, Math.ceil((delayUntil - nowMs) / 1000)),
         });

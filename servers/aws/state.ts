@@ -5,7 +5,6 @@ import { plainText } from "../../runtime/text/message-text.ts";
 import { valueIn } from "../store.ts";
 import { type Buckets, storedOf } from "./s3.ts";
 import type { QueueState } from "./sqs.ts";
-import { clientBody } from "./sqs-messages.ts";
 
 const TEXT_BYTES_MAX = 1 << 16;
 
@@ -29,7 +28,7 @@ export function stateOf(buckets: Buckets, queues: ReadonlyMap<string, QueueState
     // unfinished work, and are only counted.
     if (!isPolled)
       for (const { body, messageAttributes: attributes, messageGroupId: group = null } of messages)
-        add(`${queue} in SQS`, { body: valueIn(clientBody(body)), attributes, group }, { word: queue });
+        add(`${queue} in SQS`, { body: valueIn(body), attributes, group }, { word: queue });
     for (const isDelayed of isPolled ? [false, true] : []) {
       const value = messages.filter(({ delayUntil = 0 }) => delayUntil > nowMs === isDelayed).length;
       const traits = { word: queue, key: ["key"], isJobs: true, isDelayed };

@@ -45,6 +45,21 @@ const CHECKS = {
     assert.deepEqual(Attributes, { MessageGroupId: "g", AWSTraceHeader: "t" });
   },
 
+  async sizes() {
+    const { send, receive } = await queue("sizes", { MaximumMessageSize: "1024" });
+    const MessageBody = "😀".repeat(256);
+    await send({ MessageBody });
+    await rejects(send({ MessageBody: `${MessageBody}a` }), "InvalidParameterValue");
+    await rejects(send({ MessageBody: "😀\0" }), "InvalidMessageContents");
+    await rejects(send({ MessageBody: "😀\uD83D" }), "InvalidMessageContents");
+    assert.equal((await receive())[0].Body, MessageBody);
+    const fifo = await queue("sizes.fifo", FIFO);
+    const idOf = async (body) => (await fifo.send({ MessageBody: body, MessageGroupId: "g" })).MessageId;
+    const first = await idOf("😀");
+    assert.equal(await idOf("😀"), first);
+    assert.notEqual(await idOf("😁"), first);
+  },
+
   async handles() {
     const [own, other] = [await queue("own"), await queue("other")];
     await own.send();
