@@ -31,7 +31,7 @@ const VALUES = {
   "x-queue-mode": ["lazy", "eager"],
   "x-queue-version": [2, 3],
   "x-single-active-consumer": [true, false, "true"],
-  "x-queue-type": ["classic", "quorum", "other"],
+  "x-queue-type": ["classic", "quorum", "undefined", "other"],
   "x-quorum-initial-group-size": [3, 0],
   "x-delivery-limit": [5, -1],
   "x-queue-leader-locator": ["balanced", "random", "min-masters", "near"],
@@ -183,6 +183,8 @@ export const SCRIPTS = {
     await s.call("a1", "queue.bind", { queue: q, exchange: `${q}b`, routingKey: "k" });
     for (const routingKey of ["k", "none"])
       await s.call("a1", "basic.publish", { exchange: `${q}a`, routingKey, mandatory: true, body: "m" });
+    await exchange("d", "");
+    await s.call("a1", "basic.publish", { exchange: `${q}d`, routingKey: q, mandatory: true, body: "m" });
     await get(s, q);
     yield "stop";
   },

@@ -78,7 +78,8 @@ const ARGUMENTS: { readonly [name: string]: Argument } = {
   "x-queue-mode": [oneOf("default lazy", `"unsupported queue mode '%'"`), "classic"],
   "x-queue-version": [version, "classic"],
   "x-single-active-consumer": [(field) => ofType("t", field)],
-  "x-queue-type": [oneOf("classic quorum", `"unsupported queue type '%'"`)],
+  // RabbitMQ takes the text "undefined" for its default type, which is classic.
+  "x-queue-type": [oneOf("classic quorum undefined", `"unsupported queue type '%'"`)],
   "x-quorum-initial-group-size": [integer(1), "quorum"],
   "x-delivery-limit": [anything, "quorum"],
   "x-queue-master-locator": [anything, "classic"],

@@ -151,7 +151,9 @@ export class Vhost {
     for (const exchange of exchanges) {
       if (exchange === undefined) break;
       queues.push(...[...route(exchange, message)].flatMap((name) => this.queues.get(name) ?? []));
-      if (queues.length === 0 && exchange.alternate) exchanges.add(this.exchanges.get(textOf(exchange.alternate)!));
+      // The default exchange, whose name is empty, routes nothing when it is an alternate exchange.
+      const alternate = textOf(exchange.alternate);
+      if (queues.length === 0 && alternate) exchanges.add(this.exchanges.get(alternate));
     }
     this.broker.storage.requireRoom(queues.length * JSON.stringify(message).length, "message");
     return inAnyOrder(this.broker.host.random, queues);
