@@ -49,6 +49,12 @@ export const guestRefusals: WeakMap<HostGlobals, (what: string, instead: string)
 export const asyncIds: WeakMap<HostGlobals, (resource: object) => number> = new WeakMap();
 
 /**
+ * For each boot of a guest that may start children, its own `process`. Pools evaluate tasks with `new Function`, whose
+ * code sees the real `process`.
+ */
+export const guestProcesses: WeakMap<HostGlobals, Owner> = new WeakMap();
+
+/**
  * Creates the error for a forbidden call. For a guest, the error reports a limit of Seedbed, not a bug in the program.
  */
 export function refusalOf(what: string, by: HostGlobals, instead: Advice): Error {

@@ -13,6 +13,7 @@ import {
   type Owner,
   type Replace,
   simulate,
+  guestProcesses,
 } from "./kit.ts";
 
 /** A simulated process ID is this number plus the boot's number, so that it changes with each restart. */
@@ -24,12 +25,12 @@ export function guardMachine(replace: Replace): void {
   replace(
     process,
     "pid",
-    simulate((owner) => PID_BASE + owner.incarnation),
+    simulate((owner) => guestProcesses.get(owner)?.["pid"] ?? PID_BASE + owner.incarnation),
   );
   replace(
     process,
     "ppid",
-    simulate(() => 1),
+    simulate((owner) => guestProcesses.get(owner)?.["ppid"] ?? 1),
   );
   replace(
     process,

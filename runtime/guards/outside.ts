@@ -9,6 +9,7 @@ import {
   current,
   copyProperties,
   forbid,
+  guestProcesses,
   nodeRequire,
   type Owner,
   type Replace,
@@ -43,6 +44,13 @@ export function guardOutside(replace: Replace): void {
       return asyncIds.get(current()!)?.(this) ?? forbidden.call(this);
     }, forbidden),
   );
+  for (const member of ["exit", "abort", "kill"])
+    replace(process, member, (forbidden) =>
+      copyProperties(function (this: unknown, ...args: unknown[]) {
+        const own = guestProcesses.get(current()!); // A WeakMap has no entry for null.
+        return own === undefined ? forbidden.apply(this, args) : (own[member] as AnyFunction)(...args);
+      }, forbidden),
+    );
   for (const [name, instead] of WHOLE_MODULES) guardModule(replace, name, instead);
   guardLoading(replace);
 }

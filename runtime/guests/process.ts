@@ -109,6 +109,7 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     kill: (pid: number, signal: NodeJS.Signals | number = "SIGTERM") => {
       if (self !== undefined) {
         requirePid(pid);
+        if (!Number.isInteger(signal)) signal = requireSignalName(signal || "SIGTERM");
         if (Number(pid) === 0 && signal !== 0) self.killRestOfGroup(signalOf(boot, signal).name);
       }
       const isOwn = Number(pid) === guest.pid || Number(pid) === 0;
@@ -265,6 +266,12 @@ function requirePid(pid: unknown): void {
   if (pid !== null && Number(pid) === (Number(pid) | 0)) return;
   const error = new TypeError(`The "pid" argument must be of type number. Received ${inspect(pid)}`);
   throw Object.assign(error, { code: "ERR_INVALID_ARG_TYPE" });
+}
+
+/** Returns `name`, or throws Node's error if no signal has that name. */
+function requireSignalName(name: string | number): NodeJS.Signals {
+  if (Object.hasOwn(osConstants.signals, name)) return name as NodeJS.Signals;
+  throw Object.assign(new TypeError(`Unknown signal: ${name}`), { code: "ERR_UNKNOWN_SIGNAL" });
 }
 
 /** Returns the name and the number of a signal, given either. Throws EINVAL if Linux has no such signal. */

@@ -1,5 +1,5 @@
 /** Assembles what a guest needs in order to start child processes and threads: bindings, globals and library modules. */
-import { asyncIds, current } from "../../guards/kit.ts";
+import { asyncIds, current, guestProcesses } from "../../guards/kit.ts";
 import { refusedCall, refusing } from "../errors.ts";
 import { defineLazily } from "../globals.ts";
 import type { Internal } from "../internals.ts";
@@ -41,6 +41,7 @@ export function makeFamily(realm: Realm): Family {
   const ids = new WeakMap<object, number>();
   let lastId = 1;
   asyncIds.set(current()!, (resource) => ids.get(resource) ?? ids.set(resource, ++lastId).get(resource)!);
+  guestProcesses.set(current()!, realm.process);
   let ports: Ports | undefined;
   const portsOf = (): Ports => (ports ??= makePorts(realm, threads));
   const bindings = lazily({

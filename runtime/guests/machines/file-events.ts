@@ -80,10 +80,12 @@ export class FileEvents {
 
   /** Reports a change of a file to the watches of that file, and to the watches of the directories that contain it. */
   #changed(node: Node): void {
+    // inotify marks each event of a directory with IN_ISDIR, and libuv takes that flag for a rename.
+    const event = node.isDirectory ? "rename" : "change";
     for (const watch of this.watches) {
-      if (watch.node === node) this.#send(watch, "change", watch.name);
+      if (watch.node === node) this.#send(watch, event, watch.name);
       else if (watch.node.isDirectory)
-        for (const [name, entry] of watch.node.entries) if (entry === node) this.#send(watch, "change", name);
+        for (const [name, entry] of watch.node.entries) if (entry === node) this.#send(watch, event, name);
     }
   }
 
