@@ -92,6 +92,8 @@ export class Machine {
   isHeldDown = false;
   /** True if a program started this host as its child process or thread. */
   readonly isChild: boolean;
+  /** The host of the scenario from which this child process or thread descends. For any other host, the host itself. */
+  readonly root: Machine;
   sharing: SharingHooks | null = null;
   readonly #parts: MachineParts;
   /** The hosts that use this host's clock, including this one. */
@@ -116,6 +118,7 @@ export class Machine {
     this.clock = parts.clock;
     this.disk = parts.disk;
     this.isChild = parts.isChild === true;
+    this.root = (this.isChild ? parts.sharesWith?.root : undefined) ?? this;
     this.#clockUsers = parts.sharesWith === undefined ? [] : parts.sharesWith.#clockUsers;
     this.#clockUsers.push(this);
     const { world } = parts;

@@ -68,6 +68,22 @@ export type FaultStage = {
   trace(action: string, host: string | null, data?: { readonly [key: string]: PlainData | undefined }): void;
 };
 
+/**
+ * Returns a listener that reports each point of a child process or thread as a point of the host that has started it,
+ * because profiles and plans name only the hosts of the scenario. A `code` point stays the child's, because a pause
+ * there must interrupt the callback that has reached it.
+ */
+export function ofRootHosts<On extends string>(
+  control: Control,
+  listener: (on: On, name: string, incarnation: Incarnation | null, sender?: string) => void,
+): typeof listener {
+  return (on, name, incarnation, sender) => {
+    const host = incarnation && control.hosts[incarnation.hostIndex];
+    const owner = host?.isChild && on !== "code" ? host.root.incarnation : incarnation;
+    listener(on, name, owner, sender && control.host(sender).root.name);
+  };
+}
+
 export function simulatedStage(control: Control, { nodes, clients }: Hosts): FaultStage {
   const { world } = control;
   const cluster: SimulatedCluster = { control, nodes, clients, keptDown: new Set() };
@@ -115,7 +131,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       const pairs = pairsBetween([host], [...nodes, ...clients]);
       control.network.addRule({ pairs, props: { block: true }, fault: null });
     },
-    onPoint: (onPoint) => world.listen({ onPoint }),
+    onPoint: (onPoint) => world.listen({ onPoint: ofRootHosts(control, onPoint) }),
     connectionAtPoint: () => control.network.connectionAtPoint,
     nameAtPoint: () => control.network.nameAtPoint,
     note: (word) => world.note(word),

@@ -70,10 +70,12 @@ const inject: Executor<AnyFault & { readonly kind: keyof ConnectionFaults }> = (
   active,
   { control },
 ) => {
-  const isBetween = (host: string, peer: string): boolean =>
-    where.links.length > 0
-      ? where.links.includes(`${host}>${peer}`)
-      : where.hosts.length === 0 || where.hosts.includes(host);
+  // The connections of a child process or thread count as those of the host that has started it.
+  const isBetween = (...ends: [host: string, peer: string]): boolean => {
+    const [host, peer] = ends.map((name) => control.host(name).root.name) as typeof ends;
+    if (where.links.length > 0) return where.links.includes(`${host}>${peer}`);
+    return where.hosts.length === 0 || where.hosts.includes(host);
+  };
   const { connection } = where;
   const options = { how: kind, isBetween, loses, pick, connection, refuses, isSilent, keepsPerMille };
   return control.network.breakConnections({ ...options, fault: active });

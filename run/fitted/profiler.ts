@@ -3,6 +3,7 @@
  * random numbers and schedules no events.
  */
 import { type HistoryEvent, pairOperations } from "../../checkers/history.ts";
+import { ofRootHosts } from "../../nemesis/execute/stage.ts";
 import type { When } from "../../nemesis/plan.ts";
 import {
   CLIENTS,
@@ -89,11 +90,11 @@ export class Profiler {
     const { world } = control;
     world.reconfigure({ hasObservationPoints: true });
     world.listen({
-      onPoint: (on, name, incarnation, sender) => {
+      onPoint: ofRootHosts(control, (on, name, incarnation, sender) => {
         if (incarnation !== null) this.#see(incarnation.hostName, { on, name, timeUs: world.nowUs }, sender);
-      },
+      }),
       onTimer: (host, delayUs, isGuest) => {
-        const timers = this.#logOf(host)[isGuest ? "guestTimers" : "timers"];
+        const timers = this.#logOf(control.host(host).root.name)[isGuest ? "guestTimers" : "timers"];
         const { times, firstUs } = timers.get(delayUs) ?? { times: 0, firstUs: world.nowUs };
         timers.set(delayUs, { times: times + 1, firstUs });
       },

@@ -57,3 +57,38 @@ test("an earlier edition refuses the child, and names the way to allow it", asyn
   expect(result.verdict).toBe("unknown");
   expect(JSON.stringify(result.properties)).toMatch(/child_process fork cannot run.*edition: \\"0\.11\\"/);
 });
+
+const helper = (participants, more) =>
+  workload({
+    edition: "0.11",
+    participant: new URL("fixtures/helper.cjs", import.meta.url),
+    participants: 1,
+    writes: { store: (random) => [random.below(100)] },
+    model: { initial: () => ({}), store: (_, n) => `${n}` },
+    faults: { participants },
+    calls: 30,
+    ...more,
+  });
+
+function traceUnder(tested, fault) {
+  const calls = [{ process: 0, afterUs: 1_000_000, f: "store", value: [1] }];
+  const input = { seed: "1", settings: { chaosUs: 3_000_000 }, workload: calls, plan: { format: 1, faults: [fault] } };
+  return execute(tested, input, { isTracing: true });
+}
+
+test("generated plans have disk faults although only a child writes", async () => {
+  expect(await verdictsOf(helper(["disk-full"]))).toContain("failed");
+});
+
+test("a child's write fires a trigger of its parent's host", async () => {
+  const when = { on: "disk", name: "write", count: 1, target: "n1" };
+  const { trace } = await traceUnder(helper(["kill"]), { kind: "kill", hosts: ["trigger"], when, forUs: 1_000 });
+  expect(trace.find(({ action }) => action === "host.kill")?.host).toBe("n1");
+});
+
+test("a reset of a host's connections hits those of its child", async () => {
+  const server = (host) => void host.net.listen(80, () => ({ onData() {}, onClose() {} }));
+  const reset = { kind: "reset", hosts: ["c1"], atUs: 800_000, forUs: 1_000 };
+  const { prints } = await traceUnder(helper(["reset"], { server }), reset);
+  expect(prints.map(({ text }) => text)).toContain("ECONNRESET");
+});

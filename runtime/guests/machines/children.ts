@@ -16,7 +16,7 @@ function rootOf(process: MachineProcess): MachineProcess {
 
 /** Returns the running descendants of all boots of a host, including threads, oldest first. */
 export function descendantsOf(processes: Iterable<MachineProcess>, host: string): MachineProcess[] {
-  return [...processes].filter((each) => each.parent !== null && rootOf(each).host.name === host);
+  return [...processes].filter((each) => each.parent !== null && each.host.root.name === host);
 }
 
 /** Notes that a child process has been started, or that its parent has written to it. */
@@ -36,7 +36,7 @@ export function watchChildren(
 ): (host: string) => { readonly all: readonly Machine[]; readonly latest: Machine | undefined } {
   const latest = new Map<string, Machine>();
   listeners.set(control, (child) => {
-    latest.set(rootOf(child).host.name, child.host);
+    latest.set(child.host.root.name, child.host);
     onMessage(rootOf(child));
   });
   return (host) => {

@@ -188,8 +188,6 @@ export class MachineProcess {
     { isThread = false, isDetached = false }: Partial<Omit<Origin, "parent">> = {},
   ): MachineProcess {
     const { machine, main } = this;
-    let root: MachineProcess = this;
-    while (root.parent !== null) root = root.parent;
     const suffix = isThread ? `${main.pid}.t${main.#threadCount + 1}` : machine.nextPid;
     // The host keeps this function until the run ends, so the function must not keep the child and its memory.
     const start: Program = (api) => {
@@ -198,7 +196,7 @@ export class MachineProcess {
       for (const _ of started.#inbox) started.#wake();
       return program(api);
     };
-    const spec = { name: `${root.host.name}.${suffix}`, program: start, sharesWith: this.host };
+    const spec = { name: `${this.host.root.name}.${suffix}`, program: start, sharesWith: this.host };
     const host = machine.control.addHost({ ...spec, isSupervised: false, isChild: true });
     machine.nextOrigin = { parent: this, isThread, isDetached };
     host.boot(false);
