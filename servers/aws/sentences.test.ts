@@ -32,6 +32,8 @@ test("requests to S3 are sentences with their keys, parts and conditions", () =>
     traced("PUT /b/k1", `${S3}\r\nif-none-match: *`, "v2", `${XML}<Error><Code>PreconditionFailed</Code></Error>`, 412),
     traced("GET /b/k1?x-id=GetObject", S3, "", "v1"),
     traced("GET /b/?list-type=2&prefix=k", S3, "", `${XML}<List><Key>k1</Key><IsTruncated>true</IsTruncated></List>`),
+    traced("GET /b/", S3, "", `${XML}<List><Key>k1</Key></List>`),
+    traced("GET /?x-id=ListBuckets", S3, "", `${XML}<List><DisplayName>me</DisplayName><Name>b</Name></List>`),
   ]).toEqual([
     "S3 begin an upload of k1 -> 200 upload u7",
     "S3 put part 2 of k1 (upload u7): v1 -> 200",
@@ -39,6 +41,8 @@ test("requests to S3 are sentences with their keys, parts and conditions", () =>
     "S3 put k1 (if-none-match *): v2 -> 412 error PreconditionFailed",
     "S3 get k1 -> 200 v1",
     "S3 list b/k -> 200 [k1], truncated",
+    "S3 list b/ -> 200 [k1]",
+    "S3 list the buckets -> 200 [b]",
   ]);
 });
 

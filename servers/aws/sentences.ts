@@ -13,6 +13,9 @@ type Json = { readonly [name: string]: unknown };
 /** Matches the texts of the requests that change nothing. */
 export const AWS_READ: RegExp = /^(?:S3|SQS) (?:get|head|list|Get|List)/;
 
+/** Matches the query parameters of a listing of objects. The older form, `ListObjects`, may have none. */
+const LISTING_PARAMETER = /^(?:x-.*|prefix|delimiter|marker|max-keys|encoding-type)$/i;
+
 const HANDLE_LENGTH = 8;
 const SQS_VERBS: ReadonlyMap<string, string> = new Map([
   ["SendMessage", "send to"],
@@ -69,7 +72,9 @@ function describeS3(request: Request): Described {
   if (upload !== null && method === "GET")
     return described(`list the parts of ${key}`, (xml) => listOf(xml, "PartNumber"));
   if (upload !== null && method === "DELETE") return described(`abort the upload of ${key}`);
-  if (key === "" && (query.has("list-type") || (method === "GET" && query.has("prefix"))))
+  if (bucket === "" && method === "GET") return described("list the buckets", (xml) => listOf(xml, "Name"));
+  const isOlderListing = query.has("prefix") || [...query.keys()].every((name) => LISTING_PARAMETER.test(name));
+  if (key === "" && (query.has("list-type") || (method === "GET" && isOlderListing)))
     return described(
       `list ${bucket}/${query.get("prefix") ?? ""}`,
       (xml) => listOf(xml, "Key") + (xml.includes("<IsTruncated>true") ? ", truncated" : ""),
