@@ -120,6 +120,13 @@ test.each(["spin", "spin-until"])("a correct program that waits with %s is unkno
   );
 });
 
+test("different calls on the file of another process are no wait, so a failure after them counts", async () => {
+  const model = { initial: () => ({}), scan: () => null };
+  expect(problemsOf(await run(probe("scan", { model }), { seed: "1" }))).toMatch(
+    /^linearizable: scan\(\) returned "wrong"/,
+  );
+});
+
 test("a loop that waits for the exit of another process is unknown", async () => {
   expect(problemsOf(await run(probe("awaitExit", { limits: LIMITS }), { seed: "1" }))).toMatch(
     /^blocking-wait: n1 waits in a synchronous loop for the process 1002 \(n2\)/,

@@ -20,7 +20,7 @@ const POLL_US_MIN = 50_000;
  */
 const ENDLESS_POLLS_MIN = 100;
 
-/** Counts how often one callback has polled one path or process. */
+/** Counts how often one callback has repeated one call on a path, or has probed one process. */
 type Poll = {
   readonly description: string;
   /**
@@ -50,7 +50,7 @@ export class Waits {
   readonly #machine: SharedMachine;
   /** The process that has last changed each existing path. */
   readonly #changers: Map<string, Incarnation> = new Map();
-  /** The files and processes that the running callback has polled, by path or pid. */
+  /** The files and processes that the running callback has polled, by path and call, or by pid. */
   readonly #polls: Map<string | number, Poll> = new Map();
   #event = 0;
 
@@ -90,7 +90,9 @@ export class Waits {
     const isOthers = changer === undefined || (changer.isAlive && changer !== incarnation) || kind.name === "list";
     const isClaim = failed !== undefined && failed.verb !== "mkdir";
     const holder = changer === undefined ? "" : `, which ${changer.hostName} has last changed`;
-    this.#count(incarnation, subject, `${subject}${holder}`, !isOthers ? "own" : isClaim ? "claim" : "look");
+    // Only repeats of one call are polls. Reading a file once takes several calls, which preemption can spread out.
+    const key = [subject, ...steps.map(callOf)].join("\0");
+    this.#count(incarnation, key, `${subject}${holder}`, !isOthers ? "own" : isClaim ? "claim" : "look");
   }
 
   /** Notes a `process.kill(pid, 0)` that has found its target alive. */
@@ -131,6 +133,11 @@ export class Waits {
     if (this.#event !== eventCount) this.#polls.clear();
     this.#event = eventCount;
   }
+}
+
+/** Returns a text that is the same for each repeat of an operation. Reads at different offsets are no repeats. */
+function callOf({ verb, args, code }: Step): string {
+  return `${verb} ${code} ${verb === "read" ? args[1] : ""}`;
 }
 
 /**
