@@ -8,6 +8,7 @@ import type { PlainData } from "../../sim/host.ts";
 import { type ActiveFault, type Incarnation, PURPOSE } from "../../sim/kernel.ts";
 import type { MachineState, ProgramVersion } from "../../sim/machine.ts";
 import { injectedFaults } from "./injected.ts";
+import { childrenIn } from "../kinds/children.ts";
 import type { SimulatedCluster, Hosts, Where } from "../kinds/record.ts";
 import { injectFault } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
@@ -78,6 +79,7 @@ export function ofRootHosts<On extends string>(
   listener: (on: On, name: string, incarnation: Incarnation | null, sender?: string) => void,
 ): typeof listener {
   return (on, name, incarnation, sender) => {
+    if (!childrenIn.has(control)) return listener(on, name, incarnation, sender);
     const host = incarnation && control.hosts[incarnation.hostIndex];
     const owner = host?.isChild && on !== "code" ? host.root.incarnation : incarnation;
     listener(on, name, owner, sender && control.host(sender).root.name);
