@@ -8,7 +8,7 @@ import type { DrawContext, Executor, RecordsOf } from "./record.ts";
 
 /**
  * `child` selects one of the host's running children, counted from the oldest and modulo their number. Without it, the
- * fault hits the child that was last started or sent a message.
+ * fault hits the child that its parent has most recently started or written to.
  */
 type OfChild = OnHosts & { readonly child?: number };
 

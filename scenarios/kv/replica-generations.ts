@@ -65,7 +65,7 @@ const MEMBERS = 3;
 const GENERATIONS_MAX = 6;
 const RUNS_PER_MILLION = 350_000;
 const PAUSE_US_MAX = 150_000;
-/** A prefix for the names of the counter's files. Monitors recognize the store's log by the names of its files. */
+/** A prefix for the names of the counter's files, so that monitors do not mistake them for the store's log. */
 const PREFIX = "counter-";
 
 const histories: WeakMap<KvContext, History> = new WeakMap();

@@ -127,7 +127,7 @@ export class SnapshotTurns {
     if (bytes >= this.#init.largeBytes) this.#announce(bytes);
   }
 
-  /** Called after a snapshot has been stored, installed or postponed. */
+  /** Called after a snapshot is stored, installed or postponed. Tells the peers that any announced pause is over. */
   finish(): void {
     if (this.#phase !== "waiting") this.#phase = "idle";
     if (this.#pauseEndUs === 0) return;

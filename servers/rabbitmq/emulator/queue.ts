@@ -223,7 +223,7 @@ export class Queue {
 
   /**
    * Removes and returns the next ready message. In a quorum queue, every third delivery takes the oldest message,
-   * whatever its priority.
+   * whatever its priority. Messages that were requeued at the front go first, and are not counted.
    */
   #shift(): Entry | undefined {
     const [first] = this.ready;
