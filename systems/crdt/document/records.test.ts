@@ -103,6 +103,32 @@ test("unknown fields may use a custom codec of the option codecs, or of a known 
   }
 });
 
+// A text has the tag 100 in the place where a list has the tag of its codec. Only the lowest byte of a tag is stored.
+test.each([100, 300, undefined])("a custom codec with the tag %s works in known and unknown fields", (tag) => {
+  const codec = { ...crdt.integerCodec, name: "custom", tag };
+  for (const list of [crdt.fugueList, crdt.rgaList, crdt.identifierList]) {
+    const fields = { title: fugueText, rows: crdt.crdtTable(codec, movableList(crdtRecord({ cells: list(codec) }))) };
+    for (const format of [1, 2]) {
+      const writer = open(fields, { format });
+      writer.fields.title.push("a");
+      const row = writer.fields.rows.add(1);
+      row.get(row.push()).cells.insert(0, [70_000, 1]);
+      const options = { codecs: [codec], earlier: format === 1 ? [crdtRecord(fields)] : [] };
+      const [narrow, wide] = [open({ title: fugueText }, options), open({ ...fields, likes: pnCounter })];
+      for (const relay of [CrdtDocument.open(undefined, options), narrow, wide]) {
+        relay.receive(writer.save());
+        expect(CrdtDocument.load(crdtRecord(fields), relay.save()).read()).toEqual(writer.read());
+      }
+    }
+  }
+});
+
+test("a text and a list whose codec has the tag 100 are incompatible", () => {
+  const [text, list] = [open({ a: fugueText }), open({ a: crdt.fugueList({ ...textCodec, tag: 100 }) })];
+  expect(errorOf(() => text.receive(list.save()))).toHaveProperty("code", "incompatible-record");
+  expect(errorOf(() => list.receive(text.save()))).toHaveProperty("code", "incompatible-record");
+});
+
 test("a record with too many or too deep unknown fields is refused", () => {
   const wide = open(Object.fromEntries(Array.from({ length: 1001 }, (_, i) => [i, pnCounter])));
   expect(wide.receive(wide.save())).toBe(true);

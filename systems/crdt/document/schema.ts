@@ -9,7 +9,7 @@ import { checksumOf, findEarlier, isPartOf } from "./earlier-records.ts";
 import type { Format } from "./format.ts";
 import { withNamedFields } from "./named-fields.ts";
 import { type Shape, shapeOf } from "./shape.ts";
-import { type Declared, unite } from "./signature.ts";
+import { type Declared, signatureOf, unite } from "./signature.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
 /** The parts of a schema that are computed from the record type alone. All documents of that type share them. */
@@ -85,7 +85,7 @@ export class Schema {
   /** Returns the schema after the document has received bytes of format 1 that were written with `record`. */
   including(record: RecordType): Schema {
     if (this.format === 1 || record === this.union || isPartOf(record, this.union)) return this;
-    return this.inFormat2(new Uint8Array(record.signature));
+    return this.inFormat2(signatureOf(record));
   }
 
   /** Returns the record that has this checksum in format 1, or null if none is found. */
@@ -107,7 +107,7 @@ function derivedFrom(record: RecordType): Derived {
   if (derived === undefined) {
     const shape = shapeOf(record);
     const named = withNamedFields(record) as RecordType;
-    derived = { named, shape, signature: new Uint8Array(record.signature), checksum: checksumOf(record) };
+    derived = { named, shape, signature: signatureOf(record), checksum: checksumOf(record) };
     DERIVED.set(record, derived);
   }
   return derived;

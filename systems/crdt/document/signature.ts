@@ -6,9 +6,9 @@ import { ByteReader } from "../../kit/bytes.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { compareText } from "../../kit/text.ts";
 import type { DotStore } from "../causal/dot-store.ts";
-import { type CrdtType, TYPE_TAG } from "../crdt.ts";
+import { type CrdtType, equalBytes, TYPE_TAG } from "../crdt.ts";
 import { jsonValueCodec } from "../json-value-codec.ts";
-import type { ContentKind } from "../lists/content.ts";
+import { type ContentKind, textContent } from "../lists/content.ts";
 import { fugueList, fugueText, identifierList, identifierText, rgaList, rgaText } from "../lists/lists.ts";
 import { movableList } from "../lists/movable-list.ts";
 import { gCounter, pnCounter } from "../types/counters.ts";
@@ -52,6 +52,29 @@ const TYPES_OF_CODEC: { readonly [tag: number]: (codec: AnyCodec) => AnyType } =
   // An unknown field is never written, so its register needs no clock.
   [TYPE_TAG.lwwRegister]: (codec) => lwwRegister({ codec, nowUs: () => 0, aheadUsMax: Infinity }),
 };
+/** The byte that ends the signature of a list whose codec has the same tag as the content of a text. */
+const NOT_TEXT = 0;
+const SIGNATURES = new WeakMap<AnyType, Uint8Array>();
+
+/**
+ * Returns the signature that describes a type in format 2. It equals `type.signature`, except that it tells a text from
+ * a list whose custom codec has the text's tag. `type.signature` cannot change, because format 1 stores its checksum.
+ */
+export function signatureOf(type: AnyType): Uint8Array {
+  if (!SIGNATURES.has(type)) SIGNATURES.set(type, new Uint8Array(withDistinctLists(type).signature));
+  return SIGNATURES.get(type)!;
+}
+
+/** Returns a variant of `type` in which no list of values, at any depth, has the signature of a text. */
+function withDistinctLists(type: AnyType): AnyType {
+  if (isContainer(type)) return withInner(type, withDistinctLists(type.inner));
+  if (isRecord(type)) {
+    const fields = Object.entries(type.fields).map(([name, inner]) => [name, withDistinctLists(inner)] as const);
+    return fields.every(([name, inner]) => inner === type.fields[name]) ? type : crdtRecord(Object.fromEntries(fields));
+  }
+  const codec = "lengthOf" in type ? codecsOf(type)[0] : undefined;
+  return hasTag(codec, textContent.tag) ? { ...type, signature: [...type.signature, NOT_TEXT] } : type;
+}
 
 /**
  * Returns a record with the fields of `known` and of the record that has this signature. Returns `known` itself if the
@@ -91,7 +114,12 @@ class Union {
       return this.#record(known, signature, path, depth);
     if (known !== undefined) {
       const start = tag === TYPE_TAG.table ? 2 : 1;
-      if (isContainer(known) && known.signature.slice(0, start).every((byte, i) => byte === signature[i]))
+      if (
+        isContainer(known) &&
+        signatureOf(known)
+          .subarray(0, start)
+          .every((byte, i) => byte === signature[i])
+      )
         return withInner(known, below(known.inner, start));
       return refuse(`the field ${quoted(path)} has another type than ${known.name}. A field cannot be retyped.`);
     }
@@ -102,8 +130,9 @@ class Union {
       if (store !== undefined) return crdtMap(this.#codec(codecTag, path), store);
     }
     const plain = PLAIN_TYPES.find((type) => hasSignature(type, signature));
-    const create = signature.length === 2 ? TYPES_OF_CODEC[tag!] : undefined;
-    return plain ?? create?.(this.#codec(codecTag, path)) ?? refuse(`the field ${quoted(path)} has an unknown type.`);
+    const type = plain ?? TYPES_OF_CODEC[tag!]?.(this.#codec(codecTag, path));
+    if (type !== undefined && hasSignature(type, signature)) return type;
+    return refuse(`the field ${quoted(path)} has an unknown type.`);
   }
 
   #record(known: RecordType | undefined, signature: Uint8Array, path: readonly string[], depth: number): RecordType {
@@ -122,7 +151,7 @@ class Union {
   }
 
   #codec(tag: number | undefined, path: readonly string[]): AnyCodec {
-    const codec = this.#codecs.find((each) => each.tag === tag);
+    const codec = this.#codecs.find((each) => hasTag(each, tag));
     return (
       codec ?? refuse(`the field ${quoted(path)} needs the codec with tag ${tag}. List it in the option "codecs".`)
     );
@@ -142,7 +171,12 @@ function readFields(signature: Uint8Array): [name: string, signature: Uint8Array
 }
 
 function hasSignature(type: AnyType, signature: Uint8Array): boolean {
-  return type.signature.length === signature.length && type.signature.every((byte, i) => byte === signature[i]);
+  return equalBytes(signatureOf(type), signature);
+}
+
+/** True if a signature names this codec by the byte `tag`. It stores only the lowest byte of a codec's tag. */
+function hasTag(codec: AnyCodec | undefined, tag: number | undefined): boolean {
+  return codec !== undefined && (codec.tag & 0xff) === tag;
 }
 
 function countFields(type: AnyType): number {
