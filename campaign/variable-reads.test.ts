@@ -38,6 +38,12 @@ test("a map counts as one even if it does not inherit from Map, like the one beh
   expect({ ...structuredClone(map).get("env") }).toEqual({ ...process.env });
 });
 
+test("an assignment to an object that inherits from the watched environment leaves the environment unchanged", () => {
+  const before = { ...process.env };
+  const derived = Object.assign(Object.create(process.env), { PATH: "other", SEEDBED_DERIVED: "1" });
+  expect([{ ...derived }, { ...process.env }]).toEqual([{ PATH: "other", SEEDBED_DERIVED: "1" }, before]);
+});
+
 test("structuredClone still rejects functions and other proxies", () => {
   for (const value of [() => {}, new Proxy({}, {})])
     expect(() => structuredClone({ env: process.env, value })).toThrow(/could not be cloned/);

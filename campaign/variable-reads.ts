@@ -36,10 +36,11 @@ export function recordVariableReads(names: Set<string>): () => void {
     note(name, () => runAs(null, () => isCalledByUser(has)));
     return Reflect.has(target, name);
   };
-  const watched = new Proxy(real, {
+  const watched: NodeJS.ProcessEnv = new Proxy(real, {
     get,
     has,
-    set: (target, name, value) => Reflect.set(target, name, value),
+    // An assignment to an object that inherits from `process.env` must change only that object.
+    set: (target, name, value, receiver) => Reflect.set(target, name, value, receiver === watched ? target : receiver),
     getOwnPropertyDescriptor: (target, name) => {
       described = name;
       return Reflect.getOwnPropertyDescriptor(target, name);
