@@ -110,9 +110,9 @@ function openShards(parts: readonly Part[], runs: RunPlan, seen: IndexSet): read
   const { count: shards } = parts[0]!.shard;
   const stopped = parts.filter((part) => ["time", "failures", "novelty"].includes(endOf(part).stopped ?? ""));
   const ended = new Set(stopped.map(({ shard }) => shard.index));
-  // A shard without a report was killed, and is unfinished even if all its runs have results.
-  const killed = parts.filter(({ folder }) => !new StoredCampaign(folder).has("report"));
-  const open = new Set(killed.map(({ shard }) => shard.index));
+  // An interrupted shard is unfinished even if all its runs have results, because its determinism check comes last.
+  const interrupted = parts.filter((part) => endOf(part).stopped === "interrupted");
+  const open = new Set(interrupted.map(({ shard }) => shard.index));
   for (let index = 0; index < runs.length && open.size + ended.size < shards; index++) {
     const number = seen.has(index) ? null : shardNumber(nameOf(runs.at(index)), shards);
     if (number !== null && !ended.has(number)) open.add(number);
@@ -200,11 +200,16 @@ type End = Pick<CampaignReport, "determinism" | "workers" | "stopped" | "residen
   readonly totals: Pick<CampaignReport["totals"], "wallMs">;
 };
 
-/** Returns a shard's report. A shard that was killed has none, and gets zeros and the stop reason "interrupted". */
+/**
+ * Returns a shard's report, with the stop reason "interrupted" if a signal ended the shard, even after its last run. A
+ * shard that was killed has no report, and gets zeros.
+ */
 function endOf({ folder }: Part): End {
   const stored = new StoredCampaign(folder);
   const none = { determinism: { checked: 0, differed: 0 }, workers: 0, residentMbPeak: 0, totals: { wallMs: 0 } };
-  return stored.has("report") ? stored.report() : { ...none, stopped: "interrupted" };
+  if (!stored.has("report")) return { ...none, stopped: "interrupted" };
+  const report = stored.report();
+  return report.interrupted === true ? { ...report, stopped: "interrupted" } : report;
 }
 
 function worstReason(ends: readonly End[]): StopReason | null {

@@ -56,6 +56,7 @@ export type StoredReport = Pick<
     | "corpus"
     | "aimedSkipped"
     | "missingShards"
+    | "interrupted"
     | "endedByDefaultSeeds"
     | "baseline"
     | "costs"

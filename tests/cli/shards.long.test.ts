@@ -57,8 +57,12 @@ test("four shards that are merged equal the campaign in one piece; incomplete or
   expect(await refused(["other", ...parts.slice(1)])).toContain('"set"');
   // The id of the corpus entry decides which shard has one run more.
   const notRun = linesIn(at(parts[3]!)).length - 5;
+  // A signal during the determinism check leaves all results, and a report without a stop reason.
+  const report = path.join(at(parts[3]!), "report.json");
+  fs.writeFileSync(report, JSON.stringify({ ...JSON.parse(fs.readFileSync(report, "utf8")), interrupted: true }));
+  expect(await refused(parts)).toContain("shard 3/4 was interrupted");
   // As a SIGKILL leaves it.
-  fs.rmSync(path.join(at(parts[3]!), "report.json"));
+  fs.rmSync(report);
   const results = path.join(at(parts[3]!), "results.jsonl");
   fs.writeFileSync(results, fs.readFileSync(results, "utf8").split("\n").slice(0, 5).join("\n").concat("\n"));
   expect(await refused(parts)).toContain("shard 3/4 was interrupted");
