@@ -210,7 +210,8 @@ export class Campaign {
     if (this.#stopReason === null || reason === "interrupted") this.#stopReason = reason;
     this.#options.elsewhere?.stop(reason);
     if (reason === "interrupted") this.#executor.close();
-    else this.#executor.dropWaiting();
+    // A limit ends only the search. The runs that it has counted still get their determinism check.
+    else if (!this.#repeats.isVerifying) this.#executor.dropWaiting();
   }
 
   readonly #onResult = (task: Task, result: PoolResult): void => {

@@ -1,8 +1,9 @@
 import * as fs from "node:fs";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { EXIT, UsageError } from "../runtime/command/errors.ts";
 import { type CampaignRequest, conductCampaign } from "./conduct.ts";
 import { inPairProject, PAIR_FILE } from "./pair-scenario.fixture.ts";
+import { Repeats } from "./repeats.ts";
 import { formatLine } from "./store/run-line.ts";
 import { listedSeeds } from "./runs/run-plan.ts";
 import { StoredCampaign } from "./store/stored-campaign.ts";
@@ -45,6 +46,24 @@ test("a signal that has already fired stops the campaign before its first run, a
   const { exitCode, stored } = await conductCampaign({ ...asked, out: "aborted", signal: AbortSignal.abort() });
   expect([exitCode, stored?.report.totals.notRun]).toEqual([EXIT.interrupted, 1]);
   expect((await conductCampaign({ ...asked, resume: "aborted" })).stored?.report.totals.failed).toBe(1);
+});
+
+test("a time limit that expires during the determinism check does not cut it short", async () => {
+  const timeLimitMs = 987_654;
+  const timers = vi.spyOn(globalThis, "setTimeout");
+  onTestFinished(() => void vi.restoreAllMocks());
+  const expire = (): void => timers.mock.calls.find(([, ms]) => ms === timeLimitMs)![0]();
+  const { verify } = Repeats.prototype;
+  vi.spyOn(Repeats.prototype, "verify").mockImplementationOnce(function (this: Repeats) {
+    setImmediate(expire);
+    return verify.call(this);
+  });
+  const { stored } = await conductCampaign({
+    ...request(PAIR_FILE, ["1", "2", "3", "4"]),
+    out: "late",
+    running: { workers: 1, timeLimitMs, isVerifyingAll: true },
+  });
+  expect(stored?.report.determinism).toEqual({ checked: 4, differed: 0 });
 });
 
 test("results of guests are not resumed under another version of Node", async () => {

@@ -22,6 +22,8 @@ export class Repeats {
   readonly traces: Traces;
   /** True if a repeated run ended with an internal error of Seedbed. */
   hasBug = false;
+  /** True while `verify` is in progress. */
+  isVerifying = false;
   readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
   readonly #executor: Executor;
   readonly #determinism: { checked: number; differed: number };
@@ -47,6 +49,7 @@ export class Repeats {
   async verify(): Promise<void> {
     const tasks = inOrderOfVerification(this.#waiting);
     this.#waiting = [];
+    this.isVerifying = true;
     await verify(tasks, {
       executor: this.#executor,
       workers: this.#options.workers,
@@ -59,6 +62,7 @@ export class Repeats {
         if (!this.diverged(task, difference, second)) this.#determinism.checked--;
       },
     });
+    this.isVerifying = false;
   }
 
   /**
