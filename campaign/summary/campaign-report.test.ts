@@ -115,6 +115,25 @@ test("exit codes: an error of the tool, an interruption and another digest stand
   expect(ended([]).exitCode).toBe(EXIT.unknown);
 });
 
+test("an interrupted campaign is unknown if it had to repeat every run, and did not", () => {
+  const interrupted = (change: Partial<Conclusion>) =>
+    ended([ofCorpus, ...all], { stopReason: "interrupted", ...change }).report;
+  expect(interrupted({}).verdict).toBe("held");
+  expect(interrupted({ isVerifyingAll: true })).toMatchObject({
+    verdict: "unknown",
+    vacuous: [expect.stringContaining("--verify-determinism")],
+  });
+});
+
+test("an interruption does not turn a service with an untested route into a pass", () => {
+  const service = { verdictOf: () => ({ routes: [], objections: ["POST /orders is untested"] }) };
+  const scenarios = [{ ...a, scenario: { ...a.scenario, service } as unknown as Cataloged["scenario"] }, b];
+  const plan = planRuns({ first: [], seeds: numberedSeeds("", 1, 2), scenarios, inputOf: (_, seed) => ({ seed }) });
+  expect(ended(all, { plan, stopReason: null }).report.vacuous).toEqual(["POST /orders is untested"]);
+  const { report, exitCode } = ended(all, { plan, stopReason: "interrupted" });
+  expect([report.verdict, report.vacuous, exitCode]).toEqual(["unknown", undefined, EXIT.interrupted]);
+});
+
 test("a campaign whose executions differed is unknown", () => {
   const aggregate = new Aggregate(["a", "b"]);
   for (const each of [ofCorpus, ...all]) aggregate.add(each);

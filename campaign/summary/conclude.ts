@@ -40,6 +40,8 @@ export type Conclusion = {
   readonly hasMonitors?: boolean;
   readonly hasDesignRules?: boolean | undefined;
   readonly validation?: unknown;
+  /** True if every run had to be repeated (`--verify-determinism`). */
+  readonly isVerifyingAll?: boolean | undefined;
   /** True if some run ended with an internal error of Seedbed. */
   readonly hasBug: boolean;
   readonly wallMs: number;
@@ -66,7 +68,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const unreached = aggregate.reachability.missed();
   const isInterrupted = stopReason === "interrupted";
   const objections =
-    totals.failed > 0 || isInterrupted
+    totals.failed > 0
       ? []
       : scenarios.flatMap((each) => [...episodesLeftOut(plan, each), ...(each.account?.objections ?? [])]);
   const { corpus: skipped, orphans = [], moved = [], aimed = [], defaultSeeds } = conclusion.leftOut ?? {};
@@ -81,14 +83,17 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   };
   const outdated = [...uncheckedEntries(corpus), ...(checksAll ? outdatedKnown(corpus) : [])];
   const gaps = scenarios.flatMap(({ gaps }) => gaps.flatMap(({ text, isUnknown }) => (isUnknown ? text : [])));
-  const vacuous = [...gaps, ...objections, ...entriesNotRun(conclusion), ...outdated, ...orphans];
+  // After an interruption, the objections still prevent a pass, but are not shown: their advice assumes that all runs
+  // took place.
+  const undone = isInterrupted ? runsNotRepeated(conclusion, totals.runs) : objections;
+  const vacuous = [...gaps, ...undone, ...entriesNotRun(conclusion), ...outdated, ...orphans];
   const isEarly = defaultSeeds !== undefined && conclusion.timeLimitMs !== undefined && stopReason === null;
   const isUnsound = determinism.differed > 0 || conclusion.hasBug;
   const setAside = (conclusion.setAside ?? []).map(({ run, killed }) => `${shownRun(nameOf(run))} (${killed.reason})`);
   const isUnknown =
     isUnsound ||
     totals.unknown + setAside.length > 0 ||
-    vacuous.length > 0 ||
+    vacuous.length + objections.length > 0 ||
     lacksRequestedRuns(conclusion, missing, scenarios);
   const verdict = totals.failed > 0 ? "failed" : isUnknown ? "unknown" : "held";
   const report: CampaignReport = {
@@ -142,6 +147,12 @@ function shareAtKeep({ corpus = [] }: Conclusion, row: FailureKindReport): Share
     kept?.scenario === row.scenario ? names.flatMap((name) => kept.kept?.shares?.[name] ?? []) : [],
   );
   return shares.sort((x, y) => y.count / y.runs - x.count / x.runs)[0];
+}
+
+/** Returns a message if an interrupted campaign had to repeat all of its `runs`, and has repeated fewer. */
+function runsNotRepeated({ isVerifyingAll, aggregate }: Conclusion, runs: number): string[] {
+  if (isVerifyingAll !== true || aggregate.determinism.checked >= runs) return [];
+  return ["--verify-determinism did not repeat every run, because the campaign was interrupted"];
 }
 
 function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion): string[] {
