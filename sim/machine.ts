@@ -125,7 +125,12 @@ export class Machine {
     const { hasCoarseClocks } = behavioursOn(world);
     this.hasCoarseClock = hasCoarseClocks && world.chance(500_000, world.consumer("run"), 0, PURPOSE.clockResolution);
     this.#installed = parts.oldProgram === undefined ? null : "old";
-    parts.network.addHost(parts.index, parts.name, parts.sharesWith?.index);
+    parts.network.addHost(
+      parts.index,
+      parts.name,
+      parts.sharesWith?.index,
+      this.root === this ? undefined : this.root.index,
+    );
   }
 
   /** The first of the hosts that share this host's disk and clock. Without such hosts, it is this host. */

@@ -19,6 +19,8 @@ export type NetHost = {
    * them refer to the same array. They share their port numbers, and the network faults on their links.
    */
   machine?: NetHost[] | undefined;
+  /** For a child process or thread, the host of the scenario from which it descends. */
+  root?: NetHost | undefined;
   /** The boot that is running on the host, or null if no process is running. */
   incarnation: Incarnation | null;
   /**
@@ -70,6 +72,7 @@ export function makeNetHost(index: number, name: string): NetHost {
     index,
     name,
     machine: undefined,
+    root: undefined,
     incarnation: null,
     isSystemUp: false,
     datagramPorts: new Map(),

@@ -62,10 +62,15 @@ export class Network {
 
   /**
    * Registers a host. `index` must equal the `hostIndex` of that host's incarnations. `sharesWith` is the index of
-   * another host of the same machine.
+   * another host of the same machine. For a child process or thread, `root` is the index of the host of the scenario
+   * from which it descends.
    */
-  addHost(index: number, name: string, sharesWith?: number): void {
+  addHost(index: number, name: string, sharesWith?: number, root?: number): void {
     const host = makeNetHost(index, name);
+    if (root !== undefined) {
+      host.root = this.#topology.hostAt(root);
+      host.readerStalls = host.root.readerStalls;
+    }
     if (sharesWith !== undefined) joinMachine(host, this.#topology.hostAt(sharesWith));
     this.#topology.addHost(host);
   }

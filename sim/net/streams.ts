@@ -214,13 +214,15 @@ export class Streams implements Protocol, EndpointContext {
     return count;
   }
 
-  /** Stops the host's process from reading its connections, and returns the function that ends the stall. */
+  /** Stops the host's process and its children from reading connections. Returns the function that ends the stall. */
   stallReaders(host: NetHost, fault: ActiveFault): () => void {
     const setStalls = (stalls: readonly ActiveFault[]): void => {
-      host.readerStalls = stalls;
-      const endpoints = [...host.endpoints.values(), ...host.stalled];
-      host.stalled.clear();
-      for (const endpoint of endpoints) this.wake(endpoint);
+      for (const reader of machineOf(host).filter((each) => each === host || each.root === host)) {
+        reader.readerStalls = stalls;
+        const endpoints = [...reader.endpoints.values(), ...reader.stalled];
+        reader.stalled.clear();
+        for (const endpoint of endpoints) this.wake(endpoint);
+      }
     };
     setStalls([...host.readerStalls, fault]);
     return () => setStalls(host.readerStalls.filter((other) => other !== fault));
