@@ -5,6 +5,7 @@
 import { crc32 } from "node:zlib";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { Histogram } from "../../runtime/histogram/histogram.ts";
+import type { Machine } from "../../sim/machine.ts";
 import type { Counts, FaultWindow, ResolvedInput } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { KindName } from "./kinds.ts";
@@ -30,10 +31,7 @@ export function costsOf(run: Run, history: readonly HistoryEvent[], windows: rea
     for (const [subject, value] of parts.filter(([, each]) => each > 0).slice(0, SUBJECTS_MAX))
       costs[subject === "" ? kind : `${kind} ${String(subject).slice(0, SUBJECT_LENGTH_MAX)}`] = Math.round(value);
   };
-  const disks = control.hosts.map(({ name, disk }) => {
-    const stored = disk.hasWritten ? disk.fileSizes().reduce((sum, { bytes }) => sum + bytes, 0) : 0;
-    return { name, ...disk.usage, stored };
-  });
+  const disks = control.hosts.filter(({ isChild }) => !isChild).map((host) => diskCostsOf(host, control.hosts));
   for (const kind of ["messages", "bytes", "connections"] as const) add(kind, withTotal([...traffic[kind]]));
   // Requests have no overall total, because the requests of the test's clients would dilute those sent to a database.
   add("requests", [...traffic.requests]);
@@ -60,6 +58,22 @@ export function costsOf(run: Run, history: readonly HistoryEvent[], windows: rea
  */
 export function inputHashOf({ settings, plan, workload }: ResolvedInput): number {
   return crc32(JSON.stringify([settings, plan, workload])) >>> 0;
+}
+
+/**
+ * Returns the disk costs of a host, including those of its child processes and threads. The bytes on a shared disk
+ * count only for the first host of its machine.
+ */
+function diskCostsOf(
+  host: Machine,
+  all: readonly Machine[],
+): Machine["disk"]["usage"] & { name: string; stored: number } {
+  const { name, disk, firstOfMachine } = host;
+  const usages = all.filter(({ root }) => root === host).map((each) => each.disk.usage);
+  const total = (kind: keyof typeof disk.usage): number => usages.reduce((sum, usage) => sum + usage[kind], 0);
+  const files = firstOfMachine === host && disk.hasWritten ? disk.fileSizes() : [];
+  const stored = files.reduce((sum, { bytes }) => sum + bytes, 0);
+  return { name, syncs: total("syncs"), reads: total("reads"), written: total("written"), stored };
 }
 
 function withTotal(parts: Parts): Parts {
