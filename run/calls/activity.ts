@@ -57,7 +57,7 @@ export class Activity {
     this.#run.traffic.listener = this.#exchanges;
     const onDueTimers: WorldListeners["onDueTimers"] = (timers) => {
       // A guest program runs all its timers from one host timer. Replace that timer's firing with the guest's timers.
-      this.#firings.get(world.runningHost ?? "")?.pop();
+      this.#firings.get(this.#runningRoot() ?? "")?.pop();
       this.#fired(timers.map(({ ageUs }) => world.nowUs - ageUs));
       if (timers[0] !== undefined) this.#count(timers[0]);
     };
@@ -158,8 +158,16 @@ export class Activity {
     return this.#calls.all.every((other) => other === call || other.boot !== call.boot || hasEnded(other));
   }
 
+  /** Returns the host whose event is running, or null. A child process or thread counts as the host that started it. */
+  #runningRoot(): string | null {
+    const { control } = this.#run;
+    const { runningHost } = control.world;
+    return runningHost === null ? null : control.host(runningHost).root.name;
+  }
+
   #fired(setUs: readonly number[]): void {
-    const { runningHost: host, nowUs: timeUs } = this.#run.control.world;
+    const host = this.#runningRoot();
+    const timeUs = this.#run.control.nowUs;
     if (host === null || !this.#run.context.clients.includes(host)) return;
     const recent = this.#firings.get(host) ?? [];
     if (recent.length === FIRINGS_MAX) recent.shift();

@@ -1,6 +1,6 @@
 /**
  * Tracks the requests and replies of each client host, to determine whether it awaits a reply, and whether its last
- * reply reported a conflict.
+ * reply reported a conflict. The traffic of a child process or thread counts as that of the host that has started it.
  */
 import type { ConflictReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
@@ -49,8 +49,9 @@ export class Exchanges implements Meter {
   onWrite({ state, host, peer, connection: number }: EndpointStart, bytes: Uint8Array): void {
     const { control } = this.#run;
     const isOfClient = state === "syn-sent";
-    const key = `${isOfClient ? peer.name : host.name} ${number}`;
-    const client = this.#senders.get(isOfClient ? host.name : peer.name);
+    const [from, to] = isOfClient ? [host, peer] : [peer, host];
+    const key = `${from.name} ${to.name} ${number}`;
+    const client = this.#senders.get((from.root ?? from).name);
     this.#sent(host.name);
     if (client === undefined) return;
     if (isOfClient) client.unanswered.set(key, control.nowUs);
@@ -104,7 +105,7 @@ export class Exchanges implements Meter {
   }
 
   #sent(host: string | null): void {
-    const sender = this.#senders.get(host ?? "");
+    const sender = host === null ? undefined : this.#senders.get(this.#run.control.host(host).root.name);
     if (sender !== undefined) sender.sentUs = this.#run.control.nowUs;
   }
 }
