@@ -1,5 +1,6 @@
 /** Whole runs of a pool whose child process is killed and paused by the plan. */
 import { expect, test } from "vitest";
+import { application } from "../../services/index.ts";
 import { explained } from "../../tests/explanations/small.fixture.ts";
 import { workload } from "../../workloads/index.ts";
 import { execute, run } from "../execute.ts";
@@ -91,4 +92,64 @@ test("a reset of a host's connections hits those of its child", async () => {
   const reset = { kind: "reset", hosts: ["c1"], atUs: 800_000, forUs: 1_000 };
   const { prints } = await traceUnder(helper(["reset"], { server }), reset);
   expect(prints.map(({ text }) => text)).toContain("ECONNRESET");
+});
+
+test.each([0, 800_000])("a reader stall of a host from %i us on delays the reads of its child", async (atUs) => {
+  const server = (host) =>
+    void host.net.listen(80, (connection) => {
+      host.timers.after(900_000, () => void connection.write(Uint8Array.of(1)));
+      return { onData() {}, onClose() {} };
+    });
+  const stall = { kind: "reader-stall", hosts: ["c1"], atUs, forUs: 2_500_000 - atUs };
+  const { prints } = await traceUnder(helper(["reader-stall"], { server }), stall);
+  expect(prints.find(({ text }) => text === "received").timeUs).toBeGreaterThanOrEqual(2_500_000);
+});
+
+test("the disk costs of a child count as those of its host, and a shared disk counts once", async () => {
+  const calls = [{ process: 0, afterUs: 1_000_000, f: "store", value: [7] }];
+  const { costs } = await run(helper([], { writes: { store: () => [7] } }), { seed: "1", workload: calls });
+  expect(costs.stored).toBe(1);
+  expect(costs.written).toBeGreaterThan(0);
+  expect(Object.keys(costs).filter((name) => name.includes("n1"))).toEqual([]);
+});
+
+test.each([
+  ["a conflict", "409 Conflict", {}],
+  ["a timeout", null, { mayWait: ["store"] }],
+])("%s of a child's request counts as one of its participant", async (_what, refusal, more) => {
+  // The server refuses or ignores a request that overlaps another.
+  const server = (host) => {
+    let isBusy = false;
+    host.net.listen(80, (connection) => ({
+      async onData() {
+        const reply = (status) => void connection.write(Buffer.from(`HTTP/1.1 ${status}\r\nContent-Length: 0\r\n\r\n`));
+        if (isBusy) return void (refusal && reply(refusal));
+        isBusy = true;
+        await host.timers.sleep(200_000);
+        isBusy = false;
+        reply("200 OK");
+      },
+      onEnd: () => connection.close(),
+    }));
+  };
+  const tested = helper([], {
+    server,
+    participant: new URL("fixtures/asks.cjs", import.meta.url),
+    participants: 2,
+    ...more,
+  });
+  // Each participant's first call succeeds, so that no later error is excused as one of its start.
+  const calls = [1, 2, 2, 1].map((seconds, i) => ({ process: i % 2, afterUs: seconds * 1e6, f: "store", value: [7] }));
+  const result = await run(tested, { seed: "1", workload: calls });
+  expect(result.verdict).toBe("held");
+});
+
+test.each([
+  ["leaky", "invalid"],
+  ["correct", "valid"],
+])("the timers of a %s cluster worker are %s", async (mode, verdict) => {
+  const hosts = { api: { entry: "./fixtures/leaks.cjs", argv: [mode], port: 80 } };
+  const tested = application({ name: "leaks", edition: "0.11", hosts, requests: { "GET /": {} }, comesToRest: true });
+  const { properties } = await run(tested, { seed: "1", settings: { hasFaults: false } });
+  expect(properties.find(({ name }) => name === "no-leaked-timers")).toMatchObject({ verdict });
 });

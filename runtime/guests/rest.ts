@@ -3,6 +3,7 @@
  * released the connections and timers of clients that are gone.
  */
 import type { Control } from "../../sim/control.ts";
+import type { Machine } from "../../sim/machine.ts";
 import { timerGrowthOn } from "./timer-counts.ts";
 
 /**
@@ -66,12 +67,23 @@ export function comesToRest(
     name: "no-dead-connections",
     withinUs: GONE_WITHIN_US,
     pending: () => {
-      const dead = nodes.map((name) => ({ name, count: network.deadConnections(control.host(name)) }));
+      const dead = processesOf(control, nodes).map((host) => ({
+        name: host.name,
+        count: network.deadConnections(host),
+      }));
       const kept = dead.filter(({ count }) => count > 0).map(({ name, count }) => `${name} (${count})`);
       return kept.length === 0 ? null : `connections whose other end is gone are still open on ${kept.join(", ")}`;
     },
   };
   return { eventually: [calm, gone, timersAreBack(control, nodes)] };
+}
+
+/** Returns the nodes, each followed by its child processes and threads. */
+function processesOf(control: Control, nodes: readonly string[]): Machine[] {
+  return nodes.flatMap((name) => {
+    const node = control.host(name);
+    return [node, ...control.hosts.filter(({ isChild, root }) => isChild && root === node)];
+  });
 }
 
 /**
@@ -88,7 +100,7 @@ function timersAreBack(control: Control, nodes: readonly string[]): Claim {
       // Allow one timer per connection, for a heartbeat, but only once idle connections have closed. Otherwise those
       // could hide a leak.
       const areConnectionsStaying = control.nowUs >= sinceUs + IDLE_CLOSED_US;
-      for (const name of nodes.filter((node) => control.stateOf(node) === "up"))
+      for (const { name } of processesOf(control, nodes).filter(({ state }) => state === "up"))
         for (const { callback, before, now, connections } of timerGrowthOn(name)) {
           if (now <= before + 1 + (areConnectionsStaying ? connections : 0)) continue;
           const source = callback.replace(/\s+/g, " ").trim().slice(0, 80);

@@ -185,6 +185,8 @@ class TcpHandle extends StreamHandle {
     socket.offer();
     return (bindings, receiver) => {
       const handle: TcpHandle = new (bindings("tcp_wrap")["TCP"])();
+      // A cluster worker accepts no connections itself. Its clients arrive as handles.
+      handle.boot.beforeAccept?.();
       [handle.#local, handle.#remote] = [this.#local, this.#remote];
       if (socket.isOpen) handle.#hold(socket, receiver);
       else handle.boot.soon(() => handle.fail(new NetError("ECONNRESET", "the connection has closed")));
