@@ -34,7 +34,7 @@ type RosterEntry = { readonly from: NodeId; readonly number: number; readonly ro
 
 const OPENING_BRACE = 0x7b;
 /** Matches the errors that JavaScript throws for the use of a variable that has no value yet. */
-const UNSET_VARIABLE = /before initialization|Cannot read properties of (undefined|null)/;
+const UNSET_VARIABLE = /before initialization|Cannot destructure|Cannot read properties of (undefined|null)/;
 const ROSTER_ENTRY = withVersion(1, struct<RosterEntry>({ from: U16, number: U48, roster: ROSTER }));
 const STORED_ROSTER = withVersion(1, ROSTER);
 

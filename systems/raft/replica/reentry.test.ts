@@ -97,9 +97,10 @@ test("a state codec may call the replica while a snapshot is taken or installed"
   }));
 
 test.each([
-  { isGuarded: false, total: 0, warnings: 2 },
-  { isGuarded: true, total: 5, warnings: 0 },
-])("a replay warns if apply uses a replica that does not exist yet: %j", ({ isGuarded, ...expected }) =>
+  { use: "call", total: 0, warnings: 2 },
+  { use: "destructuring", total: 0, warnings: 2 },
+  { use: "guarded call", total: 5, warnings: 0 },
+])("a replay warns if apply uses a replica that does not exist yet: %j", ({ use, ...expected }) =>
   withHosts({}, async (hosts) => {
     await hosts.start(["n1"], { members: ["n1"] }, true);
     await hosts.add("n1", 5);
@@ -112,8 +113,12 @@ test.each([
       });
       let replica: Counter | undefined;
       const apply = (state: { total: number }, amount: number): number => {
-        if (isGuarded) replica?.status();
-        else replica!.status();
+        if (use === "guarded call") replica?.status();
+        else if (use === "call") replica!.status();
+        else {
+          const { status } = replica!;
+          status();
+        }
         return (state.total += amount);
       };
       await backUpFolder(host, { ...COUNTER, apply });
