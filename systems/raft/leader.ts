@@ -280,7 +280,7 @@ export class Leadership {
       const prevIndex = follower.next - 1;
       const prevTerm = log.termAt(prevIndex);
       if (prevTerm === UNKNOWN_TERM) {
-        if (!this.#startSnapshot(follower)) return;
+        if (!this.#startSnapshot(follower, nowUs)) return;
         continue;
       }
       this.#sendAppend(follower, prevIndex, prevTerm, nowUs);
@@ -300,11 +300,11 @@ export class Leadership {
    * Starts to send the latest snapshot to a follower. Returns false if there is no snapshot that reaches the log's
    * base, or if the snapshot is too large to send.
    */
-  #startSnapshot(follower: Progress): boolean {
+  #startSnapshot(follower: Progress, nowUs: number): boolean {
     const snapshot = this.#context.snapshot();
     if (snapshot === null || snapshot.index < this.#context.log.baseIndex) return false;
     if (snapshot.isMarker !== true && snapshot.data.length > snapshotBytesMaxOf(this.#context.options)) return false;
-    follower.startSnapshot(snapshot);
+    follower.startSnapshot(snapshot, nowUs);
     this.#context.mark("raft.snapshot-sent");
     return true;
   }
@@ -313,12 +313,14 @@ export class Leadership {
     const { id, term, options } = this.#context;
     const { snapshot, snapshotOffset: offset } = follower;
     if (snapshot === null) return;
+    const isAdaptive = options.transport === "connections" && options.chunkBytes > SMALL_CHUNK_BYTES;
+    const chunkBytes = isAdaptive ? Math.min(options.chunkBytes, follower.chunkBytes) : options.chunkBytes;
     this.#context.send({
       kind: "snapshot-chunk",
       from: id,
       to: follower.id,
       term,
-      ...partOf(snapshot, { offset, chunkBytes: options.chunkBytes }),
+      ...partOf(snapshot, { offset, chunkBytes }),
     });
     follower.sent(follower.next - 1, nowUs);
   }
@@ -376,7 +378,8 @@ export class Leadership {
    */
   #retryUs({ snapshot, backoff }: Progress): number {
     const { transport, chunkBytes, heartbeatUs, electionTimeoutUsMin } = this.#context.options;
-    const isStreaming = transport === "connections" && snapshot !== null && snapshot.data.length > chunkBytes;
+    const smallBytes = Math.min(chunkBytes, SMALL_CHUNK_BYTES);
+    const isStreaming = transport === "connections" && snapshot !== null && snapshot.data.length > smallBytes;
     const factor = Math.min(backoff, Math.ceil(chunkBytes / SMALL_CHUNK_BYTES));
     return isStreaming ? factor * Math.max(2 * heartbeatUs, electionTimeoutUsMin) : 2 * heartbeatUs;
   }
@@ -390,6 +393,7 @@ export class Leadership {
     // follower has lost its partial snapshot.
     if (reply.nextOffset <= follower.snapshotOffset && reply.nextOffset !== 0) return;
     follower.snapshotProgressed(reply.nextOffset, nowUs);
+    follower.resizeChunks(this.#context.options.chunkBytes, nowUs);
     this.#sendAppends(follower, nowUs);
   }
 

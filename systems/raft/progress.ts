@@ -9,6 +9,11 @@ import type { NodeId, Snapshot } from "./message.ts";
 
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
+/** The size of the first snapshot chunk, and of the smallest, if the size of chunks adapts to the link. */
+const FIRST_CHUNK_BYTES = 4_096;
+/** Chunks grow while each is acknowledged within this time. It is longer than the round trip of any usable link. */
+const FAST_CHUNK_US = 400_000;
+
 export class Progress {
   readonly id: NodeId;
   // The follower has durably stored the leader's log up to `match`, and `next` is the next index to send. Invariant:
@@ -31,6 +36,8 @@ export class Progress {
   snapshotOffset = 0;
   /** The factor for the wait before a snapshot chunk is resent. Each retry within a transfer doubles it. */
   backoff = 1;
+  /** The size of the next snapshot chunk that suits the speed of the link. */
+  chunkBytes: number = FIRST_CHUNK_BYTES;
   /**
    * True from the start of a snapshot transfer until the follower has reached the index of the leader's newest
    * snapshot.
@@ -50,6 +57,8 @@ export class Progress {
   #isProbeOut = false;
   /** The time of the last progress. Messages that are still unacknowledged long after it are considered lost. */
   #progressUs: number;
+  /** The time at which the current snapshot chunk was first sent. */
+  #chunkUs = 0;
   /** The last log index of each unacknowledged append, in the order of sending. */
   readonly #inflight: number[] = [];
   readonly #inflightMax: number;
@@ -129,12 +138,26 @@ export class Progress {
     this.#enter("probe");
   }
 
-  startSnapshot(snapshot: Snapshot): void {
+  startSnapshot(snapshot: Snapshot, nowUs: number): void {
     this.#enter("snapshot");
     this.isCatchingUp = true;
     this.backoff = 1;
+    this.chunkBytes = FIRST_CHUNK_BYTES;
+    this.#chunkUs = nowUs;
     this.snapshot = snapshot;
     this.snapshotOffset = 0;
+  }
+
+  /**
+   * Adapts the size of the next chunk to the time that the last one took. The size doubles up to `bytesMax` if that was
+   * less than `FAST_CHUNK_US`, and halves if it was more than twice as long. A chunk that occupies the link for seconds
+   * would delay heartbeats, and make the follower's attempts to connect time out.
+   */
+  resizeChunks(bytesMax: number, nowUs: number): void {
+    const tookUs = nowUs - this.#chunkUs;
+    this.#chunkUs = nowUs;
+    if (tookUs < FAST_CHUNK_US && this.chunkBytes < bytesMax) this.chunkBytes *= 2;
+    else if (tookUs > 2 * FAST_CHUNK_US && this.chunkBytes > FIRST_CHUNK_BYTES) this.chunkBytes /= 2;
   }
 
   /** Records that the follower has requested the snapshot chunk at `offset`. */

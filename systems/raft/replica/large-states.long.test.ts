@@ -179,22 +179,26 @@ test.each([
 );
 
 test.each([
-  { name: "n4", what: "new" },
-  { name: "n3", what: "lagging" },
-])("a $what member gets a snapshot at nearly the speed of a slow link", ({ name }) =>
-  withHosts({}, async (hosts) => {
-    const { control } = hosts;
-    const raft = { snapshotThresholdEntries: 20, snapshotKeepEntries: 2 };
-    const { join } = await found(hosts, THREE, { raft, bytes: 2 * MB, blockUs: 0 });
-    if (name === "n3") control.kill(name);
-    await hosts.wait(2);
-    await submitMany(hosts, 30);
-    for (const peer of THREE) if (peer !== name) control.network.setLink(peer, name, { bytesPerSecond: 50_000 });
-    await join(name);
-    if (name === "n4") hosts.begin("n1", (counter) => counter.addMember(name));
-    await hosts.wait(65);
-    expect(hosts.counters.get(name)!.status().applied).toBeGreaterThan(30);
-  }),
+  { name: "n4", what: "new", bytesPerSecond: 50_000, seconds: 65 },
+  { name: "n3", what: "lagging", bytesPerSecond: 50_000, seconds: 65 },
+  { name: "n4", what: "new", bytesPerSecond: 20_000, seconds: 200 },
+  { name: "n3", what: "lagging", bytesPerSecond: 20_000, seconds: 200 },
+])(
+  "a $what member gets 2 MB within $seconds s at $bytesPerSecond bytes a second",
+  ({ name, bytesPerSecond, seconds }) =>
+    withHosts({}, async (hosts) => {
+      const { control } = hosts;
+      const raft = { snapshotThresholdEntries: 20, snapshotKeepEntries: 2 };
+      const { join } = await found(hosts, THREE, { raft, bytes: 2 * MB, blockUs: 0 });
+      if (name === "n3") control.kill(name);
+      await hosts.wait(2);
+      await submitMany(hosts, 30);
+      for (const peer of THREE) if (peer !== name) control.network.setLink(peer, name, { bytesPerSecond });
+      await join(name);
+      if (name === "n4") hosts.begin("n1", (counter) => counter.addMember(name));
+      await hosts.wait(seconds);
+      expect(hosts.counters.get(name)!.status().applied).toBeGreaterThan(30);
+    }),
 );
 
 test("the leader keeps its log and its role for a new member that is blocked by installing a snapshot", () =>

@@ -272,13 +272,14 @@ export class Port {
   }
 
   /**
-   * Schedules the closing of connections to hosts outside the configuration, except to those that are still sending.
-   * The leader of a new member is such a host until its snapshot has arrived. On a slow link, a new connection to that
-   * leader would time out behind the snapshot's chunks.
+   * Schedules the closing of connections to hosts outside the configuration, except to those that send something in
+   * the meantime. The leader of a new member is such a host until its snapshot has arrived. On a slow link, a new
+   * connection to that leader would time out behind the snapshot's chunks.
    */
   #pruneLater(): void {
     this.#pruning ??= this.#host.timers.after(PRUNE_DELAY_US, () => {
-      const senders = [...this.#heardUs.keys()].filter((id) => this.isHeard(id) && !this.#peers!.includes(id));
+      const sinceUs = this.#host.clock.monotonicUs() - PRUNE_DELAY_US;
+      const senders = [...this.#heardUs].flatMap(([id, us]) => (us > sinceUs && !this.#peers!.includes(id) ? id : []));
       this.#prune(senders);
       if (senders.length > 0) this.#pruneLater();
     });
