@@ -10,7 +10,11 @@ import { expect, test } from "vitest";
 const SYSTEMS = fileURLToPath(new URL("../systems", import.meta.url));
 
 /** Caches of pure functions of an immutable key. Sharing them changes no result, only the time to compute it. */
-const CACHES = [/^crdt\/document\/earlier-records.ts: const KNOWN /, /^crdt\/document\/schema.ts: const DERIVED /];
+const CACHES = [
+  /^crdt\/document\/earlier-records.ts: const KNOWN /,
+  /^crdt\/document\/schema.ts: const DERIVED /,
+  /^crdt\/document\/signature.ts: const SIGNATURES /,
+];
 
 /** Declarations at the top level of a module that can change after it was loaded. */
 function mutableDeclarations(source: string): string[] {

@@ -54,6 +54,7 @@ const TYPES_OF_CODEC: { readonly [tag: number]: (codec: AnyCodec) => AnyType } =
 };
 /** The byte that ends the signature of a list whose codec has the same tag as the content of a text. */
 const NOT_TEXT = 0;
+/** Caches the results of `signatureOf`, which depend only on the type. Callers must not change the bytes. */
 const SIGNATURES = new WeakMap<AnyType, Uint8Array>();
 
 /**
