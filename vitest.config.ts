@@ -60,6 +60,13 @@ const others = [`{systems,checkers,scenarios,tests}/${OTHER_SYSTEMS}/**/*.test.t
 /** With the flags of a runner, a test that simulates in its own process takes a sixth less processor time. */
 const execArgv = [...engineFlags({ heapMbMax: HEAP_MB })];
 const sharing = { testTimeout: 120_000, isolate: false, execArgv };
+/**
+ * Most functions run only briefly in the quick tests, so optimizing them costs more than it saves. These flags make V8
+ * optimize later and inline less. They were measured only on Node 20, and Node refuses an unknown flag.
+ */
+const LIGHT_OPTIMIZATION = process.versions.node.startsWith("20.")
+  ? ["--interrupt-budget=500000", "--max-inlined-bytecode-size-cumulative=0"]
+  : [];
 
 /** Parts of a regular expression: the repository, and a file that is neither a test nor a fixture. */
 const root = import.meta.dirname.replaceAll("\\", "/").replace(/[^\w/]/g, "\\$&");
@@ -99,6 +106,7 @@ const config: ViteUserConfig = defineConfig({
           include: [`${folders}/**/*.test.ts`],
           exclude: [foreign, long, ...isolated, ...real, ...hosting, ...others, ...guests],
           ...sharing,
+          execArgv: [...execArgv, ...LIGHT_OPTIMIZATION],
           setupFiles: ["tests/setup/guards.ts"],
         },
       },
