@@ -122,10 +122,9 @@ test.each(["joint-appended", "final-committed"])("a leader that stops at %s alon
   expect.fail("no leader was lost");
 });
 
-test("the scenarios of the core draw different runs from one seed, unlike a baseline of 0.9.0 and a derived scenario", () => {
-  const draws = (scenario, settings) => resolveInput(scenario, { seed: "1", settings }).settings.chaosUs;
+test("the scenarios of the core draw different runs from one seed, unlike a derived scenario", () => {
+  const draws = (scenario) => resolveInput(scenario, { seed: "1" }).settings.chaosUs;
   const twin = { ...crdtSets, name: "crdt-twin", drawsIndependently: true };
-  expect(draws(twin, {})).not.toBe(draws(crdtSets, {}));
-  expect(draws(twin, { hasFixes010: false })).toBe(draws(crdtSets, { hasFixes010: false }));
-  expect(draws({ ...crdtSets, name: "derived" }, {})).toBe(draws(crdtSets, { hasFixes010: false }));
+  expect(draws(twin)).not.toBe(draws(crdtSets));
+  expect(draws({ ...crdtSets, name: "derived" })).toBe(draws({ ...crdtSets, drawsIndependently: false }));
 });

@@ -32,7 +32,7 @@ export type JournalOptions = {
    * Files whose removal was not durable are loaded too, oldest first, so a snapshot may follow any part of older
    * records. Unless records only add to the state, a snapshot must therefore begin with a record that clears the state.
    */
-  absorb(record: Uint8Array): boolean;
+  absorb?(record: Uint8Array): boolean;
   /**
    * Returns records that rebuild the whole state: everything that was loaded, and everything passed to `append`, even
    * if it is not durable yet.
@@ -204,7 +204,7 @@ async function load(host: Host, path: string, { name, absorb }: JournalOptions):
     host.mark(`${name}.torn-file`);
   }
   for (const payload of payloads) {
-    if (absorb(payload)) continue;
+    if (absorb!(payload)) continue;
     warn("depends on missing data", payloads.indexOf(payload));
     host.mark(`${name}.journal-gap`);
     return;

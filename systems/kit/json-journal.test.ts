@@ -3,7 +3,8 @@ import { expect, expectTypeOf, test } from "vitest";
 import { checkEveryCrash } from "../../run/crash/check-every-crash.ts";
 import { type Host, openJournal } from "../../runtime/real/index.ts";
 import { sweep } from "../../tests/sweep.ts";
-import { readFile, replaceFile } from "./files.ts";
+import { concatenate } from "./bytes.ts";
+import { makeFolder, readFile, replaceFile } from "./files.ts";
 import { frame } from "./frame.ts";
 import { Journal } from "./journal.ts";
 import { inProgram } from "./program.fixture.ts";
@@ -32,26 +33,30 @@ const put = (host: Host, name: string, bytes: Uint8Array) => replaceFile(host, {
 const flipped = (bytes: Uint8Array, i: number) => bytes.with(i, bytes[i]! ^ (1 << (i % 8)));
 const SEAL_BYTES = 10;
 
-test.each([
-  ["this version", 16],
-  ["this version", 512],
-  ["0.6.0", 16],
-])(
-  "every crash of %s with sectors of %i bytes leaves a prefix with all applied records",
-  async (writer, sectorBytes) => {
-    const isOld = writer === "0.6.0";
+/** Stores records as release 0.6.0 did: without seals, and with an empty record at the start of the snapshot. */
+async function putFormat1(host: Host, snapshot = ['"a"', '"b"']): Promise<Record<string, Uint8Array>> {
+  const framed = (texts: string[]) => concatenate(texts.map((text) => frame(new TextEncoder().encode(text))));
+  await makeFolder(host, "/journal");
+  await put(host, "snapshot-2", framed(["", ...snapshot]));
+  await put(host, "journal-2", framed(['"c"', '"d"', '"e"']));
+  return await filesOf(host);
+}
+
+test.each([16, 512])(
+  "every crash with sectors of %i bytes leaves a prefix with all applied records",
+  async (sectorBytes) => {
     const { verdict, text } = await checkEveryCrash(
       {
         program: (host) => host,
         workload: async (host, note) => {
-          const { append } = await openList(isOld ? { ...host, hasFixes07: false } : host, { bytesMax: 30 });
+          const { append } = await openList(host, { bytesMax: 30 });
           for (const batch of ["abcde", "fg"])
             await Promise.all([...batch].map((one) => append(one).then(() => note(one))));
         },
         verify: async (host, notes) => {
           const { all, warnings } = await openList(host);
           expect(all).toEqual([..."abcdefg"].slice(0, Math.max(notes.length, all.length)));
-          if (!isOld) expect(warnings).toEqual([]);
+          expect(warnings).toEqual([]);
         },
       },
       { sectorBytes, checksMax: sweep(150, 10_000), recoveryChecksMax: sweep(60, 10_000) },
@@ -102,7 +107,7 @@ test("skipsDamage loads the intact records and keeps the damaged files", () =>
 
 test("a damaged snapshot of 0.6.0 is refused, and its journal, which a crash may have torn, is reported and kept", () =>
   inProgram(async (host) => {
-    const files = await fill({ ...host, hasFixes07: false });
+    const files = await putFormat1(host);
     for (const name in files) await put(host, name, flipped(files[name]!, 20));
     await expect(openList(host)).rejects.toThrow("snapshot-2 is damaged at byte 19, which");
     await put(host, "snapshot-2", files["snapshot-2"]!);
@@ -113,13 +118,13 @@ test("a damaged snapshot of 0.6.0 is refused, and its journal, which a crash may
 test("a record of 0.6.0 that is nested beyond the limit still loads", () =>
   inProgram(async (host) => {
     const json = "[".repeat(1100) + "]".repeat(1100);
-    await (await openList({ ...host, hasFixes07: false })).append(JSON.parse(json));
-    for (const _ of [1, 2]) expect(JSON.stringify((await openList(host)).all)).toBe(`[${json}]`);
+    await putFormat1(host, [json]);
+    for (const _ of [1, 2]) expect(JSON.stringify((await openList(host)).all)).toBe(`[${json},"c","d","e"]`);
   }));
 
 test("the journal of a replica warns of damaged and missing files", () =>
   inProgram(async (host) => {
-    await put(host, "journal-2", flipped((await fill({ ...host, hasFixes07: false }))["journal-2"]!, 25));
+    await put(host, "journal-2", flipped((await putFormat1(host))["journal-2"]!, 25));
     await host.disk.unlink("/journal/snapshot-2");
     const lines: string[] = [];
     const options = { folder: "/journal", name: "x", bytesMax: 1, absorb: () => true, snapshot: () => [] };

@@ -100,31 +100,26 @@ test.each([
   expect(outcome).toBe(expected);
 });
 
-/** A process that has the incarnation of all others, and as a client their port. An old one behaves like 0.6.0. */
-function startProcess(parent: Host, age = "new") {
+/** A process that has the incarnation of all others, and as a client their port. */
+function startProcess(parent: Host) {
   const { host, end } = nestHost(parent, { label: "process", directory: "/process" });
   const net = { ...host.net, open: (options) => host.net.open({ ...options, port: options.port || 9 }) };
-  return { host: { ...host, net, ...(age === "old" && { hasFixes07: false }) } as Host, end };
+  return { host: { ...host, net } as Host, end };
 }
 
-test.each([
-  ["new", "new"],
-  ["new", "old"],
-  ["old", "new"],
-])("successive %s clients on one port get their own replies from the %s server", (client, server) =>
+test("successive clients on one port get their own replies", () =>
   inProgram(async (host) => {
     const ran: number[] = [];
     const echo = (n: number) => ran.push(n) && host.timers.sleep(300_000).then(() => n);
-    calls.serve(startProcess(host, server).host, { ...methods, echo });
+    calls.serve(startProcess(host).host, { ...methods, echo });
     for (const n of [1, 2, 3]) {
-      const job = startProcess(host, client);
+      const job = startProcess(host);
       expect(await calls.client(job.host, "n1").echo(n)).toBe(n);
       await job.end();
       await host.timers.sleep(50_000);
     }
     expect(ran).toEqual([1, 2, 3]);
-  }),
-);
+  }));
 
 test("a late reply does not reach the next owner of a port", () =>
   inProgram(async (host) => {

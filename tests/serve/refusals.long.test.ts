@@ -69,7 +69,6 @@ test("a server loads neither the simulator nor tsx", async () => {
     expect.stringMatching(/dist\/sim\/arguments\.js$/),
     expect.stringMatching(/dist\/sim\/copies\.js$/),
     expect.stringMatching(/dist\/sim\/host\.js$/),
-    expect.stringMatching(/dist\/sim\/library-behaviours\.js$/),
   ]);
 });
 
