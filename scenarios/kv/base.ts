@@ -23,7 +23,7 @@ import { lostLeaderChain } from "./lost-leader.ts";
 import { operate } from "./operator.ts";
 import { firstPositionOf, raftOptions } from "../raft/options.ts";
 import { type Strays, sendStrays } from "../raft/strays.ts";
-import { replicaClient, replicaNode, watchReplicas } from "./replica.ts";
+import { replicaClient, replicaNode, watchReplicas } from "../raft/replica/replica.ts";
 import { kvResources } from "./resources.ts";
 import { has, KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withSoleCandidates } from "./sole-candidates.ts";

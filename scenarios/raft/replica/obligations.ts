@@ -1,15 +1,15 @@
 /**
  * Checks the guarantees that `startReplica` adds to Raft, concerning membership changes and status notifications.
- * replica-model.ts checks the results of single calls.
+ * model.ts checks the results of single calls.
  */
-import type { Listeners, Monitor, Violation } from "../../checkers/monitor.ts";
-import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
-import { watchMonitors } from "../../run/monitors.ts";
-import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
-import type { Control } from "../../sim/control.ts";
-import { membersOf } from "../../systems/raft/configuration.ts";
-import { hasLeft } from "../../systems/raft/replica/roster.ts";
-import type { Ledger, RosterRecords, Running } from "./replica-ledger.ts";
+import type { Listeners, Monitor, Violation } from "../../../checkers/monitor.ts";
+import type { RaftRecords, RaftStateRecord } from "../../../checkers/raft/record.ts";
+import { watchMonitors } from "../../../run/monitors.ts";
+import type { Eventually, Watch, WatchOptions } from "../../../run/scenario.ts";
+import type { Control } from "../../../sim/control.ts";
+import { membersOf } from "../../../systems/raft/configuration.ts";
+import { hasLeft } from "../../../systems/raft/replica/roster.ts";
+import type { Ledger, RosterRecords, Running } from "./ledger.ts";
 
 /**
  * Time limit of the liveness conditions. It allows for several elections, and for snapshots that are sent in small

@@ -2,10 +2,10 @@
  * Retries and aborts in the KV store that runs on `startReplica`. A client gives half of its writes a client id, and
  * repeats such a write at other members: after a failure, and sometimes after a success.
  */
-import type { Outcome, PlannedOperation } from "../../run/scenario.ts";
-import type { Host } from "../../sim/host.ts";
-import type { Random } from "../../sim/random.ts";
-import type { CallOptions, SubmitOptions } from "../../systems/raft/index.ts";
+import type { Outcome, PlannedOperation } from "../../../run/scenario.ts";
+import type { Host } from "../../../sim/host.ts";
+import type { Random } from "../../../sim/random.ts";
+import type { CallOptions, SubmitOptions } from "../../../systems/raft/index.ts";
 
 /**
  * A client's operation as it is sent to a member. `number` increases with each operation within one boot of the client.

@@ -5,17 +5,17 @@
  * for which `apply` throws on some members only, as after a code change without a new version. Members then really
  * diverge, and must report it. A probe changes no key of the store, so the clients' history stays linearizable.
  */
-import type { Eventually } from "../../run/scenario.ts";
-import type { Host } from "../../sim/host.ts";
-import { Random } from "../../sim/random.ts";
+import type { Eventually } from "../../../run/scenario.ts";
+import type { Host } from "../../../sim/host.ts";
+import { Random } from "../../../sim/random.ts";
 import {
   type ApplyContext,
   ReplicaError,
   type ReplicaOptions,
   type ReplicaStatus,
   type VersionOptions,
-} from "../../systems/raft/index.ts";
-import type { Ledger } from "./replica-ledger.ts";
+} from "../../../systems/raft/index.ts";
+import type { Ledger } from "./ledger.ts";
 
 /** The fields that the releases add to the store's state. */
 type Additions = {

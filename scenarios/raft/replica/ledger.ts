@@ -3,20 +3,20 @@
  * calls that may still change the roster, and each host's replica. The simulated operators of all hosts use it to
  * coordinate.
  */
-import type { RaftRecords } from "../../checkers/raft/record.ts";
-import { listenTo } from "../../run/monitors.ts";
-import { chaosEndUs } from "../../run/timeline.ts";
-import type { Control } from "../../sim/control.ts";
-import { configurationOf, membersOf } from "../../systems/raft/configuration.ts";
-import { type Replica, ReplicaError, type ReplicaStatus } from "../../systems/raft/index.ts";
-import type { Request } from "../../systems/raft/replica/decision.ts";
-import type { RosterRecord } from "../../systems/raft/replica/group.ts";
-import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
-import { foundersOf, type KvFeatures } from "./features.ts";
-import { Changes } from "./replica-changes.ts";
-import { Releases } from "./replica-deploys.ts";
-import { History } from "./replica-history.ts";
-import type { KvContext } from "./settings.ts";
+import type { RaftRecords } from "../../../checkers/raft/record.ts";
+import { listenTo } from "../../../run/monitors.ts";
+import { chaosEndUs } from "../../../run/timeline.ts";
+import type { Control } from "../../../sim/control.ts";
+import { configurationOf, membersOf } from "../../../systems/raft/configuration.ts";
+import { type Replica, ReplicaError, type ReplicaStatus } from "../../../systems/raft/index.ts";
+import type { Request } from "../../../systems/raft/replica/decision.ts";
+import type { RosterRecord } from "../../../systems/raft/replica/group.ts";
+import { firstRoster, type Seat } from "../../../systems/raft/replica/roster.ts";
+import { foundersOf, type KvFeatures } from "../../kv/features.ts";
+import { Changes } from "./changes.ts";
+import { Releases } from "./deploys.ts";
+import { History } from "./history.ts";
+import type { KvContext } from "../../kv/settings.ts";
 
 export type RosterRecords = { readonly "raft.roster": RosterRecord };
 

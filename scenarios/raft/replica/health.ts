@@ -2,17 +2,17 @@
  * Checks the figures of `Replica.health` against what the simulator has seen: the inputs of each Raft node, the entries
  * that leaders have sent, and the files on each disk.
  */
-import type { RaftRecords, RaftStateRecord, RaftTurnRecord } from "../../checkers/raft/record.ts";
-import { listenTo } from "../../run/monitors.ts";
-import type { Control } from "../../sim/control.ts";
-import type { Host } from "../../sim/host.ts";
-import { membersOf } from "../../systems/raft/configuration.ts";
-import type { MemberHealth, Replica, ReplicaStatus } from "../../systems/raft/index.ts";
-import type { Entry, Message } from "../../systems/raft/message.ts";
-import { firstRoster, type Seat } from "../../systems/raft/replica/roster.ts";
-import { HEADER_BYTES, snapshotName } from "../../systems/raft/snapshot-file.ts";
-import { expectEqual } from "./replica-history.ts";
-import type { Ledger, RosterRecords } from "./replica-ledger.ts";
+import type { RaftRecords, RaftStateRecord, RaftTurnRecord } from "../../../checkers/raft/record.ts";
+import { listenTo } from "../../../run/monitors.ts";
+import type { Control } from "../../../sim/control.ts";
+import type { Host } from "../../../sim/host.ts";
+import { membersOf } from "../../../systems/raft/configuration.ts";
+import type { MemberHealth, Replica, ReplicaStatus } from "../../../systems/raft/index.ts";
+import type { Entry, Message } from "../../../systems/raft/message.ts";
+import { firstRoster, type Seat } from "../../../systems/raft/replica/roster.ts";
+import { HEADER_BYTES, snapshotName } from "../../../systems/raft/snapshot-file.ts";
+import { expectEqual } from "./history.ts";
+import type { Ledger, RosterRecords } from "./ledger.ts";
 
 /** The simulator's knowledge of the Raft node that a host has started last. */
 type Known = {

@@ -3,19 +3,19 @@
  * status, restarts the replica, sometimes with an empty disk, and requests membership changes, including invalid ones.
  * The operators of all hosts do this concurrently.
  */
-import type { Host } from "../../sim/host.ts";
-import { Random } from "../../sim/random.ts";
-import type { ReplicaOptions, ReplicaStatus } from "../../systems/raft/index.ts";
-import type { Request } from "../../systems/raft/replica/decision.ts";
-import { discardStorage } from "../../systems/raft/storage.ts";
-import { orExit } from "../../systems/kit/files.ts";
-import { Callbacks } from "./replica-callbacks.ts";
-import { checkHealth } from "./replica-health.ts";
-import { ignoreReplicaError, type Ledger, ledgerOf } from "./replica-ledger.ts";
-import { CheckedReplica, type Timing } from "./replica-model.ts";
-import { drawLimits } from "./replica-retries.ts";
-import { withoutSizeLimit } from "./replica-snapshots.ts";
-import type { KvContext } from "./settings.ts";
+import type { Host } from "../../../sim/host.ts";
+import { Random } from "../../../sim/random.ts";
+import type { ReplicaOptions, ReplicaStatus } from "../../../systems/raft/index.ts";
+import type { Request } from "../../../systems/raft/replica/decision.ts";
+import { discardStorage } from "../../../systems/raft/storage.ts";
+import { orExit } from "../../../systems/kit/files.ts";
+import { Callbacks } from "./callbacks.ts";
+import { checkHealth } from "./health.ts";
+import { ignoreReplicaError, type Ledger, ledgerOf } from "./ledger.ts";
+import { CheckedReplica, type Timing } from "./model.ts";
+import { drawLimits } from "./retries.ts";
+import { withoutSizeLimit } from "./snapshots.ts";
+import type { KvContext } from "../../kv/settings.ts";
 
 type Options<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & Timing;
 

@@ -1,10 +1,10 @@
 /**
  * The reference model of a group on `startReplica`: one sequence of commands, which all members apply, and the calls
- * that submitted them. replica-model.ts compares each replica with this model. The model learns the order from the
+ * that submitted them. model.ts compares each replica with this model. The model learns the order from the
  * first member that applies a command, so it allows any order, batching and timing.
  */
-import type { Host, PlainData } from "../../sim/host.ts";
-import type { ReplicaErrorCode } from "../../systems/raft/index.ts";
+import type { Host, PlainData } from "../../../sim/host.ts";
+import type { ReplicaErrorCode } from "../../../systems/raft/index.ts";
 
 /**
  * A position in the group's history: the number of applied commands, the state's schema version, and a tag that

@@ -2,24 +2,24 @@
  * A KV store written as a user of `seedbed/raft` would write it: any member serves any operation, and clients retry
  * only the writes that have a client id.
  */
-import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../run/scenario.ts";
-import type { Control } from "../../sim/control.ts";
-import type { Host, Program } from "../../sim/host.ts";
-import { Random } from "../../sim/random.ts";
-import { jsonCodec } from "../../systems/kit/json-codec.ts";
-import { refuseOperation } from "../../systems/kv/operation.ts";
-import { ReplicaError } from "../../systems/raft/index.ts";
-import { type KvFeatures, watchFeatures } from "./features.ts";
-import { watchHealth } from "./replica-health.ts";
-import { ledgerOf, openLedger } from "./replica-ledger.ts";
-import { founderOf, operateGenerations } from "./replica-generations.ts";
-import type { CheckedReplica } from "./replica-model.ts";
-import { withObligations } from "./replica-obligations.ts";
-import { operateReplica } from "./replica-operator.ts";
-import { callOptions, type Request, withRetries } from "./replica-retries.ts";
-import { replicaRaftOptions } from "./replica-snapshots.ts";
-import type { KvContext } from "./settings.ts";
-import { asKv } from "./workload.ts";
+import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../../run/scenario.ts";
+import type { Control } from "../../../sim/control.ts";
+import type { Host, Program } from "../../../sim/host.ts";
+import { Random } from "../../../sim/random.ts";
+import { jsonCodec } from "../../../systems/kit/json-codec.ts";
+import { refuseOperation } from "../../../systems/kv/operation.ts";
+import { ReplicaError } from "../../../systems/raft/index.ts";
+import { type KvFeatures, watchFeatures } from "../../kv/features.ts";
+import { watchHealth } from "./health.ts";
+import { ledgerOf, openLedger } from "./ledger.ts";
+import { founderOf, operateGenerations } from "./generations.ts";
+import type { CheckedReplica } from "./model.ts";
+import { withObligations } from "./obligations.ts";
+import { operateReplica } from "./operator.ts";
+import { callOptions, type Request, withRetries } from "./retries.ts";
+import { replicaRaftOptions } from "./snapshots.ts";
+import type { KvContext } from "../../kv/settings.ts";
+import { asKv } from "../../kv/workload.ts";
 
 type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: Request | Outcome };
 type Command = Request & { readonly throws?: true };

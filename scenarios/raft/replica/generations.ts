@@ -6,14 +6,14 @@
  *
  * The counter has its own port and folders, and is hidden from the monitors of Raft, which support only one group.
  */
-import type { Disk, Host } from "../../sim/host.ts";
-import { Random } from "../../sim/random.ts";
-import { orExit } from "../../systems/kit/files.ts";
-import { backUpFolder, type Replica, startReplica } from "../../systems/raft/index.ts";
-import { raftOptions } from "../raft/options.ts";
-import { checkProblem } from "./replica-health.ts";
-import { ignoreReplicaError, ledgerOf } from "./replica-ledger.ts";
-import type { KvContext } from "./settings.ts";
+import type { Disk, Host } from "../../../sim/host.ts";
+import { Random } from "../../../sim/random.ts";
+import { orExit } from "../../../systems/kit/files.ts";
+import { backUpFolder, type Replica, startReplica } from "../../../systems/raft/index.ts";
+import { raftOptions } from "../options.ts";
+import { checkProblem } from "./health.ts";
+import { ignoreReplicaError, ledgerOf } from "./ledger.ts";
+import type { KvContext } from "../../kv/settings.ts";
 
 /**
  * The state of the replicated counter. Each call of `initial` sets another `founder`, so that field shows which initial

@@ -1,16 +1,16 @@
 /**
  * Tests the re-entrancy of a replica. While faults are injected, its `apply`, its state codec and a listener of
  * `onApplied` make random calls to that same replica. This file checks that no callback runs inside `apply`. The
- * simulated operator (replica-operator.ts) also uses it to make random calls.
+ * simulated operator (operator.ts) also uses it to make random calls.
  */
-import type { Host } from "../../sim/host.ts";
-import type { Random } from "../../sim/random.ts";
-import type { CallOptions } from "../../systems/raft/index.ts";
-import { jsonState } from "../../systems/raft/replica-json.ts";
-import type { Definition } from "./replica-deploys.ts";
-import { ignoreReplicaError, type Ledger } from "./replica-ledger.ts";
-import type { CheckedReplica } from "./replica-model.ts";
-import { drawLimits } from "./replica-retries.ts";
+import type { Host } from "../../../sim/host.ts";
+import type { Random } from "../../../sim/random.ts";
+import type { CallOptions } from "../../../systems/raft/index.ts";
+import { jsonState } from "../../../systems/raft/replica-json.ts";
+import type { Definition } from "./deploys.ts";
+import { ignoreReplicaError, type Ledger } from "./ledger.ts";
+import type { CheckedReplica } from "./model.ts";
+import { drawLimits } from "./retries.ts";
 
 /** A command that changes no key of the workload. */
 const NO_OP = { f: "delete", key: "callback", value: null };

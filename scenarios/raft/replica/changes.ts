@@ -3,11 +3,11 @@
  * `replaceMember`. Each change must be explained by a call that does not fail with an error that promises no effect,
  * even later in the run. A call that resolves must have had its effect.
  */
-import type { Host } from "../../sim/host.ts";
-import type { Request } from "../../systems/raft/replica/decision.ts";
-import type { Roster } from "../../systems/raft/replica/roster.ts";
-import { type Call, deniesEffect, expectEqual } from "./replica-history.ts";
-import type { Ledger } from "./replica-ledger.ts";
+import type { Host } from "../../../sim/host.ts";
+import type { Request } from "../../../systems/raft/replica/decision.ts";
+import type { Roster } from "../../../systems/raft/replica/roster.ts";
+import { type Call, deniesEffect, expectEqual } from "./history.ts";
+import type { Ledger } from "./ledger.ts";
 
 /**
  * A call that requests a membership change. `versionMax` is the highest roster version that the call may change:

@@ -4,16 +4,16 @@
  *
  * The wrapper adds the name of the submitting call to each command, and the number of applied commands to the state.
  * An applied command thus identifies its call, and a state shows its position in the group's history
- * (replica-history.ts).
+ * (history.ts).
  */
-import { showCompactly } from "../../checkers/differences.ts";
-import type { Host } from "../../sim/host.ts";
-import * as raft from "../../systems/raft/index.ts";
-import type { Request } from "../../systems/raft/replica/decision.ts";
-import { type Outcome, resultOf } from "../../systems/raft/replica/outcome.ts";
-import type { Definition } from "./replica-deploys.ts";
-import { type Call, expectEqual, type Position, positionOf } from "./replica-history.ts";
-import type { Ledger } from "./replica-ledger.ts";
+import { showCompactly } from "../../../checkers/differences.ts";
+import type { Host } from "../../../sim/host.ts";
+import * as raft from "../../../systems/raft/index.ts";
+import type { Request } from "../../../systems/raft/replica/decision.ts";
+import { type Outcome, resultOf } from "../../../systems/raft/replica/outcome.ts";
+import type { Definition } from "./deploys.ts";
+import { type Call, expectEqual, type Position, positionOf } from "./history.ts";
+import type { Ledger } from "./ledger.ts";
 
 /** The options of a replica that set its time limits. */
 export type Timing = { readonly raft: raft.RaftOptions; readonly timeoutUs: number };
@@ -111,7 +111,7 @@ export class CheckedReplica<State, Command, Result> {
     return resultOf(outcome) as T;
   }
 
-  /** Takes a backup, and checks its position in the log. replica-generations.ts checks the contents of backups. */
+  /** Takes a backup, and checks its position in the log. generations.ts checks the contents of backups. */
   backup(): Promise<raft.ReplicaBackup> {
     const { history } = this.#ledger;
     const call = history.begin();

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { Changes } from "./replica-changes.ts";
-import { History } from "./replica-history.ts";
+import { Changes } from "./changes.ts";
+import { History } from "./history.ts";
 
 function setUp() {
   const violated = [];

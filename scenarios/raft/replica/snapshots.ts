@@ -6,10 +6,10 @@
  * The monitors of checkers/raft/turns check that a pause which a member announces for a snapshot delays no election or
  * step-down beyond its time limit, and that no oversized snapshot is sent.
  */
-import { Random } from "../../sim/random.ts";
-import { type RaftOptions, REPLICA_DEFAULTS } from "../../systems/raft/index.ts";
-import { raftOptions } from "../raft/options.ts";
-import type { KvContext } from "./settings.ts";
+import { Random } from "../../../sim/random.ts";
+import { type RaftOptions, REPLICA_DEFAULTS } from "../../../systems/raft/index.ts";
+import { raftOptions } from "../options.ts";
+import type { KvContext } from "../../kv/settings.ts";
 
 const TURNS_PER_MILLION = 300_000;
 const GROWTH_PER_MILLION = 200_000;
