@@ -1,6 +1,6 @@
 /** Resolves scenario arguments (names, globs and users' files) to loaded scenarios. */
 import * as path from "node:path";
-import { nearest } from "../nemesis/suggest.ts";
+import { nearest } from "../sim/suggest.ts";
 import { loadListed } from "../scenarios/index.ts";
 import type { Listed } from "../scenarios/listed.ts";
 import { LISTED } from "../scenarios/index.ts";

@@ -12,7 +12,7 @@ import { CAMPAIGN_FILES } from "../campaign/store/store-files.ts";
 import type { CampaignConfig, StoredFlags } from "../campaign/store/stored-campaign.ts";
 import { FAMILY_WORDS } from "../nemesis/kinds/families.ts";
 import { type FaultKind, isFaultKind, PLAN_KINDS } from "../nemesis/kinds/registry.ts";
-import { nearest } from "../nemesis/suggest.ts";
+import { nearest } from "../sim/suggest.ts";
 import { REPORTERS, type ReporterName } from "./report/reporters.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 import {

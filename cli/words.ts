@@ -4,7 +4,7 @@
  * similar flag.
  */
 import { quoted, UsageError } from "../runtime/command/errors.ts";
-import { nearest } from "../nemesis/suggest.ts";
+import { nearest } from "../sim/suggest.ts";
 import { type Command, withSubcommands } from "../runtime/command/definition.ts";
 import { COLOR } from "./definitions/flags.ts";
 import { DEFINITIONS } from "./definitions/index.ts";

@@ -3,7 +3,7 @@
  * plans and scenarios.
  */
 import type { z } from "zod";
-import { nearest } from "./suggest.ts";
+import { nearest } from "../sim/suggest.ts";
 
 const SHOWN_MAX = 80;
 

@@ -4,7 +4,7 @@ import { sweep } from "../tests/sweep.ts";
 import { FAULT_KINDS } from "./kinds/registry.ts";
 import { type PlanContext, PlanError, parsePlan, undeclaredTriggers } from "./parse-plan.ts";
 import type { Plan } from "./plan.ts";
-import { editDistance, nearest } from "./suggest.ts";
+import { editDistance, nearest } from "../sim/suggest.ts";
 
 const CONTEXT: PlanContext = {
   hosts: ["n1", "n2", "n3", "c1"],

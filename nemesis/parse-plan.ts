@@ -12,7 +12,7 @@ import { checkFields, PLAN_KINDS, type FaultKind, familyOf, isFaultKind } from "
 import type { Fault, Plan } from "./plan.ts";
 import { planSchema } from "./plan-schema.ts";
 import type { Versions } from "./draw/rollout.ts";
-import { nearest } from "./suggest.ts";
+import { nearest } from "../sim/suggest.ts";
 import { BUILT_IN_TARGETS, RANDOM_TARGETS } from "./execute/targets.ts";
 
 export type PlanContext = {

@@ -1,6 +1,6 @@
 /** One boot of a participant: it loads the user's functions, and calls them with a timeout. */
 import type { PlainJson } from "../checkers/history.ts";
-import { nearest } from "../nemesis/suggest.ts";
+import { nearest } from "../sim/suggest.ts";
 import { ScenarioError } from "../run/definition/scenario-error.ts";
 import type { Outcome } from "../run/scenario.ts";
 import { REFUSED } from "../run/clients/workload.ts";

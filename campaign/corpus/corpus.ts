@@ -3,7 +3,7 @@
  * (docs/campaigns/ci.md).
  */
 import * as path from "node:path";
-import { nearest } from "../../nemesis/suggest.ts";
+import { nearest } from "../../sim/suggest.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { demandSpecification } from "../../run/specification/specification-files.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";

@@ -1,4 +1,5 @@
 /** `simulate`, which runs a campaign as a vitest test. */
+import { unknownOptionText } from "../../sim/unknown-options.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { fileOf } from "../../run/scenario-file.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
@@ -54,8 +55,8 @@ export function simulate(name: string, scenario: Scenario, options: SimulateOpti
   const place = new Error(name);
   const file = fileOf(scenario);
   if (file === null) throw new UsageError("simulate: expected what scenario({ … }) or a workload returns.");
-  const unknown = Object.keys(options).filter((option) => !OPTIONS.includes(option));
-  if (unknown.length > 0) console.warn(printable(`Unknown options of simulate() are ignored: ${unknown.join(", ")}.`));
+  const unknown = Object.keys(options).find((option) => !OPTIONS.includes(option));
+  if (unknown !== undefined) throw new UsageError(unknownOptionText("simulate", unknown, OPTIONS));
   const timeLimitMs = options.timeLimitMs ?? TIME_LIMIT_MS;
   // The timeout allows for a hanging run to be tried twice, so that it is reported before vitest gives up.
   const timeout = timeLimitMs + 2 * (options.runTimeoutMs ?? 0) + HANGS_MS + AFTERWARDS_MS;

@@ -4,7 +4,7 @@
  */
 import type { PlainJson } from "../../checkers/history.ts";
 import { isThenable, showValue } from "../../nemesis/issue.ts";
-import { nearest } from "../../nemesis/suggest.ts";
+import { nearest } from "../../sim/suggest.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
 /** Maximum nesting depth of lists and objects in a JSON value, such as an operation's argument. */

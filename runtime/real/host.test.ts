@@ -293,11 +293,14 @@ it.runIf(fs.existsSync("/dev/full"))("warns once about a full disk", async () =>
   ]);
 });
 
-it("logs unknown options and levels, and is not misled by text", async () => {
+it("refuses unknown options, logs levels, and is not misled by text", async () => {
   const lines: string[] = [];
-  const { host } = await open({ clusterkey: "secret", onLog: (it) => lines.push(`${it.level} ${it.message}`) });
+  const { host } = await open({ onLog: (it) => lines.push(`${it.level} ${it.message}`) });
   host.log("lost", undefined, "error");
-  expect(lines).toEqual(["warn Unknown options of the host are ignored: clusterkey.", "error lost"]);
+  expect(lines).toEqual(["error lost"]);
+  await expect(open({ clusterkey: "secret" })).rejects.toThrow('no option "clusterkey". Did you mean "clusterKey"?');
+  await expect(open({ ports: { tcp: [{ port: 1, adress: "::1" }] } })).rejects.toThrow('Did you mean "address"?');
+  await expect(open({ peers: { n2: { address: "::1", offset: 1 } } })).rejects.toThrow('Did you mean "portOffset"?');
   await expect(open({ isClusterFirst: "false" })).rejects.toMatchObject({ code: "empty" });
   await expect(open({ ports: { tcp: ["2099"] } })).rejects.toThrow("2099 is of type string");
 });

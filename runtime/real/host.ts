@@ -11,10 +11,9 @@ import { realLifetime } from "./lifetime.ts";
 import type { LogLevel } from "./log.ts";
 import { LOOPBACK, Names, type Peer } from "./names.ts";
 import { RealNet } from "./net.ts";
-import { type AnyHostOptions, type HostOptions, NO_DIRECTORY, OPTION_NAMES, resolveOptions } from "./options.ts";
+import { type AnyHostOptions, type HostOptions, NO_DIRECTORY, resolveOptions } from "./options.ts";
 import { realRandom } from "./random.ts";
 import { realClock, realTimers } from "./timers.ts";
-import { warnOfUnknown } from "../../systems/kit/unknown-options.ts";
 
 export type OpenHost = {
   /** The host of this boot. */
@@ -69,7 +68,6 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   let finish: (ending: Ending) => void;
   const life = new Life((ending) => finish(ending));
   const warn = (message: string): void => log("warn", message);
-  warnOfUnknown({ log: warn }, "the host", options, { names: OPTION_NAMES });
   for (const warning of keyWarnings(keys ?? [])) warn(warning);
   const net = new RealNet({ life, name, own, names, warn, hasKey: keys !== null });
   let directory: DataDirectory | null = null;

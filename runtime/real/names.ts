@@ -1,4 +1,5 @@
 /** Maps the host names that programs use to real addresses, and the senders of packets back to names. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { lookup } from "node:dns";
 import { isIP } from "node:net";
 import type { Address } from "../../sim/host.ts";
@@ -21,6 +22,8 @@ const LOOKUP_RETRY_MS = 1_000;
 export function placeOf(name: string, peer: Peer): Place {
   const { address, portOffset = 0 } = typeof peer === "string" ? { address: peer } : peer;
   const refuse = (text: string): StartError => new StartError("options", `The host ${JSON.stringify(name)} ${text}`);
+  if (typeof peer !== "string")
+    refuseUnknown(`The peer ${name}`, peer, { names: "address portOffset" }, (text) => new StartError("options", text));
   if (typeof address !== "string" || (isIP(address) === 0 && !/^[\w.-]+$/.test(address)))
     throw refuse(`has the address ${JSON.stringify(address)}. Give an IP address or a DNS name, without a port.`);
   if (!Number.isInteger(portOffset) || Math.abs(portOffset) > 65_535)

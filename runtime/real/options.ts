@@ -1,4 +1,5 @@
 /** The options of the production host, and their validation. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { Disk } from "../../sim/host.ts";
@@ -92,8 +93,8 @@ export type HostOptions = {
   readonly onMark?: (name: string) => void;
 };
 
-/** The names of all host options, including those that `runProgram` adds. Any other option causes a warning. */
-export const OPTION_NAMES = `directory name format address peers resolve ports clusterKey isPlainPort isClusterFirst
+/** The names of all host options, including those that `runProgram` adds. */
+const OPTION_NAMES = `directory name format address peers resolve ports clusterKey isPlainPort isClusterFirst
   incarnation verify isDiskOrdered offsetUsMax driftPpmMax hasFreeBytes onLog onObserve onMark stopTimeoutUs onEnd`;
 
 /** The value of `directory` for a host without a disk, such as a client that keeps nothing between boots. */
@@ -129,7 +130,17 @@ export async function ipOf(name: string, given: string): Promise<string> {
   }
 }
 
+function refuseUnknownOptions(options: AnyHostOptions): void {
+  const errorOf = (message: string): Error => new StartError("options", message);
+  refuseUnknown("The host", options, { names: OPTION_NAMES }, errorOf);
+  refuseUnknown("options.format", options.format, { names: "name version" }, errorOf);
+  refuseUnknown("options.ports", options.ports, { names: "tcp udp" }, errorOf);
+  for (const port of [options.ports?.tcp ?? [], options.ports?.udp ?? []].flat())
+    if (typeof port === "object") refuseUnknown("A port", port, { names: "port address" }, errorOf);
+}
+
 export async function resolveOptions(options: AnyHostOptions): Promise<Resolved> {
+  refuseUnknownOptions(options);
   const { name = "local", format = { name: "program", version: 1 }, peers = {}, incarnation = 1 } = options;
   check(options.directory === NO_DIRECTORY || isText(options.directory), "The option directory must be a path.");
   check(isText(name), "The option name must be a string that is not empty.");

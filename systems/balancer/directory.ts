@@ -2,6 +2,7 @@
  * The backends of named services, shared through membership's replicated map. Each node publishes its own backends and
  * reads those of all nodes.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { claimsOn, demand, demandLike, mismatch } from "../kit/demands.ts";
 import { addressText } from "../kit/single-port.ts";
@@ -18,7 +19,6 @@ import { Sweeper } from "./sweeper.ts";
 import type { Task } from "./tasks.ts";
 import { usableOnly } from "./usable.ts";
 import { backendText, parseBackend, readBackend, readVipLabel } from "./vip.ts";
-import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /** A backend that a node offers for a service. The weight is an integer from 0 to 65,535. */
 export type Registration = Address & { readonly service: string; readonly weight: number };
@@ -109,7 +109,7 @@ export function isServiceName(text: string): boolean {
 export function startDirectory(host: Host, { membership, own, pollUs = 200_000, ...rest }: DirectoryParts): Directory {
   demandLike("directory", { membership, own }, { membership: { kv: {}, routes: {} }, own: Function });
   demand(Number.isSafeInteger(pollUs) && pollUs >= 1, "directory.pollUs", "an integer from 1", pollUs);
-  warnOfUnknown(host, "startDirectory", rest, {});
+  refuseUnknown("startDirectory", rest, { names: "membership own pollUs" });
   const { kv, routes, gm, onForget }: Layers = membership;
   // A second directory would keep removing the backends of the first.
   if (claimsOn(kv).has(VIP_PREFIX))

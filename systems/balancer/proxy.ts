@@ -1,13 +1,13 @@
 /**
  * A TCP proxy: accepts connections on one port and relays each to one of its backends. See docs/systems/balancer.md.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Address, Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { demandLike, mismatch } from "../kit/demands.ts";
 import { type BackendStatus, Pool, type ProxyBackend, weightOf } from "./pool.ts";
 import { PROXY_DEFAULTS, type ProxyOptions, proxyOptions } from "./proxy-options.ts";
 import { Relay, type RelayParts } from "./relay.ts";
 import { usableOnly } from "./usable.ts";
-import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /** The argument of `startProxy`. */
 export type ProxyParts = {
@@ -59,8 +59,8 @@ export function startProxy(host: Host, { port, backends, options: overrides = {}
     Number.isFinite(weightOf(backend)) ? null : mismatch("weight", "a finite number", backend.weight),
   );
   const options = proxyOptions(overrides);
-  warnOfUnknown(host, "startProxy", rest, {});
-  warnOfUnknown(host, "the proxy", options, { defaults: PROXY_DEFAULTS });
+  refuseUnknown("startProxy", rest, { names: "port backends options" });
+  refuseUnknown("The proxy", options, { defaults: PROXY_DEFAULTS });
   const pool = new Pool(host, options);
   const relays = new Set<Relay>();
   const onEmpty: (() => void)[] = [];

@@ -96,8 +96,7 @@ test("skipsDamage loads the intact records and keeps the damaged files", () =>
   inProgram(async (host) => {
     const files = await fill(host);
     for (const name in files) await put(host, name, flipped(files[name]!, 26));
-    expect((await openList(host, { skipsDamage: true, directory: "/x" })).warnings).toEqual([
-      "Unknown options of openJournal are ignored: directory.",
+    expect((await openList(host, { skipsDamage: true })).warnings).toEqual([
       "/journal/snapshot-2 is damaged at byte 17, so records may be lost. A copy is kept as snapshot-2.damaged.",
       "/journal/journal-2 is damaged at byte 21, so records may be lost. A copy is kept as journal-2.damaged.",
     ]);

@@ -137,19 +137,15 @@ test("a call does not run again in a server that restarts with the same incarnat
     await expect(calls.client(host, "n1").echo(1)).rejects.toThrow("n1 restarted during echo()");
   }));
 
-test("retries back off to one in a second, and each side warns of unknown options", () =>
+test("retries back off to one in a second", () =>
   inProgram(async (host) => {
-    const [times, lines]: [number[], string[]] = [[], []];
-    const logging: Host = { ...host, log: (line, _, level) => void lines.push(`${level}: ${line}`) };
-    const slow = rpc<typeof methods>(1, ["echo"], { timeoutUs: 5_000_000, timeoutMs: 1 } as never);
+    const times: number[] = [];
+    const slow = rpc<typeof methods>(1, ["echo"], { timeoutUs: 5_000_000 });
     const onMessage = () => void times.push(host.clock.monotonicUs());
     const silent = host.net.open({ port: 1, codec: jsonCodec(), onMessage });
-    await expect(slow.client(logging, "n1").echo(1)).rejects.toThrow("did not reply");
+    await expect(slow.client(host, "n1").echo(1)).rejects.toThrow("did not reply");
     expect(times.slice(3).map((us, i) => Math.round((us - times[i + 2]!) / 100_000))).toEqual([2, 3, 5, 8, 10, 10]);
     silent.close();
-    slow.serve(logging, methods);
-    slow.client(logging, "n1");
-    expect(lines).toEqual(Array(2).fill("warn: Unknown options of rpc are ignored: timeoutMs."));
   }));
 
 test.each([

@@ -1,4 +1,5 @@
 /** Starts all layers of membership on one node, from the bottom up. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Host } from "../../sim/host.ts";
 import { withFolders } from "../kit/demands.ts";
 import { orExit } from "../kit/files.ts";
@@ -12,7 +13,6 @@ import { checkedOptions, type MembershipOptions, membershipOptions } from "./opt
 import { startOverlay } from "./overlay/start.ts";
 import { startMemberList } from "./member-list.ts";
 import { startRoutes } from "./route/routes.ts";
-import { warnOfUnknown } from "../kit/unknown-options.ts";
 
 /**
  * Starts all layers of membership, by default on the datagram ports 7100 to 7105, and resolves when they run. The node
@@ -36,10 +36,10 @@ import { warnOfUnknown } from "../kit/unknown-options.ts";
 export async function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
   const checked = checkedOptions(options);
   const sample = membershipOptions({ contacts: [] });
-  warnOfUnknown(host, "startMembership", options, { defaults: sample, names: "tags" });
-  warnOfUnknown(host, "kv", options.kv, { defaults: sample.kv, names: "pageConfirmUs" });
+  refuseUnknown("startMembership", options, { defaults: sample, names: "tags" });
+  refuseUnknown("options.kv", options.kv, { defaults: sample.kv, names: "pageConfirmUs" });
   for (const layer of ["overlay", "gm", "probe", "routes", "multicast"] as const)
-    warnOfUnknown(host, layer, options[layer], { defaults: sample[layer] });
+    refuseUnknown(`options.${layer}`, options[layer], { defaults: sample[layer] });
   return await withFolders(host, checked.folders, () => orExit(host, () => startLayers(host, checked.options)));
 }
 

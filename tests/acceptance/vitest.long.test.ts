@@ -45,7 +45,8 @@ const FILES = {
   ...variant("odd/swapped", { head: 'import "./real.ts";' }),
   ...variant("odd/mocked", { head: 'import "./fake.ts";', before: 'vi.mock("./fake.ts", () => ({}));' }),
   ...variant("odd/plugin", { fields: "operations: (...all) => base.operations(...all).slice(0, 399)" }),
-  ...variant("odd/timers", { before: "vi.useFakeTimers();", options: "seed: 1" }),
+  ...variant("odd/timers", { before: "vi.useFakeTimers();" }),
+  ...variant("odd/option", { options: "seed: 1" }),
   ...variant("odd/hangs", { fields: HANGS, options: 'seeds: ["stuck"], runTimeoutMs: 1000' }),
   "odd/real.ts": "export const isReal = true;",
   "odd/fake.ts": "export const isReal = false;",
@@ -124,7 +125,7 @@ describe.each([
   test("what vitest does differently is refused by name, and a run that hangs is named by its seed", async () => {
     const said = await vitest("-c odd.config.mjs odd/");
     expect(said).toMatch(/odd\/alias.ts needs an alias, a global or a plugin of vitest: .*@nowhere/);
-    expect(said).toContain("Unknown options of simulate() are ignored: seed.");
+    expect(said).toContain('simulate has no option "seed". Did you mean "seeds"?');
     expect(said).toContain("odd/swapped.ts uses odd/fake.ts only by an alias");
     expect(said).toContain("odd/mocked.ts uses odd/fake.ts, which vi.mock replaces");
     // The range lacks a run without faults, so an added one comes first.

@@ -15,7 +15,7 @@ function widened(folder: string, imports: readonly string[]): Zone {
 const ZONES: readonly Zone[] = [
   ...LAYERS,
   // Every system builds on it, so it imports none of them.
-  { path: "systems/kit", imports: ["sim/host.ts", "sim/copies.ts"], usesNode: false },
+  { path: "systems/kit", imports: ["sim/host.ts", "sim/copies.ts", "sim/unknown-options.ts"], usesNode: false },
   ...DECLARATIONS.flatMap(({ name, scenarios }) => (scenarios ? widened(`scenarios/${name}`, scenarios.imports) : [])),
   ...DECLARATIONS.flatMap(({ name, monitorImports }) =>
     monitorImports ? widened(`checkers/${name}`, monitorImports) : [],

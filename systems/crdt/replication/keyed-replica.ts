@@ -11,6 +11,7 @@
  *   the budget is reserved for tree comparison.
  * - Updates are numbered per object and actor, and every boot is a new actor: see replica.ts.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Address, DatagramSocket, Host } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
@@ -38,7 +39,6 @@ import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
 import { BASE_NAMES, type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 import { refuse } from "../arguments.ts";
-import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 export type KeyedReplicaOptions<S, O> = BaseOptions<S, O>;
 
@@ -91,7 +91,7 @@ export class KeyedReplica<S, O> {
     options: RequiredOptions<S, O> & Partial<KeyedReplicaOptions<S, O>>,
   ): Promise<KeyedReplica<S, O>> {
     const host = given as Host;
-    warnOfUnknown(host, "KeyedReplica", options, { names: BASE_NAMES });
+    refuseUnknown("KeyedReplica", options, { names: BASE_NAMES });
     limitOf("roundBytesMax", options.roundBytesMax ?? ROUND_BYTES_MIN, ROUND_BYTES_MIN);
     return await startWith(host, options, async (all) => {
       const replica = new KeyedReplica(host, all, await ObjectStore.open(host, all));

@@ -2,13 +2,13 @@
  * `OpReplica`, which replicates by operations. replica.ts has the code that it shares with delta replication, and
  * operations.ts has its protocol.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Host } from "../../../sim/host.ts";
 import type { ModeKind } from "./mode.ts";
 import { Operations } from "./operations.ts";
 import { type CommonOptions, Replica } from "./replica.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { BASE_NAMES, limitOf, type RequiredOptions } from "./options.ts";
-import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 export type OpReplicaOptions<S, O> = CommonOptions<S, O> & {
   /** Maximum operations buffered for unresponsive peers. Default: 1,000. */
@@ -33,7 +33,7 @@ export class OpReplica<S, O> extends Replica<S, O> {
     host: ReplicaHost,
     options: RequiredOptions<S, O> & Partial<OpReplicaOptions<S, O>>,
   ): Promise<OpReplica<S, O>> {
-    warnOfUnknown(host, "OpReplica", options, { names: `${BASE_NAMES} trimming operationCountMax holdBackCountMax` });
+    refuseUnknown("OpReplica", options, { names: `${BASE_NAMES} trimming operationCountMax holdBackCountMax` });
     const countMax = limitOf("operationCountMax", options.operationCountMax ?? 1_000);
     const holdBackCountMax = limitOf("holdBackCountMax", options.holdBackCountMax ?? 1_000);
     const kind: ModeKind<S, O> = {

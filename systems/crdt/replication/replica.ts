@@ -14,6 +14,7 @@
  * - Every boot writes under a new actor name, so no dot is reused even if the disk has lost data. The cost is one entry
  *   in the causal contexts for each boot that wrote.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Host } from "../../../sim/host.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
 import { demandFit } from "../crdt.ts";
@@ -28,7 +29,6 @@ import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { Inbox, Outbox } from "./transfer.ts";
 import { BASE_NAMES, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
-import { warnOfUnknown } from "../../kit/unknown-options.ts";
 
 /** The options that `Replica` and `OpReplica` share. */
 export type CommonOptions<S, O> = ContentsOptions<S, O>;
@@ -110,7 +110,7 @@ export class Replica<S, O> {
     host: ReplicaHost,
     options: RequiredOptions<S, O> & Partial<ReplicaOptions<S, O>>,
   ): Promise<Replica<S, O>> {
-    warnOfUnknown(host, "Replica", options, { names: `${BASE_NAMES} trimming deltaCountMax` });
+    refuseUnknown("Replica", options, { names: `${BASE_NAMES} trimming deltaCountMax` });
     const countMax = limitOf("deltaCountMax", options.deltaCountMax ?? 1_000);
     return await Replica.startIn(host, options, {
       name: "deltas",

@@ -6,7 +6,7 @@ import type { ChangeRefusal, MembershipChange } from "../../raft/changes.ts";
 import { createKvAdmin as createAdmin, type GroupView, type KvAdmin as Admin } from "../admin.ts";
 import { MEMBER_ID_MAX } from "../server.ts";
 import { dialStreams } from "../transport.ts";
-import { type KvOptions, placeOf, settingsOf, warnOfUnknownOptions } from "./options.ts";
+import { type KvOptions, placeOf, settingsOf } from "./options.ts";
 
 /**
  * An operator's client, which reads and changes the membership of the group. Each call sends one request to the named
@@ -43,7 +43,6 @@ export type KvAdmin = {
 export function createKvAdmin(host: Host, options: KvOptions): KvAdmin {
   const settings = settingsOf(options);
   const { clientPort: port, founders, timeoutUs } = settings;
-  warnOfUnknownOptions(host, options);
   const ask = <T>(server: string, request: (admin: Admin, address: Address) => Promise<T>): Promise<T> => {
     placeOf(settings, "server", server);
     const call = (): Promise<T> => {

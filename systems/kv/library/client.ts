@@ -7,7 +7,7 @@ import { sizeOfWrite } from "../command.ts";
 import type { KvOperation, Outcome } from "../operation.ts";
 import { KV_CLIENT_DEFAULTS } from "../options.ts";
 import { dialStreams } from "../transport.ts";
-import { type KvOptions, settingsOf, warnOfUnknownOptions } from "./options.ts";
+import { type KvOptions, settingsOf } from "./options.ts";
 
 /**
  * A client of the KV store. It finds the leader, and retries until it succeeds or times out. It makes one call at a
@@ -50,7 +50,6 @@ const OPERATION_BYTES_MAX = 1_048_576;
  */
 export function createKvClient(host: Host, options: KvOptions): KvClient {
   const { members, clientPort: port, timeoutUs: operationTimeoutUs, attemptTimeoutUs } = settingsOf(options);
-  warnOfUnknownOptions(host, options);
   const client = createClient(host, {
     servers: members.map((name, i) => ({ id: i + 1, address: { host: name, port } })),
     // Limit the attempts by time and not by count, because servers refuse many attempts in quick succession during an

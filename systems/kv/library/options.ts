@@ -1,7 +1,6 @@
 /** The options of `seedbed/kv`, their defaults for production, and their validation. */
-import type { Host } from "../../../sim/host.ts";
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { demand, demandLike, isPort } from "../../kit/demands.ts";
-import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import { OPTIONAL_NAMES, type RaftOptions } from "../../raft/options.ts";
 import { demandChangeable, demandNames, REPLICA_DEFAULTS, raftOptionsOf } from "../../raft/replica/options.ts";
 
@@ -37,6 +36,7 @@ export type KvSettings = Required<Omit<KvOptions, "founders" | "raft">> & {
 
 /** Validates the options, and fills in the defaults. Throws RangeError for an invalid option. */
 export function settingsOf(options: KvOptions): KvSettings {
+  refuseUnknownOptions(options);
   demandLike("options", options, { members: [""] });
   const { raftPort, clientPort, founders, folder = "/kv" } = options;
   const { timeoutUs = 5_000_000, attemptTimeoutUs = 1_000_000 } = options;
@@ -63,11 +63,11 @@ export function settingsOf(options: KvOptions): KvSettings {
   return { members, raftPort, clientPort, founders, folder, raft, timeoutUs, attemptTimeoutUs };
 }
 
-/** Logs a warning if `options`, or an object nested in it, has an unknown and probably misspelt key. */
-export function warnOfUnknownOptions(host: Host, options: KvOptions): void {
+/** Throws RangeError if `options`, or an object nested in it, has an unknown key. */
+function refuseUnknownOptions(options: KvOptions): void {
   const names = "members raftPort clientPort founders folder raft timeoutUs attemptTimeoutUs";
-  warnOfUnknown(host, "the KV store", options, { names });
-  warnOfUnknown(host, "options.raft", options.raft ?? {}, { defaults: REPLICA_DEFAULTS, names: OPTIONAL_NAMES });
+  refuseUnknown("The KV store", options, { names });
+  refuseUnknown("options.raft", options.raft ?? {}, { defaults: REPLICA_DEFAULTS, names: OPTIONAL_NAMES });
 }
 
 /** Returns the position of a server in `members`, counted from 1. Throws RangeError for any other name. */

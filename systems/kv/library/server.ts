@@ -5,7 +5,7 @@ import { KV_SERVER_DEFAULTS } from "../options.ts";
 import { kvServer as serverProgram } from "../server.ts";
 import type { SessionLimits } from "../sessions.ts";
 import { acceptStreams } from "../transport.ts";
-import { type KvOptions, placeOf, settingsOf, warnOfUnknownOptions } from "./options.ts";
+import { type KvOptions, placeOf, settingsOf } from "./options.ts";
 
 /**
  * The limits of client sessions. They decide the results of logged commands, so servers with different limits would
@@ -44,7 +44,6 @@ export function kvServer(options: KvOptions): Program {
   });
   return async (host) => {
     placeOf(settings, "host.name", host.name);
-    warnOfUnknownOptions(host, options);
     await withFolders(host, [folder], async () => program(host));
   };
 }

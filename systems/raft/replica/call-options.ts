@@ -1,4 +1,5 @@
 /** The options of a single call of a replica, and their validation. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { demand } from "../../kit/demands.ts";
 
 /** The options of `read`, `addMember`, `removeMember` and `replaceMember`. `submit` takes them too. */
@@ -41,6 +42,7 @@ export function optionsOf<T extends CallOptions>(given: T | undefined): T {
 export function checkCallOptions(options: SubmitOptions): void {
   const { timeoutUs = 1, signal, client, sequence } = options;
   demand(!("aborted" in options), "options", "an object such as { signal }", options);
+  refuseUnknown("A call of the replica", options, { names: "timeoutUs signal client sequence" });
   demand(Number.isSafeInteger(timeoutUs) && timeoutUs >= 1, "options.timeoutUs", "an integer from 1", timeoutUs);
   const isSignal = signal === undefined || typeof signal?.addEventListener === "function";
   demand(isSignal, "options.signal", "an AbortSignal", signal);

@@ -9,7 +9,6 @@ import { recognizeCopies } from "../../../sim/copies.ts";
 import type { Host, Timer } from "../../../sim/host.ts";
 import { firstIdOfBoot } from "../../kit/boot-ids.ts";
 import { claimOf, discardPromise } from "../../kit/demands.ts";
-import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import type { RaftNode } from "../node.ts";
 import { commandBytesMax } from "../options.ts";
 import { type CallOptions, checkCallOptions, NO_OPTIONS, type SubmitOptions } from "./call-options.ts";
@@ -128,7 +127,6 @@ export class Calls {
    */
   readonly #signals: Map<AbortSignal, number> = new Map();
   #isTicking = false;
-  #hasWarned = false;
 
   constructor(host: Host, settings: Settings, member: MemberView) {
     this.#host = host;
@@ -206,22 +204,11 @@ export class Calls {
     for (const [number, call] of this.#calls) if (call.signal?.aborted) this.#giveUp(number, call, ABORTED);
   };
 
-  /** Throws RangeError for an invalid option. Logs unknown options, but only for the first call that has any. */
-  #check(options: SubmitOptions): void {
-    checkCallOptions(options);
-    if (this.#hasWarned) return;
-    const log: Host["log"] = (...line) => {
-      this.#hasWarned = true;
-      this.#host.log(...line);
-    };
-    warnOfUnknown({ log }, "a call of the replica", options, { names: "timeoutUs signal client sequence" });
-  }
-
   #begin<T>(dataOf: (number: number) => Uint8Array | null, query: Call["query"], options: SubmitOptions): Promise<T> {
     const host = this.#host;
     const { raft } = this.#settings;
     return new Promise((resolve, reject) => {
-      if (options !== NO_OPTIONS) this.#check(options);
+      if (options !== NO_OPTIONS) checkCallOptions(options);
       const { signal, timeoutUs = this.#settings.timeoutUs } = options;
       // Delay the rejection, so that a caller that retries in a loop does not block the host.
       const refuse = (code: ReplicaErrorCode, message: string): void => {

@@ -1,7 +1,7 @@
 /** The options of `startReplica`, and their validation. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Host } from "../../../sim/host.ts";
 import { demand, demandLike, isPort, withOverrides } from "../../kit/demands.ts";
-import { warnOfUnknown } from "../../kit/unknown-options.ts";
 import {
   checkRaftOptions,
   fittedToTransport,
@@ -213,8 +213,8 @@ export function settingsOf<State, Command, Result>(
   demandLike("options.stateCodec", stateCodec, jsonState());
   const raft = raftOptionsOf(options.raft);
   const names = "members join canChange port restore initial apply version upgrade stateCodec timeoutUs folder raft";
-  warnOfUnknown(host, "Raft", options, { names });
-  warnOfUnknown(host, "options.raft", raft, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
+  refuseUnknown("The replica", options, { names });
+  refuseUnknown("options.raft", raft, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
   demand(isPort(port), "options.port", "an integer from 1 to 65535", port);
   demand(apply.constructor.name === "Function", "options.apply", "a synchronous function", apply);
   checkVersion(options);
