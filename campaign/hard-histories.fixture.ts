@@ -18,7 +18,6 @@ export function totals({ wrongFromUs = Infinity, lostEach = 4, keys = ["a"], ...
     });
   };
   return workload({
-    edition: "0.8",
     stress: false,
     expectedErrors: ["lost"],
     server,

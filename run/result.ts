@@ -53,8 +53,7 @@ export type RunInput = {
   readonly hasClosingCalls?: false;
   /**
    * What happens if a built-in system breaks a design rule, which checks how it works today rather than its
-   * correctness: the run fails ("current"), warns ("warn"), or ignores it ("off"). Default: "warn", but an older repro
-   * keeps the rules of its release.
+   * correctness: the run fails ("current"), warns ("warn"), or ignores it ("off"). Default: "warn".
    */
   readonly designRules?: "current" | "warn" | "off";
 };

@@ -255,10 +255,10 @@ export type WatchOptions = {
   /** Call this on a violation to stop the run after the current event. */
   readonly onViolation: () => void;
   /**
-   * How design rules, which check how a built-in system works today, are applied. "current" checks them, "off" ignores
-   * them, and "exact" treats them as correctness properties, as older repros did. Default: "current".
+   * How design rules, which check how a built-in system works today, are applied. "current" checks them, and "off"
+   * ignores them. Default: "current".
    */
-  readonly designRules?: "current" | "exact" | "off";
+  readonly designRules?: "current" | "off";
   /** If present, a broken design rule does not fail the run. This function receives a warning instead. */
   readonly onDeparture?: (warning: string) => void;
 };
@@ -420,10 +420,7 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
   readonly uncaughtIsFailure?: boolean;
   /** If true, a datagram that UDP or its codec cannot carry fails the run. By default it only causes a warning. */
   readonly hasProductionLimits?: boolean;
-  /**
-   * If true, Seedbed's servers, such as Redis and RabbitMQ, behave as with the edition "0.11" of a workload
-   * (docs/reference/editions.md#edition-010). Default: false.
-   */
+  /** @internal This field is accepted and has no effect: servers are strict in every scenario. */
   readonly hasStrictServers?: boolean;
   /**
    * The number of runs per million that copy datagrams and the data of file writes. Default: all. The other runs are

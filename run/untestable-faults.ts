@@ -26,7 +26,7 @@ type UntestableKind = { readonly kind: FaultKind; readonly role: "nodes" | "clie
  * untestable only if it is so in all of them.
  */
 const SEEDS = 40;
-const NO_CHILDREN = 'a program may start children only with the edition "0.11", oneMachine or machines';
+const NO_CHILDREN = "a program may start children only in a scenario with machines";
 
 /** Returns warnings about the fault kinds that cannot be tested, with one line for each reason. */
 export function kindWarnings(scenario: Scenario, given: Given): string[] {

@@ -149,10 +149,7 @@ export type Job = {
 export type Application = {
   readonly name: string;
   readonly title?: string;
-  /**
-   * Makes the servers as strict as in a workload of this edition (docs/reference/editions.md#edition-010), and lets the
-   * programs start child processes and threads (docs/services/children.md).
-   */
+  /** Accepted and ignored. */
   readonly edition?: "0.11";
   readonly hosts: { readonly [name: string]: ServerHost | ProgramHost };
   /**
@@ -251,12 +248,6 @@ export type Application = {
    */
   readonly settle?: Duration;
 };
-
-/**
- * The type that the package exports as `Application`. Its `setup` holds only file names, because users' code may read
- * the entries as strings.
- */
-export type ApplicationOfFiles = Omit<Application, "setup"> & { readonly setup?: readonly string[] };
 
 /** Throws a TypeError about a field of the definition. `next` says what to do. */
 export type Complain = (path: string, what: string, next?: string) => never;

@@ -4,8 +4,7 @@
  */
 export { application } from "./application.ts";
 export type {
-  Application as ApplicationWithSteps,
-  ApplicationOfFiles as Application,
+  Application,
   ApplicationUpgrade,
   FinalState,
   Invariant,

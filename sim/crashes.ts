@@ -41,11 +41,6 @@ export class Crashes {
    * then not failures, and its restarts back off.
    */
   mayRefuse: () => boolean = () => false;
-  /**
-   * If true, any early exit counts as a refusal to run while `mayRefuse` returns true. An example is the exit of a
-   * workload participant whose `start` threw.
-   */
-  refusesByAnyExit = false;
   /** The number of consecutive crashes. */
   count = 0;
   /** The uncaught error of the last exit, or its reason if there was no error. */
@@ -110,7 +105,8 @@ export class Crashes {
     this.isClean = uncaught === undefined && status === "0";
     const isEarly = this.guest === "service" && this.#livedUs * CLEAN_EXIT_RATIO < (this.#firstLivedUs ?? 0);
     if (this.isClean && !isEarly) this.#firstLivedUs = 0;
-    const isRefusal = this.refusesByAnyExit && this.mayRefuse();
+    // Any early exit can be a refusal, such as that of a participant whose `start` threw.
+    const isRefusal = this.mayRefuse();
     const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < RECOVERED_US;
     if (this.count === 0) this.firstUs = this.#endedUs;
     this.lastOutput = output ?? null;

@@ -1,5 +1,5 @@
 /**
- * Detects replicas that agree only because every update was lost. Used by the `replicas` workload if it has an edition.
+ * Detects replicas that agree only because every update was lost. Used by the `replicas` workload.
  */
 import type { PlainJson } from "../checkers/history.ts";
 import type { Listeners, Moment } from "../checkers/monitor.ts";

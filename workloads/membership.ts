@@ -33,7 +33,6 @@ export type MembershipDefinition = Definition<MembershipFunctions>;
  *     const alive = () => node.members().filter(({ status }) => status === "alive");
  *     return { view: () => alive().map(({ name }) => name) };
  *   },
- *   edition: "0.11",
  * });
  * ```
  */

@@ -96,7 +96,6 @@ export type KeyValueDefinition = Definition<KeyValueFunctions> & {
  *     });
  *   },
  *   participant: (host) => api.client(host, "n1"),
- *   edition: "0.11",
  * });
  * ```
  */
@@ -197,7 +196,6 @@ export type SetFunctions = {
  *     api.serve(host, { add: (tag) => void stored.add(tag), read: () => [...stored] });
  *   },
  *   participant: (host) => api.client(host, "n1"),
- *   edition: "0.11",
  * });
  * ```
  */
@@ -259,7 +257,6 @@ export type CounterFunctions = {
  *     api.serve(host, { add: (amount) => (total += amount), read: () => total });
  *   },
  *   participant: (host) => api.client(host, "n1"),
- *   edition: "0.11",
  * });
  * ```
  */
@@ -320,7 +317,6 @@ export type UniqueIdsDefinition = Definition<IdFunctions> & {
  *     // The boot's number keeps ids unique after a restart has reset the count.
  *     return { generate: () => `${host.name}-${host.boot.incarnation}-${count++}` };
  *   },
- *   edition: "0.11",
  * });
  * ```
  */

@@ -107,7 +107,6 @@ const WORDS = { offered: "publishes", refused: "is refused", published: null, he
  *     };
  *   },
  *   guarantee: "best-effort",
- *   edition: "0.11",
  * });
  * ```
  */

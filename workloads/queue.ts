@@ -113,7 +113,6 @@ const hung: WeakSet<ScenarioContext> = new WeakSet();
  *   },
  *   guarantee: "at-least-once",
  *   jobUs: 10_000,
- *   edition: "0.11",
  * });
  * ```
  */

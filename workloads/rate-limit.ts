@@ -78,7 +78,6 @@ const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", un
  *   limit: 5,
  *   windowUs: 1_000_000,
  *   guarantee: "sliding-window",
- *   edition: "0.11",
  * });
  * ```
  */

@@ -74,7 +74,6 @@ type Micro = readonly ["append" | "r", string, PlainJson];
  *   },
  *   participant: (host) => api.client(host, "n1"),
  *   guarantee: "strict-serializable",
- *   edition: "0.11",
  * });
  * ```
  */

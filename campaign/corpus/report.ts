@@ -1,4 +1,5 @@
 /** Summarizes the results of the corpus entries for a campaign's report. */
+import { toolVersion } from "../../runtime/sources/version.ts";
 import { compareText } from "../../checkers/values.ts";
 import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
 import { shortId } from "./file.ts";
@@ -39,9 +40,9 @@ export type CorpusReport = {
   readonly failed: readonly (EntryName & Repair & { readonly isNear: boolean; readonly isOtherKind?: true })[];
   /**
    * The known failures that no longer reproduce, and so are no longer tolerated. If `kinds` is present, only those
-   * kinds of the entry no longer reproduce.
+   * kinds of the entry no longer reproduce. `recordedBy` is the release that recorded the entry, if it is another one.
    */
-  readonly gone: readonly (EntryName & Repair & { readonly kinds?: readonly string[] })[];
+  readonly gone: readonly (EntryName & Repair & { readonly kinds?: readonly string[]; readonly recordedBy?: string })[];
   /** The known failures whose variations were cut short before they reproduced. Absent if there are none. */
   readonly unconfirmed?: readonly EntryName[];
   /** The ordinary corpus entries in which a tolerated known failure may hide a regression. Absent if there are none. */
@@ -109,9 +110,13 @@ export function corpusReport(
     gone: lines.flatMap((line) => {
       if (lostProperty(line, entries).length > 0 || deletedRulesIn(line, entries).length > 0) return [];
       const { known, goneKinds: kinds } = line.entry ?? {};
-      return known === "gone" || kinds !== undefined
-        ? { ...nameOf(line), ...(kinds && { kinds, ...repairOf(line) }) }
-        : [];
+      if (known !== "gone" && kinds === undefined) return [];
+      const recordedBy = keptOf(line, entries)?.tool ?? toolVersion();
+      return {
+        ...nameOf(line),
+        ...(kinds && { kinds, ...repairOf(line) }),
+        ...(recordedBy !== toolVersion() && { recordedBy }),
+      };
     }),
     ...(unconfirmed.length > 0 && { unconfirmed }),
     ...(unchecked.length > 0 && { unchecked }),

@@ -64,7 +64,10 @@ export function controlText({ scenario, properties, disk, needsOverlap, reason =
 
 function adviceOn(needsOverlap: boolean | undefined): string {
   if (needsOverlap)
-    return "It holds with one call at a time, so it needs overlapping or closely following calls: look for a race.";
+    return [
+      "It holds with one call at a time, so it needs overlapping or closely following calls: look for a race.",
+      "If the client is meant to allow only one call at a time, give the workload stress: false.",
+    ].join("\n  ");
   return needsOverlap === false
     ? "It also fails with one call at a time. If the set-up and the stated guarantee are right, this is a bug."
     : "Check the set-up and the stated guarantee first. Otherwise this is a bug that needs no fault.";

@@ -97,13 +97,13 @@ function goalsOf(scenario: Scenario, covering: Covering): CoverageGoal[] {
 }
 
 /**
- * Returns the settings of the runs without faults that a workload's edition promises. The settings' `inRuns` provide
+ * Returns the settings of the runs without faults that a ready workload promises. The settings' `inRuns` provide
  * them only for seeds that end in certain numbers. So this asks for those that as many counted seeds would have, and at
  * least for the first.
  */
 function faultFreeGoals(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
-  const hasEdition = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);
-  if (!hasEdition || !canRunWithoutFaults(scenario)) return [];
+  const checksCalls = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);
+  if (!checksCalls || !canRunWithoutFaults(scenario)) return [];
   const spec = settingsSpec(scenario);
   const inRuns = (name: string): { readonly [run: number]: SettingValue } => {
     const setting = spec[name];

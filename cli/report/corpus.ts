@@ -92,10 +92,15 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
       ({ scenario, id, reason }) =>
         `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} Edit the entry, or remove it: ${command(`corpus remove ${id}`)}`,
     ),
-    ...gone.flatMap(({ scenario, id, kinds, ...repair }) => {
+    ...gone.flatMap(({ scenario, id, kinds, recordedBy, ...repair }) => {
       const head = `corpus: known entry ${id} of ${scenario} no longer`;
       if (hasChanged(id) || vacuous.some((each) => each.endsWith(`corpus fixed ${id}`))) return [];
-      if (kinds === undefined) return `${head} reproduces. If its bug is fixed: ${command(`corpus fixed ${id}`)}`;
+      const upgrade =
+        recordedBy === undefined
+          ? ""
+          : ` Seedbed ${recordedBy} recorded it, and this release may run it differently. If its bug remains, remove the entry, and find and keep the bug again.`;
+      if (kinds === undefined)
+        return `${head} reproduces.${upgrade} If its bug is fixed: ${command(`corpus fixed ${id}`)}`;
       const update = repair.repro && `. To update it: ${command(`corpus remove ${id}`)} && ${keep(repair)}`;
       return `${head} shows ${kinds.join("; ")}${update ?? ""}`;
     }),

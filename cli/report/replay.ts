@@ -18,7 +18,7 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
   for (const each of notices) terminal.err(`${each}\n`);
   if (terminal.isVerbose) {
     printTrace(terminal, outcome);
-    printStory(terminal, outcome, text.scenario);
+    printStory(terminal, outcome);
   }
   printVerdict(
     terminal,

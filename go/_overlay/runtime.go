@@ -68,7 +68,7 @@ var (
 	// The random generator's state. It is reset to zero and reseeded in each event, so events draw independently.
 	simRandom uint64
 
-	// The values that NumCPU and GOMAXPROCS report. Zero in repros of 0.4.0, which see the single real processor.
+	// The values that NumCPU and GOMAXPROCS report.
 	simProcessors, simProcessorsMax int
 
 	// Steps left until the next report to the host's loop detection (runtime/guests/go/spinning.ts).
@@ -101,9 +101,7 @@ func simLimitProcessors(n int) int {
 
 // SimHandOff lets a goroutine that was just woken take a lock, as another processor would.
 func SimHandOff() {
-	if simProcessors != 0 {
-		Gosched()
-	}
+	Gosched()
 }
 
 // SimCall makes a system call to the host, and parks the goroutine while it blocks. A negative result is an errno.

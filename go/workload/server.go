@@ -18,8 +18,6 @@ import (
 const (
 	devicePath = "/dev/seedbed"
 	version    = 1
-	// Calls with lower IDs are from older repros and get no refusal reason, as a new allocation can alter their schedule.
-	firstIDWithReason = 1 << 32
 )
 
 type functions map[string]func(call) (any, error)
@@ -98,7 +96,7 @@ func (s *server) answer(asked request) {
 	defer cancel()
 	value, err := s.functions[asked.F](call{ctx, asked, s})
 	switch {
-	case err == ErrRefused || asked.ID < firstIDWithReason && errors.Is(err, ErrRefused):
+	case err == ErrRefused:
 		s.send(map[string]any{"id": asked.ID, "value": "refused"})
 	case errors.Is(err, ErrRefused):
 		s.send(map[string]any{"id": asked.ID, "value": "refused", "reason": err.Error()})

@@ -131,8 +131,6 @@ export type DrawContext = {
   readonly driftPpmMax: number;
   /** The points (disk operations, messages, marks and states) that triggers may wait for. */
   readonly points: Points;
-  /** True if the scenario has `hasStrictServers`, which allows more variants of the servers' faults. */
-  readonly hasStrictServers?: boolean;
 };
 
 export type Points = {

@@ -26,6 +26,5 @@ export function seventh(sometimes, usually = () => 1) {
 export function echo(sometimes, more = {}) {
   const participant = () => ({ call: seventh(sometimes) });
   const writes = { call: (_, { unique }) => [unique] };
-  return workload({ ...QUICK, edition: "0.8", stress: false, participant, participants: 1, writes, ...more });
+  return workload({ ...QUICK, stress: false, participant, participants: 1, writes, ...more });
 }
-export const OLD = { edition: undefined, assert: () => true };

@@ -85,14 +85,14 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /**
    * Fault kinds that should be frequent: with `timing: "auto"`, most plans get additional faults of these kinds. A
-   * ready workload with the edition "0.11" sets this to the kinds that its `faults` lists explicitly.
+   * ready workload sets this to the kinds that its `faults` lists explicitly.
    */
   readonly favouredKinds?: readonly FaultKind[];
   /** If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */
   readonly hasActions?: boolean;
   /**
    * If true, each class of runs (small, full, long and so on) gets a fixed share of a campaign's events. Set by ready
-   * workloads with an edition.
+   * ready workloads.
    */
   readonly hasShares?: boolean;
   /**

@@ -1,5 +1,5 @@
 /**
- * Divides a campaign's events among the classes of runs, for workloads with an edition. Runs differ tenfold in cost, so
+ * Divides a campaign's events among the classes of runs, for ready workloads. Runs differ tenfold in cost, so
  * the probability of a class is proportional to its share divided by its cost, which the profile predicts. The seed
  * still determines the class of its run.
  */

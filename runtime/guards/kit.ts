@@ -71,7 +71,7 @@ export function warn(owner: HostGlobals, untested: string, reason: string): void
   owner.deny?.("refused", `${reason}.`);
 }
 
-/** Warns that a call uses unseeded randomness. Such calls are not forbidden, because earlier releases allowed them. */
+/** Warns that a call uses unseeded randomness. Such a call is allowed, because its result may not affect the run. */
 export function warnOfUnseeded(owner: HostGlobals, what: string): void {
   warn(owner, "exact replay", `${what} draws from a generator without a seed`);
 }

@@ -7,7 +7,7 @@ import type { Host } from "../../sim/host.ts";
  */
 export const reordersByDefault: WeakMap<Host["boot"], boolean> = new WeakMap();
 
-export const FILE_ORDER = 'overlapping file calls in another order (edition: "0.11")';
+export const FILE_ORDER = "overlapping file calls in another order (reordersFileCalls: true)";
 
 /** The report's entry for untested behaviour, if a guest watches files in a test where file watchers never fire. */
-export const SILENT_WATCH = 'file changes, because fs.watch and fs.watchFile never fire (edition: "0.11", or machines)';
+export const SILENT_WATCH = "file changes, because fs.watch and fs.watchFile never fire (machines: {})";

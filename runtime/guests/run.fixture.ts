@@ -10,16 +10,15 @@ export type Simulated = {
   readonly marks: readonly string[];
 };
 
-type Options = { readonly seed?: string; readonly engine?: NodeEngineOptions; readonly followsLinux?: boolean };
+type Options = { readonly seed?: string; readonly engine?: NodeEngineOptions };
 
 export async function simulate(
   programs: { readonly [host: string]: Program },
   script: (control: Control) => Promise<unknown>,
-  { seed = "guests", engine: options = {}, followsLinux = true }: Options = {},
+  { seed = "guests", engine: options = {} }: Options = {},
 ): Promise<Simulated> {
   return withNodeEngine(options, async (engine) => {
     const control = new Control({ seed, engine });
-    control.world.followsLinux = followsLinux;
     for (const [name, program] of Object.entries(programs)) control.addHost({ name, program });
     for (const name of Object.keys(programs)) control.boot(name, true);
     await script(control);

@@ -2,10 +2,10 @@
  * Adds the request checks that fauxqs, the underlying S3 emulator, lacks. They find values that the real S3 rejects,
  * and options that fauxqs would silently ignore.
  */
-import { leaveOut } from "../kit/strictness.ts";
+import { leaveOut } from "../kit/fidelity.ts";
 import { ALGORITHMS, checksumOf } from "./checksums.ts";
 import { type Call, sourceOf } from "./s3-call.ts";
-import { type Response, refuseIfStrict } from "./wire.ts";
+import { type Response, refuse } from "./wire.ts";
 import { errorResponse } from "./xml.ts";
 
 const KEY_BYTES_MAX = 1_024;
@@ -28,25 +28,23 @@ const KNOWN_HEADERS = [
 const KNOWN_HEADER = new RegExp(`^x-amz-(?:${KNOWN_HEADERS.join("|")})$`);
 const ACCESS_HEADER = /^x-amz-(?:acl|grant-.*|object-ownership|(?:source-)?expected-bucket-owner|confirm-remove-.*)$/;
 
-/**
- * Lists the request's options that the emulator would ignore as untested. In strict mode, throws ServerError instead,
- * except for access control options.
- */
+/** Throws ServerError for an option that the emulator would ignore. Lists access control as untested instead. */
 export function requireKnownOptions({ method, bucket, headers, query }: Call): void {
-  const refuse = (option: string): void => refuseIfStrict(`${option} in S3`);
+  const refuseOption = (option: string): void => refuse(`${option} in S3`);
   for (const [name, value] of Object.entries(headers))
     if (ACCESS_HEADER.test(name)) leaveOut(ACCESS_CONTROL);
-    else if (name.startsWith("x-amz-") && !KNOWN_HEADER.test(name) && value !== "false") refuse(`the header ${name}`);
+    else if (name.startsWith("x-amz-") && !KNOWN_HEADER.test(name) && value !== "false")
+      refuseOption(`the header ${name}`);
   const storage = headers["x-amz-storage-class"]!;
-  if (ARCHIVES.includes(storage)) refuse(`the storage class ${storage}`);
+  if (ARCHIVES.includes(storage)) refuseOption(`the storage class ${storage}`);
   const algorithm = headers["x-amz-checksum-algorithm"]?.toLowerCase();
   if (algorithm !== undefined && (!ALGORITHMS.includes(algorithm) || headers["x-amz-copy-source"] !== undefined))
-    refuse(`ChecksumAlgorithm ${algorithm.toUpperCase()} in ${query.has("uploads") ? "an upload" : "a copy"}`);
+    refuseOption(`ChecksumAlgorithm ${algorithm.toUpperCase()} in ${query.has("uploads") ? "an upload" : "a copy"}`);
   if (query.has("uploads") && headers["x-amz-checksum-type"] === "FULL_OBJECT" && algorithm !== "crc64nvme")
-    refuse("ChecksumType FULL_OBJECT");
+    refuseOption("ChecksumType FULL_OBJECT");
   if (method === "POST" && query.has("uploadId") && ALGORITHMS.some((name) => `x-amz-checksum-${name}` in headers))
-    refuse("a checksum in CompleteMultipartUpload");
-  for (const name of bucket === "" ? query.keys() : []) if (name !== "x-id") refuse(`${name} of ListBuckets`);
+    refuseOption("a checksum in CompleteMultipartUpload");
+  for (const name of bucket === "" ? query.keys() : []) if (name !== "x-id") refuseOption(`${name} of ListBuckets`);
 }
 
 /** Returns the error with which S3 rejects the request, or undefined. `exists` is true if its key has an object. */

@@ -1,7 +1,7 @@
 /** Checks the input of an SQS request for the values that SQS rejects and fauxqs accepts. */
-import { leaveOut } from "../kit/strictness.ts";
+import { leaveOut } from "../kit/fidelity.ts";
 import { ACCESS_CONTROL } from "./s3-checks.ts";
-import { refuseIfStrict } from "./wire.ts";
+import { refuse } from "./wire.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: the JSON of SQS, which these checks and fauxqs validate.
 export type Json = any;
@@ -40,7 +40,7 @@ const invalid = (parameter: string, reason: string, Code = "InvalidParameterValu
  * queue's attributes. Throws ServerError for an option that would be ignored, if the server is strict.
  */
 export function requestRejection(action: string, name: string, input: Json, current: Json): Rejection | undefined {
-  if (input.MaxNumberOfMessagesPerSecond !== undefined) refuseIfStrict("MaxNumberOfMessagesPerSecond of SQS");
+  if (input.MaxNumberOfMessagesPerSecond !== undefined) refuse("MaxNumberOfMessagesPerSecond of SQS");
   if (input.MaxResults < 1 || input.MaxResults > 1_000) return invalid("MaxResults", "It must be from 1 to 1000");
   if (!ID.test(input.ReceiveRequestAttemptId ?? "-")) return invalid("ReceiveRequestAttemptId", `It must match ${ID}`);
   if (Array.isArray(input.Entries) && input.Entries.some((entry: Json) => entry?.Id?.length > 80))

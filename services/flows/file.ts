@@ -4,9 +4,7 @@ import { describeIssue, formatPath, showValue, suggestion, valueAt } from "../..
 import { shownPath, UsageError } from "../../runtime/command/errors.ts";
 import { findJsonProblem, offsetOf, positionOf } from "../../runtime/files/json-syntax.ts";
 import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
-import { secretNamesIn } from "../secret-variables.ts";
 import { type Flow, isSetup, REFERENCE, referencesOf, type Step } from "./flow.ts";
-import { OWN_HOST } from "./http.ts";
 
 export const FLOWS_MAX = 500;
 export const STEPS_MAX = 1_000;
@@ -141,17 +139,6 @@ function setupStepOf({ name, sql, params, to }: Step & { readonly params?: Step[
 }
 
 /**
- * True if a step uses a feature of file format 2. Files without such steps keep format 1, which older releases can
- * read.
- */
-function needsFormat2(each: Step): boolean {
-  const json = JSON.stringify(each);
-  const isList = Array.isArray(each.body) && /form/.test(each.headers?.["content-type"] ?? "");
-  const hasReference = /\{\{[\w-]+\.(?:jar|html\.submitted)\./.test(json);
-  return isList || hasReference || json.includes(OWN_HOST) || (each.redirect ?? each.captures) !== undefined;
-}
-
-/**
  * Formats flows as the text of their file, with one line for each field of a step. `generated` names the command that
  * wrote it.
  */
@@ -167,6 +154,5 @@ export function flowsText(flows: readonly Flow[], generated?: string): string {
     const lines = steps.map((each) => `        { ${fieldsOf(written(each), "          ")} }`);
     return `    {\n      ${fieldsOf(head, "      ")},\n      "steps": [\n${lines.join(",\n")}\n      ]\n    }`;
   });
-  const format = secretNamesIn(flows).length > 0 ? 3 : flows.some(({ steps }) => steps.some(needsFormat2)) ? 2 : 1;
-  return `{\n  ${fieldsOf({ format, generated }, "  ")},\n  "flows": [\n${texts.join(",\n")}\n  ]\n}\n`;
+  return `{\n  ${fieldsOf({ format: FORMAT, generated }, "  ")},\n  "flows": [\n${texts.join(",\n")}\n  ]\n}\n`;
 }

@@ -20,13 +20,11 @@ const ENTITIES = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'", nbsp: "\u00
 export function valuesIn(
   html: string,
   path: string,
-  findsOwners: boolean = true,
 ): PageValues & { readonly forms: readonly Form[]; readonly passwords: readonly string[] } {
   const [input, meta, link, form] = Array.from({ length: 4 }, () => Object.create(null));
   const { elements, ownerOf } = parsePage(html);
   const forms = new Map<Element | undefined, Form>();
   const hidden: { owner: Element | undefined; name: string; value: string }[] = [];
-  let lastForm: Element | undefined;
   const passwords: string[] = [];
   let base = path;
   const pathOf = (target: string): string => {
@@ -56,10 +54,8 @@ export function valuesIn(
     if (tag === "form") {
       add(form, pathOf(action), String(forms.size), id, name);
       forms.set(element, { action: pathOf(action), hidden: [] });
-      lastForm = element;
     }
-    if (tag === "input" && name && /^hidden$/i.test(type))
-      hidden.push({ owner: findsOwners ? ownerOf(element) : lastForm, name, value });
+    if (tag === "input" && name && /^hidden$/i.test(type)) hidden.push({ owner: ownerOf(element), name, value });
     if (href === undefined) continue;
     if (tag === "base") base = pathOf(href);
     const texts = tag === "a" ? [...nodesIn(element)].map((each) => ("value" in each ? each.value : "")) : [];

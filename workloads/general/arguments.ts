@@ -25,11 +25,8 @@ export type Planned = {
 
 export type Earlier = { readonly unique: number; readonly timeUs: number; readonly result: PlainJson };
 
-/**
- * The inputs for generating one call's arguments. With `forksClones`, a clone of the generator given to fast-check
- * draws different numbers, as repros of 0.7.0 expect.
- */
-type Draw = { readonly f: string; readonly unique: number; readonly seed: number; readonly forksClones?: boolean };
+/** The inputs for generating one call's arguments. */
+type Draw = { readonly f: string; readonly unique: number; readonly seed: number };
 /** An integer of any size, as fast-check 3 represents it: 32-bit words, most significant first. */
 type ArrayInt = { readonly sign: number; readonly data: readonly number[] };
 
@@ -41,7 +38,7 @@ const NO_RESULT = new Error("There is no earlier result yet.");
  */
 export function drawValue(
   generators: Generators,
-  { f, unique, seed, forksClones = false }: Draw,
+  { f, unique, seed }: Draw,
   pick: (name: string, random: Random) => Earlier | undefined = () => undefined,
 ): PlainJson | undefined {
   const generator = generators[f]!;
@@ -59,7 +56,7 @@ export function drawValue(
     args =
       typeof generator === "function"
         ? generator(random, { unique, earlier })
-        : generator.generate(forFastCheck(random, forksClones) as never, undefined).value;
+        : generator.generate(forFastCheck(random) as never, undefined).value;
   } catch (error) {
     if (error === NO_RESULT) return undefined;
     throw new ScenarioError(part, null, error);
@@ -89,7 +86,7 @@ function isJson(value: unknown): boolean {
 /**
  * Implements the methods of fast-check's class Random that arbitraries use, so that Seedbed need not load the package.
  */
-function forFastCheck(random: Random, forksClones: boolean, drawn: number[] = [], position = 0): object {
+function forFastCheck(random: Random, drawn: number[] = [], position = 0): object {
   // A clone shares the sequence of random words with its original, but has its own position in it.
   const nextWord = (): number => (drawn[position++] ??= random.uint32());
   const nextBigInt = (min: bigint, max: bigint): bigint => {
@@ -111,8 +108,7 @@ function forFastCheck(random: Random, forksClones: boolean, drawn: number[] = []
     next: (bits: number) => nextInt(0, (1 << bits) - 1),
     nextBoolean: () => nextInt(0, 1) === 1,
     nextDouble: () => nextWord() / 0x1_0000_0000,
-    clone: () =>
-      forksClones ? forFastCheck(random.fork(`${nextWord()}`), true) : forFastCheck(random, false, drawn, position),
+    clone: () => forFastCheck(random, drawn, position),
   };
 }
 

@@ -36,8 +36,8 @@ export type Fitting = Conditioning & {
   /** Maximum number of hosts that the pattern "permanent-damage" may damage. Default: 0. */
   readonly harmedMax?: number;
   /**
-   * If set, the condition "late-messages" delays datagrams together with their retries. With "added", the run also has
-   * its other faults. With "alone", these delays replace them.
+   * The condition "late-messages" delays datagrams together with their retries. With "added", the default, the run also
+   * has its other faults. With "alone", these delays replace them.
    */
   readonly lateRetries?: "added" | "alone";
 };

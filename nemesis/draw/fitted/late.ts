@@ -36,7 +36,7 @@ const LATE_RATE = { min: 200_000, max: 600_000 };
  */
 export const lateWithRetries: Layer = (random, stage) => {
   const hosts = hostsFor(stage, "delay").filter((host) => profileOf(stage, host).hasDatagrams);
-  if (hosts.length === 0 || stage.lateRetries === undefined) return [];
+  if (hosts.length === 0) return [];
   const known = pointsOf(stage, hosts).flatMap(({ on, name }) => (on === "message" && name !== STREAM ? name : []));
   // Null stands for any message type, which also covers types that are missing from the profile.
   const types = random.shuffle([...new Set(known), null]);
@@ -62,16 +62,14 @@ export const lateWithRetries: Layer = (random, stage) => {
 };
 
 /**
- * Draws faults that delay single messages. It covers connection data, and also datagrams if `lateRetries` is not set,
- * as in repros of 0.8.0. In each of several windows, the first message of one type is delayed by anything from one
- * timeout to the rest of the chaos phase. Other messages are unaffected, so the system moves on meanwhile. Some runs
- * instead delay all messages of that type in a short window.
+ * Draws faults that delay the data of connections. In each of several windows, the first message is delayed by anything
+ * from one timeout to the rest of the chaos phase. Other messages are unaffected, so the system moves on meanwhile. Some
+ * runs instead delay all messages in a short window.
  */
 export const lateMessages: Layer = (random, stage) => {
   const { startUs, endUs } = stage;
   const receivers = hostsFor(stage, "delay");
-  const isLeft = (type: string): boolean => type === STREAM || stage.lateRetries === undefined;
-  const points = pointsOf(stage, receivers).filter(({ on, name }) => on === "message" && isLeft(name));
+  const points = pointsOf(stage, receivers).filter(({ on, name }) => on === "message" && name === STREAM);
   // Half of the runs use one message type for all windows, because a rare type would otherwise be missed.
   const focus = random.chance(HALF) ? pickPoint(random, points) : null;
   const isWholeCall = random.chance(THIRD);

@@ -1,6 +1,6 @@
 /**
- * The handles behind `fs.watch` and `fs.watchFile`. They report changes only in a test with `machines` or the edition
- * "0.11". In any other test they never fire, and the run lists file changes as untested.
+ * The handles behind `fs.watch` and `fs.watchFile`. They report changes only in a test with `machines`. In any
+ * other test they never fire, and the run lists file changes as untested.
  */
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError, type Timer } from "../../../sim/host.ts";

@@ -41,7 +41,7 @@ const BLOCK_BITS: { readonly [hash: string]: number } = {
 };
 
 /** Returns a boot's global `crypto`. `load` returns that boot's own copy of a built-in module. */
-export function makeWebCrypto(load: (id: string) => Internal, hasKeyPairs: boolean): Internal {
+export function makeWebCrypto(load: (id: string) => Internal): Internal {
   let subtle: Internal | undefined;
   const method = (value: unknown): PropertyDescriptor => ({
     value,
@@ -53,7 +53,7 @@ export function makeWebCrypto(load: (id: string) => Internal, hasKeyPairs: boole
     const own = load("internal/crypto/webcrypto")["crypto"].subtle;
     const { sign } = own;
     restrictRandomOperations(own);
-    if (hasKeyPairs) seedKeyPairs(own, sign);
+    seedKeyPairs(own, sign);
     return own;
   };
   // Delegate to the real `crypto` object, because its guarded methods reject any other receiver.

@@ -25,7 +25,7 @@ const MESSAGE: EventKind = { name: "machine.message", sync: false, run: (take: (
 
 const processes: WeakMap<HostGlobals, MachineProcess> = new WeakMap();
 
-/** Returns the process whose event is running. Undefined in a test without `machines` or the edition "0.11". */
+/** Returns the process whose event is running. Undefined in a test without `machines`. */
 export function currentProcess(): MachineProcess | undefined {
   return processes.get(current()!); // A WeakMap has no entry for null.
 }

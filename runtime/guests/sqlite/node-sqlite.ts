@@ -1,6 +1,6 @@
 /** Emulates the module node:sqlite of Node 24. */
 import type { Internal } from "../internals.ts";
-import { checksOptions, runWithoutWaiting, Connection, OPEN, type Owner, type Value } from "./connection.ts";
+import { runWithoutWaiting, Connection, OPEN, type Owner, type Value } from "./connection.ts";
 import { SqliteFailure } from "./failure.ts";
 import type { Statement } from "./statement.ts";
 import { defineAggregate, defineFunction, isInt64, type Signature } from "./values.ts";
@@ -33,7 +33,7 @@ export function nodeSqlite(ownerOf: () => Owner): Internal {
       if (typeof location !== "string" && !(location instanceof URL || location instanceof Uint8Array))
         throw invalid("ARG_TYPE", 'The "path" argument must be a string, Uint8Array, or URL without null bytes.');
       this.#name = location instanceof URL ? guestPath(location) : Buffer.from(location as string).toString();
-      if (checksOptions()) requireOptions(options);
+      requireOptions(options);
       this.#options = options;
       for (const name of ["limits", "defensive"])
         if (options[name]) ownerOf().refuse(`The option ${name} of node:sqlite`);

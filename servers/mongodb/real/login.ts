@@ -29,19 +29,13 @@ export class Login {
   readonly #host: Host;
   readonly #flags: Flags;
   readonly #id: number;
-  /**
-   * True if a login may use any password, and not only those in the server's command-line flags. False only when
-   * replaying a run that was recorded before this was supported.
-   */
-  readonly #acceptsAny: boolean;
   /** The state of the SCRAM login in progress (RFC 5802), or null before it starts. */
   #scram: { readonly hash: string; readonly user: string; readonly messages: string } | null = null;
 
-  constructor(host: Host, flags: Flags, id: number, acceptsAny: boolean) {
+  constructor(host: Host, flags: Flags, id: number) {
     this.#host = host;
     this.#flags = flags;
     this.#id = id;
-    this.#acceptsAny = acceptsAny;
   }
 
   /**
@@ -105,7 +99,7 @@ export class Login {
   }
 
   *#saltedPasswords(hash: string, user: string): Generator<Buffer> {
-    if (this.#acceptsAny) yield* loginKeys();
+    yield* loginKeys();
     for (const password of this.#flags.passwords) {
       const prepared =
         hash === "sha1"

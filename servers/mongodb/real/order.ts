@@ -1,7 +1,6 @@
 /**
  * Makes the order of results deterministic where MongoDB takes them from hash tables, whose order differs between
- * processes. In strict mode, the results are sorted by a hash with a `salt` from the run's seed, so that runs see
- * different orders. Without a salt, they are sorted by value.
+ * processes. The results are sorted by a hash with a `salt` from the run's seed, so that runs see different orders.
  */
 import { type Document, document, type Value } from "../bson.ts";
 

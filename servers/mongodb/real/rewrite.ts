@@ -17,10 +17,10 @@ export type Simulated = {
   readonly now: Raw | null;
   readonly newId: () => Raw;
   /**
-   * Returns the salt of the hash by which an operator's unordered results are sorted (order.ts), or null to sort them
-   * by value.
+   * The salt of the hash by which unordered results are sorted (order.ts). It is the same throughout a run, so that the
+   * replies of repeated executions of a request can be compared.
    */
-  readonly saltFor: (operator: string) => string | null;
+  readonly salt: string;
 };
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(/\s+/));
@@ -62,7 +62,7 @@ export function rewrite(command: Document, simulated: Simulated): void {
   }
   const sort = command.get("sort") ?? new Map<string, Value>();
   if (/^find/.test(name) && searchesText(command.get("filter") ?? command.get("query")) && sort instanceof Map)
-    command.set("sort", sort.set("_id", sort.get("_id") ?? directionOf(context.saltFor("$text"))));
+    command.set("sort", sort.set("_id", sort.get("_id") ?? directionOf(context.salt)));
   for (const each of documentsIn(command.get("documents"))) if (!each.has("_id")) each.set("_id", context.newId());
   for (const each of documentsIn(command.get("updates")))
     change(each, "u", (value) => update(value, each.get("upsert") ? each.get("q") : undefined, context));
@@ -72,8 +72,8 @@ export function rewrite(command: Document, simulated: Simulated): void {
     );
 }
 
-function directionOf(salt: string | null): 1 | -1 {
-  return salt === null ? 1 : new Random(salt, "direction").pick([1, -1] as const);
+function directionOf(salt: string): 1 | -1 {
+  return new Random(salt, "direction").pick([1, -1] as const);
 }
 
 export function refuse(what: string): never {
@@ -118,9 +118,7 @@ function expression(value: Value, context: Simulated): Value {
   }
   const operator = nameOf(value);
   if (!SET_OPERATORS.has(operator) && operator !== "$setDifference") return value;
-  const salt = context.saltFor(operator);
-  // The order of $setDifference is unspecified too, but it is deterministic, so it changes only if there is a salt.
-  return salt === null && operator === "$setDifference" ? value : orderedArray(value, salt);
+  return orderedArray(value, context.salt);
 }
 
 function pipeline(stages: Value, context: Simulated): Value {
@@ -148,17 +146,17 @@ function stage(given: Document, context: Simulated): Value[] {
 }
 
 /** Returns the stages to add after a pipeline stage, to order results that MongoDB returns in arbitrary order. */
-function orderAfter(name: string, body: Value, { saltFor }: Simulated): Document[] {
+function orderAfter(name: string, body: Value, { salt }: Simulated): Document[] {
   const output = name === "$group" ? body : at(body, "output");
   const sets = output instanceof Map ? [...output].filter(([, each]) => at(each, "$addToSet") !== undefined) : [];
   const fields = name === "$graphLookup" ? [String(at(body, "as"))] : sets.map(([field]) => field);
-  const ordered = (field: string): Document => orderedArray(`$${field}`, saltFor(sets.length > 0 ? "$addToSet" : name));
+  const ordered = (field: string): Document => orderedArray(`$${field}`, salt);
   const stages = fields.length === 0 ? [] : [document({ $set: new Map(fields.map((it) => [it, ordered(it)])) })];
-  if (name === "$match" && searchesText(body)) return orderingStages(saltFor("$text"));
+  if (name === "$match" && searchesText(body)) return orderingStages(salt);
   if (name !== "$group") return stages;
   // A constant key, as in countDocuments, gives a single group.
   const key = at(body, "_id");
-  return [...stages, ...orderingStages(key === null || typeof key === "number" ? null : saltFor(name))];
+  return [...stages, ...orderingStages(key === null || typeof key === "number" ? null : salt)];
 }
 
 /** True if the filter contains a `$text` search, whose matches come from a hash table in arbitrary order. */

@@ -94,17 +94,13 @@ export class Daemon {
     return createOnce(home, () => (fs.existsSync(image) ? image : null), make)!;
   }
 
-  /**
-   * Starts the server from `image`, a saved data directory. If `hasZones` is false, it deletes the named time zones, so
-   * that runs recorded by older releases replay unchanged.
-   */
-  start(image: string, flags: readonly string[], hasZones: boolean): void {
+  /** Starts the server from `image`, a saved data directory. */
+  start(image: string, flags: readonly string[]): void {
     // Always restore the redo log: MariaDB may write it through a memory mapping, which does not update its
     // modification time.
     fs.rmSync(path.join(this.#data.path, "ib_logfile0"), { force: true });
     this.#data.restore(image);
     this.#launch(flags);
-    if (!hasZones) this.#own!.query("TRUNCATE mysql.time_zone_name");
     // Hold a snapshot open, so that InnoDB cannot purge deleted rows in the background. Purging would change which rows
     // later statements lock.
     this.#own!.query("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ");

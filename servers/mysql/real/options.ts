@@ -14,17 +14,17 @@ const PRIVILEGES = /(?:^|;)\s*(?:grant|revoke)\s/;
 const NAMED_ZONE = /\bconvert_tz\s*\(|\btime_zone\s*=\s*['"](?!system)[a-z]/i;
 
 /**
- * Checks whether a statement uses a feature that is not simulated, and lists that feature as untested. In strict mode,
- * throws ServerError instead if the run would need the feature's effect.
+ * Checks whether a statement uses a feature that is not simulated, and lists that feature as untested. Throws
+ * ServerError instead if the run would need the feature's effect.
  */
 export function checkOptions({ code, text }: Statement, lockStep: LockStep): void {
   const refuse = (what: string, remedy: string): never => {
     throw new ServerError(`Seedbed cannot simulate ${what} (in: ${brief(text)})`, remedy);
   };
   const setting = IGNORED_GLOBAL.exec(code)?.[1];
-  if (setting !== undefined && lockStep.simulates(`SET GLOBAL ${setting} of MySQL`))
+  if (setting !== undefined)
     refuse(`SET GLOBAL ${setting}`, "Leave it out. To limit connections, give the server --max-connections.");
   if (PRIVILEGES.test(code)) lockStep.leaveOut("MySQL's privileges, because every session runs as root");
-  if (zoneStatements().length === 0 && NAMED_ZONE.test(text) && lockStep.simulates("MySQL's named time zones"))
+  if (zoneStatements().length === 0 && NAMED_ZONE.test(text))
     refuse(`named time zones without the files in ${ZONEINFO}`, "Install the package tzdata.");
 }

@@ -1,6 +1,6 @@
 /** A classic or quorum queue: the order and expiry of its messages, and their delivery to its consumers. */
 import type { Timer } from "../../../sim/host.ts";
-import { inAnyOrder } from "../../kit/strictness.ts";
+import { inAnyOrder } from "../../kit/fidelity.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
 import { type QueueDefinition, queueTypeOf } from "./arguments.ts";
 import { deadLetterOrDrop, type Reason } from "./dead-letters.ts";

@@ -1,5 +1,5 @@
 /** A virtual host: its exchanges, queues and bindings. */
-import { inAnyOrder } from "../../kit/strictness.ts";
+import { inAnyOrder } from "../../kit/fidelity.ts";
 import { textOf } from "../fields.ts";
 import type { QueueDefinition } from "./arguments.ts";
 import type { Broker } from "./broker.ts";

@@ -26,8 +26,6 @@ export type RedisParts = {
   readonly onWrite?: (client: Client) => void;
   readonly onTimeToLive?: (ms: number) => void;
   readonly onExpire?: (key: string) => void;
-  /** The subcommands to reject as unknown, such as "client|setinfo". */
-  readonly lacks?: readonly string[];
   /** The table of supported commands. Default: all commands of a standalone server. */
   readonly commands?: ReadonlyMap<string, Command>;
 };
@@ -145,7 +143,7 @@ export class Redis implements Listener {
     if (CONTAINERS.has(id)) {
       if (second === undefined) throw wrongArity(id);
       const command = commands.get(`${id}|${second.toLowerCase()}`);
-      if (command === undefined || this.#parts.lacks?.includes(`${id}|${second.toLowerCase()}`))
+      if (command === undefined)
         throw new RedisError(`ERR unknown subcommand '${second.slice(0, 128)}'. Try ${name.toUpperCase()} HELP.`);
       return checkArity(command, `${id}|${second.toLowerCase()}`, words);
     }

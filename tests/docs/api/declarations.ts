@@ -122,7 +122,7 @@ function callable(nodes: readonly Node[]): Node[] {
 }
 
 function isPublic(node: Node): boolean {
-  if (node.getFullText().slice(0, node.getLeadingTriviaWidth()).includes("@deprecated")) return false;
+  if (node.getFullText().slice(0, node.getLeadingTriviaWidth()).includes("@internal")) return false;
   return (
     !hasPrivateModifier(node) && !/^(protected |static \{|(static |readonly |async |get |\*)*#)/.test(node.getText())
   );

@@ -41,6 +41,6 @@ export function storeType(memory: Memory, address: number, type: number): number
 }
 
 export function storeSpace(task: Task, address: number, files: SystemFiles): number {
-  const numbers = spaceNumbers(files.space(), 7, false, task) as Float64Array;
+  const numbers = spaceNumbers(files.space(), 7, false) as Float64Array;
   return task.memory.setFields(address, SPACE_BYTES, [...numbers, 0, NAME_BYTES_MAX, numbers[1]!]);
 }

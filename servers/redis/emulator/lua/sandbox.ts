@@ -3,7 +3,7 @@
  * The chunk receives the libraries written in JavaScript, and returns the entry point `(action, …)`.
  */
 export const SANDBOX: string = `
-local visible, formatInteger, parseUnsigned, isOlderRepro = ...
+local visible, formatInteger, parseUnsigned = ...
 for name in ([[_VERSION assert collectgarbage coroutine error gcinfo getmetatable ipairs math next pairs rawequal
   rawget rawset select setmetatable string table tonumber tostring type unpack xpcall]]):gmatch("%S+") do
   visible[name] = _G[name]
@@ -21,7 +21,7 @@ visible._G = globals
 
 function visible.loadstring(source, name)
   -- Redis refuses bytecode. A leading space makes Lua parse it as source text, which fails.
-  if type(source) == "string" and source:byte() == 27 and not isOlderRepro then source = " " .. source end
+  if type(source) == "string" and source:byte() == 27 then source = " " .. source end
   local chunk, problem = loadstring(source, name)
   if chunk then return setfenv(chunk, globals) end
   return nil, problem
@@ -73,33 +73,31 @@ function actions.run(hash, keys, args)
   return type(result) == "table" and result or { message = "ERR " .. result }
 end
 
-if not isOlderRepro then
-  getmetatable(globals).__metatable = setmetatable({}, { __newindex = refuse })
-  for name, change in pairs({ setmetatable = setmetatable, rawset = rawset }) do
-    visible[name] = function(target, ...)
-      if target == globals or target == getmetatable(globals) then error(READONLY, 0) end
-      return change(target, ...)
-    end
+getmetatable(globals).__metatable = setmetatable({}, { __newindex = refuse })
+for name, change in pairs({ setmetatable = setmetatable, rawset = rawset }) do
+  visible[name] = function(target, ...)
+    if target == globals or target == getmetatable(globals) then error(READONLY, 0) end
+    return change(target, ...)
   end
-
-  -- Numbers in other bases and positions in strings also have 64 bits in Redis.
-  function visible.tonumber(text, base)
-    local value = tonumber(text, base)
-    return value and base and tonumber(base) ~= 10 and parseUnsigned(tostring(text), math.floor(base)) or value
-  end
-  local function clamp(position)
-    local value = tonumber(position)
-    return value and value >= 2^31 and value < 2^63 and 2^31 - 1 or position
-  end
-  local sub, byte, find, match = string.sub, string.byte, string.find, string.match
-  function string.sub(text, first, last) return sub(text, clamp(first), clamp(last)) end
-  function string.byte(text, first, last) return byte(text, clamp(first), clamp(last)) end
-  function string.find(text, pattern, first, isPlain) return find(text, pattern, clamp(first), isPlain) end
-  function string.match(text, pattern, first) return match(text, pattern, clamp(first)) end
-  -- As in Redis, math.random uses only the low 32 bits of a bound such as 1e10.
-  local random, tobit = math.random, visible.bit.tobit
-  local function low(...) if select("#", ...) > 0 then return tobit((math.modf(...))), low(select(2, ...)) end end
-  function math.random(...) return random(low(...)) end
 end
+
+-- Numbers in other bases and positions in strings also have 64 bits in Redis.
+function visible.tonumber(text, base)
+  local value = tonumber(text, base)
+  return value and base and tonumber(base) ~= 10 and parseUnsigned(tostring(text), math.floor(base)) or value
+end
+local function clamp(position)
+  local value = tonumber(position)
+  return value and value >= 2^31 and value < 2^63 and 2^31 - 1 or position
+end
+local sub, byte, find, match = string.sub, string.byte, string.find, string.match
+function string.sub(text, first, last) return sub(text, clamp(first), clamp(last)) end
+function string.byte(text, first, last) return byte(text, clamp(first), clamp(last)) end
+function string.find(text, pattern, first, isPlain) return find(text, pattern, clamp(first), isPlain) end
+function string.match(text, pattern, first) return match(text, pattern, clamp(first)) end
+-- As in Redis, math.random uses only the low 32 bits of a bound such as 1e10.
+local random, tobit = math.random, visible.bit.tobit
+local function low(...) if select("#", ...) > 0 then return tobit((math.modf(...))), low(select(2, ...)) end end
+function math.random(...) return random(low(...)) end
 return function(action, ...) return actions[action](...) end
 `;
