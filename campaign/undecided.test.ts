@@ -41,7 +41,7 @@ function reportOf(undecided, held, heldRuns) {
   return aggregate.scenarios()[0];
 }
 
-test("with the edition, one undecided run in ten is a remark once small and large runs near it have held", async () => {
+test("one undecided run in ten is a remark once small and large runs near it have held", async () => {
   const hard = (entriesMax, fields) => totals({ model: undefined, checks: [givingUp(entriesMax)], ...fields });
   const { last: held } = await followed(hard(Infinity), { runSize: 7 });
   const { last: searched } = await followed(hard(200), { runSize: 40 });
@@ -53,7 +53,6 @@ test("with the edition, one undecided run in ten is a remark once small and larg
   for (const scenario of [
     hard(0, { checks: [givingUp(0, () => true)] }),
     hard(0, { checks: [givingUp(200, () => true)] }),
-    hard(200, { edition: undefined }),
   ])
     expect(reportOf((await followed(scenario, { runSize: 40 })).last, held, 49).unknown).toBe(1);
 });

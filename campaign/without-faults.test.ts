@@ -1,6 +1,6 @@
-/** The runs without faults that a campaign adds for a workload with an edition. */
+/** The runs without faults that a campaign adds for a workload. */
 import { expect, test } from "vitest";
-import { echo, never, OLD, PAUSE, SECOND, throwing } from "../run/calls/calls.fixture.ts";
+import { echo, never, PAUSE, SECOND, throwing } from "../run/calls/calls.fixture.ts";
 import { execute } from "../run/execute.ts";
 import { resolveSettings } from "../run/settings.ts";
 import { counter } from "../workloads/index.ts";
@@ -11,8 +11,8 @@ import { followErrors } from "./without-faults.ts";
 import { rpc } from "../index.ts";
 
 test("a campaign gets runs without faults, whatever its seeds are called", () => {
-  const added = (seeds, fixed = {}, more = {}) => {
-    const scenario = echo(never, { stress: true, ...more });
+  const added = (seeds, fixed = {}) => {
+    const scenario = echo(never, { stress: true });
     const covering = { seeds, prefix: "1", isRange: true, fixed, given: "nothing", inputOf: (_, seed) => ({ seed }) };
     return coveringRuns({ scenario }, covering).map(({ input }) => resolveSettings(scenario, input.seed, fixed));
   };
@@ -21,11 +21,11 @@ test("a campaign gets runs without faults, whatever its seeds are called", () =>
     expect(added(range)).toContainEqual(expect.objectContaining({ hasFaults: false, hasBursts }));
   expect(added(numberedSeeds("", 1, 1))).toMatchObject([{ hasFaults: false }]);
   for (const count of [3, 10, 20]) expect(added(numberedSeeds("a/", 0, count))).toEqual([]);
-  expect([added(range, { hasFaults: "true" }), added(range, {}, OLD)]).toEqual([[], []]);
+  expect(added(range, { hasFaults: "true" })).toEqual([]);
 });
 
 test("an error after a fault fails the seed if the same calls throw it without the fault", async () => {
-  const verdictsOf = async (edition, isBroken) => {
+  const verdictsOf = async (isBroken) => {
     const participant = (host) => {
       let lastUs = host.clock.monotonicUs();
       const call = (unique) => {
@@ -35,16 +35,15 @@ test("an error after a fault fails the seed if the same calls throw it without t
       };
       return { call };
     };
-    const scenario = echo(never, { edition, participant });
+    const scenario = echo(never, { participant });
     const plan = { format: 1, faults: [{ ...PAUSE, atUs: 0.6 * SECOND, forUs: SECOND }] };
     const first = await execute(scenario, { seed: "1", plan, settings: { chaosUs: 3 * SECOND, runSize: 100 } });
     const last = await followErrors(scenario, first, (input, options) => execute(scenario, input, options));
     expect(first.result.operations.info).toBe(1);
     return [first.result.verdict, (await execute(scenario, last.result.input)).result.verdict];
   };
-  expect(await verdictsOf("0.9", (unique) => unique === 70)).toEqual(["held", "failed"]);
-  expect(await verdictsOf("0.8", (unique) => unique === 70)).toEqual(["held", "held"]);
-  expect(await verdictsOf("0.9", (_, gapUs) => gapUs >= SECOND)).toEqual(["held", "held"]);
+  expect(await verdictsOf((unique) => unique === 70)).toEqual(["held", "failed"]);
+  expect(await verdictsOf((_, gapUs) => gapUs >= SECOND)).toEqual(["held", "held"]);
 });
 
 test.each([
@@ -60,7 +59,7 @@ test.each([
     };
     return { add, read: () => total };
   };
-  const scenario = counter({ edition: "0.9", participant, participants: 1 });
+  const scenario = counter({ participant, participants: 1 });
   const details = await execute(scenario, { seed: "a/12" });
   const run = async ({ isSerial }, [input]) => [
     { type: "done", summary: (await execute(scenario, input, { isSerial })).result },
@@ -85,7 +84,7 @@ test("in a run with one call at a time, the last writes do not overlap either", 
     api.serve(host, { call });
   };
   const participant = (host) => api.client(host, "n1");
-  const scenario = echo(never, { edition: "0.9", server, participant, participants: 3 });
+  const scenario = echo(never, { server, participant, participants: 3 });
   const input = { seed: "1", settings: { hasFaults: false, runSize: 7 } };
   expect((await execute(scenario, input, { isSerial: true })).result.verdict).toBe("held");
 });

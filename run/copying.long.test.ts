@@ -42,10 +42,9 @@ const cache = scenario({
   hasProductionLimits: true,
 });
 
-test("a system that works only through shared memory fails, except in older repros", async () => {
+test("a system that works only through shared memory fails", async () => {
   const { properties } = await run(cache, { seed: "1" });
   expect(properties.filter(({ verdict }) => verdict === "invalid").map(({ name }) => name)).toEqual(["linearizable"]);
-  expect((await run(cache, { seed: "1", settings: { hasFixes07: false } })).verdict).toBe("held");
 });
 
 test.each(["crdt-sets", "stack"])("%s and its monitors do not depend on the identity of messages", async (name) => {

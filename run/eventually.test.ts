@@ -63,20 +63,16 @@ test("a watch says at the end what the run has reached", async () => {
 });
 
 test.each([
-  [true, { kinds: ["kill"] }, {}, 2],
-  [true, { kinds: ["power-loss"] }, {}, 2],
-  [false, { kinds: ["kill"] }, {}, 3],
-  [true, { kinds: ["delay"], clientKinds: ["kill"] }, {}, 3],
-  [true, { kinds: ["kill"], variant: () => ({ kinds: ["delay"] }) }, {}, 3],
-  [true, { kinds: ["delay"] }, { hasFixes07: false }, 2],
-])(
-  "a majority that can recover (%s) does so alone if %j allows crashes %j",
-  async (canRecover, faults, more, running) => {
-    const watch: Scenario["watch"] = (control, { nodes }) => ({
-      canRecover: () => canRecover,
-      counts: () => ({ running: nodes.filter((node) => control.stateOf(node) === "up").length }),
-    });
-    const input = { seed: "1", settings: { nodes: 3, healing: "core", ...more } };
-    expect((await run({ ...settling(1, 1), faults, watch }, input)).counts["running"]).toBe(running);
-  },
-);
+  [true, { kinds: ["kill"] }, 2],
+  [true, { kinds: ["power-loss"] }, 2],
+  [false, { kinds: ["kill"] }, 3],
+  [true, { kinds: ["delay"], clientKinds: ["kill"] }, 3],
+  [true, { kinds: ["kill"], variant: () => ({ kinds: ["delay"] }) }, 3],
+])("a majority that can recover (%s) does so alone if %j allows crashes", async (canRecover, faults, running) => {
+  const watch: Scenario["watch"] = (control, { nodes }) => ({
+    canRecover: () => canRecover,
+    counts: () => ({ running: nodes.filter((node) => control.stateOf(node) === "up").length }),
+  });
+  const input = { seed: "1", settings: { nodes: 3, healing: "core" } };
+  expect((await run({ ...settling(1, 1), faults, watch }, input)).counts["running"]).toBe(running);
+});

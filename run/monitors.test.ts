@@ -134,12 +134,9 @@ function departing(breaksAt = 0): Monitor<Records> {
 
 const reasons = ({ properties }) => properties.filter(({ verdict }) => verdict === "invalid").map((it) => it.reason);
 
-test("a departure from the design is one warning, but fails a repro of 0.8.0", async () => {
-  const { verdict, warnings, input } = await run(counting(departing()), { seed: "1" });
+test("a departure from the design is one warning", async () => {
+  const { verdict, warnings } = await run(counting(departing()), { seed: "1" });
   expect([verdict, warnings]).toEqual(["held", [expect.stringMatching(/^the code differs .*: it counted on\.$/)]]);
-  const { hasFixes09: _, ...settings } = input.settings;
-  expect((await run(counting(departing()), { ...input, settings })).verdict).toBe("failed");
-  expect((await run(counting(departing()), { ...input, settings, designRules: "warn" })).verdict).toBe("held");
 });
 
 test("on request, a departure fails the run and names its rule, but the run goes on", async () => {
@@ -167,11 +164,9 @@ test("a failed check is reported before a departure from the design", async () =
   expect(signaturesOf(outcome).map(({ property }) => property)).toEqual(["clients", "ticks"]);
 });
 
-test("an older repro ends at its design rule, unless it asks for the current rules", async () => {
+test("a run goes on after a departure from the design, also if that is a failure", async () => {
   const { input } = await run(counting(departing(9)), { seed: "1" });
-  const { hasFixes08: _, ...settings } = input.settings;
-  expect(reasons(await run(counting(departing(9)), { ...input, settings }))).toEqual(["it counted on."]);
-  const current = await run(counting(departing(9)), { ...input, settings, designRules: "current" });
+  const current = await run(counting(departing(9)), { ...input, designRules: "current" });
   expect(reasons(current)).toEqual(["it counted too far."]);
   await expect(run(counting(departing()), { ...input, designRules: "on" })).rejects.toThrow(/^designRules: expected/);
 });

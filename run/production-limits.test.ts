@@ -47,8 +47,8 @@ test("without them it is delivered, with a warning", async () => {
 test.each([new Uint8Array(1), new Map(), new Date(0), Number.NaN, undefined])("JSON cannot carry %o", async (item) => {
   const message = { type: "put", absent: undefined, zero: -0, list: [1, item] };
   const named = expect.stringContaining("type put: message.list[1] is ");
-  const { digest } = await sending(message, {}, { checksCodecs: false });
-  expect(await sending(message, {})).toMatchObject({ verdict: "held", digest, warnings: [named] });
+  const { digest, ...lenient } = await sending(message, { hasProductionLimits: false });
+  expect(lenient).toMatchObject({ verdict: "held", warnings: [named] });
   const strict = await sending(message, { hasProductionLimits: true });
   expect([strict.verdict, strict.digest, strict.properties.at(-1)?.reason]).toEqual(["failed", digest, named]);
 });

@@ -3,7 +3,6 @@ import { validVerdict } from "./checks.ts";
 import { resolveInput } from "./resolve.ts";
 import { type Scenario, type ScenarioContext, scenario } from "./scenario.ts";
 import type { SettingsOverride, SettingsSpec } from "./settings.ts";
-import { shownSettings } from "./definition/corrections.ts";
 
 const SETTINGS = {
   nodes: { kind: "choice", of: [1], about: "one" },
@@ -91,11 +90,4 @@ test("an input with a plan, a workload and only some settings is not an older re
   const whole = resolveInput(plain, input);
   for (const settings of [{}, { nodes: whole.settings["nodes"]! }])
     expect(resolveInput(plain, { ...input, settings })).toEqual(whole);
-});
-
-test("the settings for older repros are shown only if they are off", () => {
-  const settings = { nodes: 3, hasFixes07: true, findsStuck: false, "a.acceptsInOrder": true, isStrict: true };
-  expect(Object.keys(shownSettings(settings))).toEqual(["nodes", "findsStuck", "isStrict"]);
-  const isStrict = { kind: "boolean", truePerMillion: 1_000_000, inOlderRepros: false, about: "" } as const;
-  expect(Object.keys(shownSettings(settings, { isStrict }))).toEqual(["nodes", "findsStuck"]);
 });

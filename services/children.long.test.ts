@@ -13,7 +13,6 @@ const counted = {
 const clustered = (env, more) =>
   application({
     name: "counter",
-    edition: "0.11",
     hosts: {
       cache: { server: "redis", at: ["localhost:6379"] },
       api: { entry: "./fixtures/clustered.cjs", port: 80, env: { REDIS_HOST: "localhost", ...env } },
@@ -55,9 +54,4 @@ test("a killed worker is replaced, and the workers of a killed program end with 
 test("an uncaught error of a worker fails the run", async () => {
   const result = await run(clustered(ATOMIC, { requests: { "POST /bug": {} } }), CALM);
   expect(JSON.stringify(failures(result))).toContain("a bug of its own");
-});
-
-test("an application without the edition is refused its workers", async () => {
-  const result = await run(clustered(ATOMIC, { edition: undefined }), CALM);
-  expect([result.verdict, failures(result)[0].reason]).toEqual(["unknown", expect.stringContaining('edition: "0.11"')]);
 });

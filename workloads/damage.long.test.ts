@@ -109,10 +109,9 @@ const MEMBERS = {
 };
 
 test.each(Object.keys(MEMBERS))("a damaged member of a cluster may refuse %s, if others serve", async (when) => {
-  const verdictOf = async (participants, faults, settings) =>
-    (await run(keyValue({ ...CLUSTER, participant: MEMBERS[when], participants }), given(faults, settings))).verdict;
+  const verdictOf = async (participants, faults) =>
+    (await run(keyValue({ ...CLUSTER, participant: MEMBERS[when], participants }), given(faults))).verdict;
   expect(await verdictOf(4, WIPE)).toBe("held");
-  expect(await verdictOf(4, WIPE, { hasFixes08: false })).not.toBe("held");
   expect(await verdictOf(4, [{ ...WIPE[0], kind: "kill" }])).toBe("failed");
   // With three, every operation needs the damaged member.
   for (const participants of [1, 3]) expect(await verdictOf(participants, WIPE)).toBe("failed");
@@ -140,14 +139,6 @@ test.each([
   const outcome = await execute(scenario, input, { isTracing: true });
   expect(outcome.trace.find(({ data }) => data?.reason === "uncaught Error").host).toBe("n1");
   expect(outcome.trace[wrongRecord(outcome, null)].host).toBe("n2");
-});
-
-test("an older repro gets no damage", async () => {
-  const { unstruck } = await run(
-    single,
-    given([{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }], { hasFixes07: false }),
-  );
-  expect(unstruck).toMatchObject([{ kind: "wipe" }]);
 });
 
 test.each([

@@ -103,13 +103,9 @@ describe.runIf(has("go"))("a participant in Go", () => {
       expect(named(await run(scenarioOf(bug), input), "invalid")).toContain(bug);
   });
 
-  test("keeps the text of a wrapped refusal, except in older repros", async () => {
+  test("keeps the text of a wrapped refusal", async () => {
     const { properties } = await resultOf("counter", {}, "refusing");
     expect(properties.map(({ reason }) => reason).join()).toContain("refused by the participant: no leader");
-    const older = { seed: "go", settings: { hasFixes07: false } };
-    const scenario = all.counter({ participants: 1, withinUs: 1_000_000, participant: participant("refusing") });
-    const { history } = await execute(scenario, older);
-    expect(history.find(({ type }) => type === "fail").error).toBe("refused by the participant");
   });
 
   test("has one goroutine paused, while the others go on", async () => {

@@ -61,10 +61,10 @@ test("a correct server holds, and so does a late write that the guarantee allows
   expect(await failuresOf(bounded, { hasJointCrashes: true })).toEqual([]);
 });
 
-test("they use only the faults that the test allows, and stay out of older repros", async () => {
-  const crashesOf = async (options, settings = {}) => {
+test("they use only the faults that the test allows", async () => {
+  const crashesOf = async (options) => {
     const subject = await toy(null, options);
-    const faults = SEEDS.flatMap((seed) => resolveInput(subject, { seed, settings }).plan.faults);
+    const faults = SEEDS.flatMap((seed) => resolveInput(subject, { seed }).plan.faults);
     const joint = faults.filter(({ layer, kind }) => layer === "joint-crashes" && kind !== "disk-slow");
     return [...new Set(joint.map(({ kind, hosts }) => `${kind} ${hosts}`))].sort();
   };
@@ -73,5 +73,4 @@ test("they use only the faults that the test allows, and stay out of older repro
   expect(await crashesOf({ faults: {} })).toEqual([]);
   expect(await crashesOf({ faults: { ...FAULTS, participants: ["pause"] } })).toEqual([]);
   expect(await crashesOf({ guarantee: "convergent" })).toEqual([]);
-  expect(await crashesOf({}, { hasFixes011: false })).toEqual([]);
 });

@@ -103,12 +103,3 @@ test("the wait for a call that never returns is bounded in time and in events", 
   const result = await run(keyValue({ hasCas: true, participant: busy, participants: 1 }), INPUT);
   expect([result.verdict, result.virtualUs < 40 * SECOND]).toEqual(["held", true]);
 });
-
-test("an older repro keeps its verdict", async () => {
-  const { input } = await run(TOYS["read"]!(), INPUT);
-  const { checksLateAnswers: _, ...settings } = input.settings;
-  expect(await run(TOYS["read"]!(), { ...input, settings })).toMatchObject({
-    verdict: "held",
-    operations: { fail: 1 },
-  });
-});

@@ -1,4 +1,4 @@
-/** The edition's conditions, from the seed to what the programs see. */
+/** The conditions that delay messages or keep a minority down, from the seed to what the programs see. */
 import { expect, test } from "vitest";
 import { execute, learnTiming, run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
@@ -34,19 +34,6 @@ function gossiping(fields, onMessage) {
   return uniqueIds({ server, servers: 2, participant: counting, participants: 1, ...fields });
 }
 
-test("as in 0.8.0, one message of a rare type between servers arrives many timeouts late, and the others are on time", async () => {
-  const late = [];
-  const scenario = gossiping({ edition: "0.8" }, (type, ageUs) => ageUs > 1_000_000 && late.push(type));
-  const inputs = await inputsWith(scenario, ({ type, messagesMax }) => type === "vote" && messagesMax === 1, {
-    hasFixes09: false,
-  });
-  const input = inputs.find(({ plan }) => plan.faults[0].meanUs > 1_500_000);
-  await run(scenario, { ...input, plan: { ...input.plan, faults: input.plan.faults.slice(0, 1) } });
-  expect(late).toEqual(["vote"]);
-  const older = gossiping({}, () => {});
-  expect(await inputsWith(older, ({ type }) => type)).toEqual([]);
-});
-
 test("a request is late together with its retries, others overtake it, and none arrives after the fault", async () => {
   const arrivals = [];
   const server = async (host, { peers }) => {
@@ -58,7 +45,7 @@ test("a request is late together with its retries, others overtake it, and none 
       socket.send({ host: peers[0], port: 1 }, { type: "request", id: Math.floor(sent / 3) });
     }
   };
-  const scenario = uniqueIds({ server, servers: 2, participant: counting, participants: 1, edition: "0.9" });
+  const scenario = uniqueIds({ server, servers: 2, participant: counting, participants: 1 });
   const [input] = await inputsWith(scenario, ({ type, includesRetries }) => type && includesRetries, {
     latencyUs: 200,
   });
@@ -76,7 +63,7 @@ test("a request is late together with its retries, others overtake it, and none 
 
 test("a rare type is delayed in about as many runs as a frequent one", async () => {
   const inputs = await inputsWith(
-    gossiping({ edition: "0.9" }, () => {}),
+    gossiping({}, () => {}),
     ({ includesRetries }) => includesRetries,
   );
   const countOf = (type) => inputs.filter(({ plan }) => plan.faults.some((it) => it.type === type)).length;
@@ -97,7 +84,7 @@ function elected(servers) {
       for (const peer of all) if (peer !== host.name) socket.send({ host: peer, port: 1 }, { type: "beat" });
     }
   };
-  const claim = { edition: "0.8", survivesMinorityDown: true, faults: { also: { servers: ["kill"] } } };
+  const claim = { survivesMinorityDown: true, faults: { also: { servers: ["kill"] } } };
   return uniqueIds({ server, servers, participant: counting, participants: 1, ...claim });
 }
 

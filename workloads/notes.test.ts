@@ -137,16 +137,13 @@ test("fencing tokens are untested without token()", async () => {
   expect(results.map(({ happened }) => /fencing tokens/.test(happened!.leftOut!.join()))).toEqual([true, false]);
 });
 
-test("the token of a grant that is lost before acquire returns is checked, except in older repros", async () => {
+test("the token of a grant that is lost before acquire returns is checked", async () => {
   const participant = ({ name }: Host) => ({
     acquire: (lost) => (name === "n1" ? true : (lost() ?? true)),
     release() {},
     token: () => 7,
   });
   const scenario = lock({ participant, participants: 2, overlapUs: 0, withinUs: SECOND });
-  const verdictOf = async (checksLateAnswers) => {
-    const { properties } = await run(scenario, { seed: "1", settings: { checksLateAnswers, hasFaults: false } });
-    return properties.find(({ name }) => name === "fencing-tokens").verdict;
-  };
-  expect([await verdictOf(true), await verdictOf(false)]).toEqual(["invalid", "valid"]);
+  const { properties } = await run(scenario, { seed: "1", settings: { hasFaults: false } });
+  expect(properties.find(({ name }) => name === "fencing-tokens").verdict).toBe("invalid");
 });

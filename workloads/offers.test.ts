@@ -4,14 +4,12 @@ import { expect, test } from "vitest";
 import { brokenOperation } from "../campaign/corpus/operations.ts";
 import { failureLines } from "../cli/report/failure.ts";
 import { execute, run } from "../run/execute.ts";
-import { behavioursOf, settingFor } from "../sim/behaviours.ts";
 import { election, replicas, uniqueIds, workload } from "./index.ts";
 
 const SECOND = 1_000_000;
 const BRIEF = { withinUs: 3 * SECOND, limits: { overtimeUs: SECOND } };
 const SETTINGS = { chaosUs: 2 * SECOND, storm: "none" };
 const CALM = { seed: "1", settings: SETTINGS, plan: { format: 1, faults: [] } };
-const AS_IN_07 = { ...CALM, settings: { ...SETTINGS, [Object.keys(settingFor("convertsStrictly"))[0]]: false } };
 const REWIND = { kind: "action", name: "rewind", hosts: ["n1"], atUs: SECOND, forUs: 1 };
 const REWINDING = { ...CALM, plan: { format: 1, faults: [REWIND] } };
 
@@ -64,15 +62,13 @@ test("declared exports that no program has are named as untested", async () => {
   expect(await gapsOf({ actions: { compact() {} }, state: () => 1 })).toBe(0);
 });
 
-test("the role of a candidate is compared only on request, or in a repro of 0.7.0", async () => {
+test("the role of a candidate is compared only on request", async () => {
   const participant = ({ name }) => ({ isLeader: () => name === "n1", state: () => name === "n1" });
-  const saidWith = async (fields, input = CALM) =>
-    saidBy(await run(election({ ...BRIEF, participant, overlapUs: 0, ...fields }), input));
+  const saidWith = async (fields) =>
+    saidBy(await run(election({ ...BRIEF, participant, overlapUs: 0, ...fields }), CALM));
   expect(await saidWith({})).toMatch(/^held \| state\(\) is not compared, because in an election/);
   expect(await saidWith({ hasState: false })).toBe("held");
   expect(await saidWith({ hasState: true })).toMatch(/^failed \| After/);
-  expect(behavioursOf(AS_IN_07.settings).ignoresForeignState).toBe(false);
-  expect(await saidWith({}, AS_IN_07)).toMatch(/^failed/);
 });
 
 class Hidden {

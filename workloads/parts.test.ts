@@ -23,7 +23,7 @@ function ids(fields: object, more: (host) => unknown = () => {}) {
 
 const both = (a, b) => compose({ name: "both", title: "both", parts: { a, b }, network: a.network });
 
-async function resultOf(scenario, { action, ...settings } = {}) {
+async function resultOf(scenario, { action } = {}) {
   const faults = action ? [{ kind: "action", name: action, hosts: ["n1"], atUs: 1_000_000, forUs: 1 }] : [];
   const input = { seed: "1", settings: { chaosUs: 2_000_000, ...settings }, plan: { format: 1, faults } };
   const { result } = await execute(scenario, input);
@@ -38,8 +38,6 @@ test("a part's participants agree with its servers, and not with another part", 
   const disagreeing = both(ids({ server: agreeing("x") }, agreeing("y")), ids({}));
   const separate = both(ids({}, agreeing("x")), ids({}, agreeing("y")));
   expect([await saidBy(disagreeing), await saidBy(separate)]).toEqual(["agree", "held"]);
-  const older = { hasFixes08: false };
-  expect([await saidBy(disagreeing, older), await saidBy(separate, older)]).toEqual(["held", "agree"]);
 });
 
 test("each part has its own actions, and a name without a prefix calls all", async () => {
@@ -48,7 +46,7 @@ test("each part has its own actions, and a name without a prefix calls all", asy
     ids({ participants, server: () => ({ actions: { compact: () => void called.push(name) } }) });
   const parts = { c: acting("b/c"), d: acting("b/d") };
   const composed = both(acting("a", 2), compose({ name: "inner", title: "inner", parts, network: parts.c.network }));
-  const calledBy = async (action, settings) => {
+  const calledBy = async (action) => {
     called = [];
     await resultOf(composed, { action, ...settings });
     return called;
@@ -57,7 +55,6 @@ test("each part has its own actions, and a name without a prefix calls all", asy
   expect(hosts.n1.actions).toEqual(["a/compact", "b/c/compact", "b/d/compact"]);
   expect([await calledBy("a/compact"), await calledBy("b/c/compact")]).toEqual([["a"], ["b/c"]]);
   expect(await calledBy("compact")).toEqual(["a", "b/c", "b/d"]);
-  expect(await calledBy("compact", { hasFixes08: false })).toEqual(["b/d"]);
 });
 
 test("each part compares its own state", async () => {
@@ -74,7 +71,6 @@ test("the state of a server is compared with those of the same program, and a pa
   const servers = { db: store(1), config1: config, config2: config };
   const { said, warnings } = await resultOf(ids({ servers }));
   expect([said, warnings]).toEqual(["held", [expect.stringContaining("same program: db went unchecked")]]);
-  expect(await saidBy(ids({ servers }), { hasFixes08: false })).toBe("states-converge");
 });
 
 test.each([

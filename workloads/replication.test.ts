@@ -53,10 +53,9 @@ test.each([false, true])("refused work reaches the leader one call at a time (vo
   expect(writes("ok").length).toBeGreaterThan(10);
 });
 
-test("neither an error, nor work in an older repro, is forwarded", async () => {
+test("an error is not forwarded", async () => {
   const throwing = led({ decline: () => Promise.reject(new Error("no")) });
-  for (const { history } of [await outcomeOf(throwing), await outcomeOf(led(), { hasFixes07: false })])
-    expect(history.filter(({ arrival }) => arrival)).toEqual([]);
+  expect((await outcomeOf(throwing)).history.filter(({ arrival }) => arrival)).toEqual([]);
 });
 
 test("forwarded additions, transactions and general calls have new values", async () => {
@@ -222,8 +221,8 @@ test.each([
   expect(said).toMatch(expected);
 });
 
-test.each(["update", "updateItem"])("with an edition, replicas must not lose every %s", async (name) => {
-  const saidOf = async (fields: object, broken: object) => {
+test.each(["update", "updateItem"])("replicas must not lose every %s", async (name) => {
+  const saidOf = async (broken: object) => {
     const participant = () => {
       const [records, keys] = [new Map(), {}];
       return {
@@ -238,10 +237,10 @@ test.each(["update", "updateItem"])("with an edition, replicas must not lose eve
       };
     };
     const short = { withinUs: 3 * SECOND, limits: { overtimeUs: 0 }, stress: false };
-    const scenario = replicas({ participant, participants: 1, hasItemUpdates: true, ...short, ...fields });
+    const scenario = replicas({ participant, participants: 1, hasItemUpdates: true, ...short });
     return (await outcomeOf(scenario, { updatesItems: true, loadFactor: 2 })).said;
   };
-  const [edition, broken] = [{ edition: "0.8" }, { [name]: () => {} }];
-  expect([await saidOf(edition, {}), await saidOf({}, broken)]).toEqual(["held", "held"]);
-  expect(await saidOf(edition, broken)).toMatch(new RegExp(`^replicas-converge: .* ${name}\\(\\) of "\\w+" was ack`));
+  const broken = { [name]: () => {} };
+  expect(await saidOf({})).toBe("held");
+  expect(await saidOf(broken)).toMatch(new RegExp(`^replicas-converge: .* ${name}\\(\\) of "\\w+" was ack`));
 });

@@ -32,8 +32,8 @@ async function inputsOf(scenario, count, settings = {}) {
 
 const sum = (inputs) => inputs.reduce((all, { calls }) => all + calls, 0);
 
-test("with the edition, a campaign begins with small runs, and keeps long ones with load", async () => {
-  const inputs = await inputsOf(total({ edition: "0.8" }), 150);
+test("a campaign begins with small runs, and keeps long ones with load", async () => {
+  const inputs = await inputsOf(total({}), 150);
   const [small, full] = [7, 100].map((size) => inputs.filter(({ runSize }) => runSize === size));
   expect(inputs.slice(0, 2).map(({ runSize }) => runSize)).toEqual([7, 7]);
   expect(Math.max(...small.map(({ calls }) => calls))).toBeLessThan(90);
@@ -43,30 +43,23 @@ test("with the edition, a campaign begins with small runs, and keeps long ones w
   expect(full.some(({ loadFactor }) => loadFactor > 1)).toBe(true);
 });
 
-test("without the edition, all runs have the usual size, and isShort still gives few calls", async () => {
-  const inputs = await inputsOf(total({}), 30);
-  expect(new Set(inputs.map(({ runSize }) => runSize))).toEqual(new Set([100]));
-  expect(inputs.some(({ isShort }) => isShort)).toBe(true);
-  expect(sum(await inputsOf(total({ edition: "0.8" }), 13, { isShort: true }))).toBeLessThan(13 * 60);
-});
-
 test("a small run outlasts the longest timeout", async () => {
-  const [{ runSize, chaosUs }] = await inputsOf(total({ edition: "0.8" }, { leaseUs: 5_000_000 }), 1);
+  const [{ runSize, chaosUs }] = await inputsOf(total({}, { leaseUs: 5_000_000 }), 1);
   expect(runSize).toBe(7);
   expect(chaosUs).toBeGreaterThanOrEqual(7_500_000);
 });
 
 test("a given plan, a declared chaos phase and a bulk keep their length", async () => {
-  const learned = await learnTiming(total({ edition: "0.8" }));
+  const learned = await learnTiming(total({}));
   expect(resolveInput(learned, { seed: "a/0", plan: { format: 1, faults: [] } }).settings.runSize).toBe(100);
   const settings = { chaosUs: { kind: "choice", of: [9_000_000], about: "length" } };
-  expect(await inputsOf(total({ edition: "0.8", settings }), 1)).toMatchObject([{ runSize: 7, chaosUs: 9_000_000 }]);
-  const bulky = set({ edition: "0.8", participant: () => ({ add() {}, read: () => [] }) });
+  expect(await inputsOf(total({ settings }), 1)).toMatchObject([{ runSize: 7, chaosUs: 9_000_000 }]);
+  const bulky = set({ participant: () => ({ add() {}, read: () => [] }) });
   expect(await inputsOf(bulky, 1, { hasBulk: true })).toMatchObject([{ runSize: 100 }]);
 });
 
 test("a small run of a workload that only observes keeps the reads that its floor needs", async () => {
-  const observed = election({ edition: "0.8", overlapUs: 1_000, participant: () => ({ isLeader: () => false }) });
+  const observed = election({ overlapUs: 1_000, participant: () => ({ isLeader: () => false }) });
   const inputs = await inputsOf(observed, 8);
   expect(inputs.every(({ runSize }) => runSize < 100)).toBe(true);
   expect(sum(inputs) / 8 / 3).toBeGreaterThan(5);
@@ -79,22 +72,21 @@ test("a small run of a cache reaches its floor after an outage of the whole chao
     store.serve(host, { read: (key) => values.get(key), write: (key, value) => void values.set(key, value) });
   };
   const participant = (host) => store.client(host, "n1");
-  const cache = keyValue({ edition: "0.9", guarantee: "eventual", server, participant });
+  const cache = keyValue({ guarantee: "eventual", server, participant });
   const plan = { format: 1, faults: [{ kind: "loss", perMillion: 1_000_000, atUs: 0, forUs: 40_000_000 }] };
   const input = { seed: "1", plan, settings: { runSize: 5, chaosUs: 30_000_000 } };
   expect((await run(cache, input)).verdict).toBe("held");
-  expect((await run(cache, { ...input, settings: { ...input.settings, hasFixes09: false } })).verdict).toBe("unknown");
 });
 
 test("calls sets the size of every run", async () => {
   const counting = counter({ calls: 20, participant: () => ({ add() {}, read: () => 0 }) });
   const locking = lock({ calls: 20, overlapUs: 1_000, participant: () => ({ acquire() {}, release() {} }) });
-  for (const scenario of [total({ edition: "0.8", calls: 20 }), counting, locking])
+  for (const scenario of [total({ calls: 20 }), counting, locking])
     expect(sum(await inputsOf(scenario, 20)) / 20 / 3 / 20).toBeCloseTo(1, 0);
   expect(() => total({ calls: 0 })).toThrow(/workload\(\): calls: /);
 });
 
 test("the third run of a campaign blames a server for a call that times out", async () => {
-  const { properties } = await run(total({ edition: "0.8" }, { hangsEach: 15 }), { seed: "a/2" });
+  const { properties } = await run(total({}, { hangsEach: 15 }), { seed: "a/2" });
   expect(properties.filter(({ verdict }) => verdict === "invalid")).toMatchObject([{ name: "calls-succeed" }]);
 });

@@ -19,23 +19,20 @@ function gossiping(fields = {}, onBeat = () => {}) {
     let count = 0;
     return { generate: () => `${host.name} ${host.random.uint32()} ${++count}` };
   };
-  return learnTiming(uniqueIds({ server, servers: 2, participant, participants: 1, edition: "0.11", ...fields }));
+  return learnTiming(uniqueIds({ server, servers: 2, participant, participants: 1, ...fields }));
 }
 
 const inputsOf = (scenario, settings, length = 30) =>
   Array.from({ length }, (_, i) => resolveInput(scenario, { seed: `${i}`, settings }));
 const kindsIn = (inputs) => [...new Set(inputs.flatMap(({ plan }) => plan.faults.map(({ kind }) => kind)))].sort();
 
-test("some small runs of the edition 0.11 have only delay and loss, and no run of 0.10 has the setting", async () => {
+test("some small runs have only delay and loss", async () => {
   const inputs = inputsOf(await gossiping(), {}, 120);
   const unreliable = inputs.filter(({ settings }) => settings.hasUnreliableNetwork);
   expect(unreliable.length / inputs.length).toBeGreaterThan(0.05);
   expect(unreliable.length / inputs.length).toBeLessThan(0.2);
   expect(kindsIn(unreliable)).toEqual(["delay", "loss"]);
   for (const { settings } of unreliable) expect(settings.runSize).toBeLessThanOrEqual(40);
-  expect(resolveInput(await gossiping({ edition: "0.10" }), { seed: "1" }).settings).not.toHaveProperty(
-    "hasUnreliableNetwork",
-  );
 });
 
 test("the runs use only the kinds that the test allows, and yield to --set", async () => {

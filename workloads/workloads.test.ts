@@ -110,7 +110,7 @@ test("servers are killed by default only where that loses nothing that the guara
   expect(kills(queue({ server: redisServer, participant, faults: { servers: ["pause"] } }))).toBe(false);
 });
 
-test("a server that resumes accepts the oldest connection first, except in older repros", async () => {
+test("a server that resumes accepts the oldest connection first", async () => {
   const orderOf = async (input) => {
     const order = [];
     const server = (host: Host) => void host.net.listen(1, ({ remote }) => order.push(remote.port) && { onData() {} });
@@ -128,7 +128,4 @@ test("a server that resumes accepts the oldest connection first, except in older
   const settings = { chaosUs: 4e6, ties: "random" };
   expect(await orderOf({ settings })).toEqual([0, 1, 2, 3, 4, 5]);
   expect(await orderOf({ settings, workload: undefined })).toEqual([0, 1, 2, 3, 4, 5]);
-  const stored = { nodes: 1, clients: 1, latencyUs: 1000, hasFaults: true, healing: "all", isBuggified: false };
-  const older = await orderOf({ settings: { ...settings, ...stored } });
-  expect(older).not.toEqual(older.toSorted());
 });

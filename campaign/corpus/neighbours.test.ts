@@ -81,10 +81,3 @@ test("both origins are searched in any order, and one without a plan gets only o
   expect(inputs[0]).toEqual({ seed: "bare", reseeds: [{ atEvent: 1, seed: "bare~near/0" }] });
   expect(new Set(inputs.map(({ seed }) => seed))).toEqual(new Set(["bare", "1"]));
 });
-
-test("the neighbours of an older repro have today's corrections", () => {
-  const { findsStuck: _, ...settings } = { ...drawn.settings, hasFixes07: false };
-  const older = { ...full, input: { ...full.input, settings } };
-  for (const scenario of [kv, { ...kv, plan: () => plan }])
-    expect(resolveInput(kv, neighbourOf([older], 0, scenario)).settings).toEqual(drawn.settings);
-});

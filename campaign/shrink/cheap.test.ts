@@ -51,14 +51,13 @@ test("a round whose attempts succeed with an equal input is not repeated", () =>
   expect(first.next({ input: { seed: "1", settings: { clients: 2 } } })).not.toBeNull();
 });
 
-test("a large failure is looked for among small runs, unless it is small or the test has none", async () => {
+test("a large failure is looked for among small runs, unless it is small", async () => {
   const scenario = totals({ wrongFromUs: 2_000_000, lostEach: Infinity });
   const { failing, kept, batchRunner } = await failureOf(scenario, 100);
   const search = { kept, hasTime: () => true };
   const small = await firstFailing(batchRunner, {}, smallInputs(scenario, failing), search);
   expect(small.input).toMatchObject({ seed: "1~small-0", settings: { runSize: 7, hasFaults: false } });
   expect(smallInputs(scenario, small)).toEqual([]);
-  expect(smallInputs(totals({ edition: undefined }), failing)).toEqual([]);
   const other = [{ property: "liveness", anomaly: "" }];
   expect(
     await firstFailing(batchRunner, {}, smallInputs(scenario, failing).slice(0, 2), { ...search, kept: other }),

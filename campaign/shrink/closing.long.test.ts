@@ -21,7 +21,7 @@ function store(isLost) {
     const values = new Map();
     return { read: (key) => values.get(key), write: (key, value) => void (isLost(key) || values.set(key, value)) };
   };
-  return keyValue({ participant, participants: 1, edition: "0.10" });
+  return keyValue({ participant, participants: 1 });
 }
 
 const CALM = { seed: "1", settings: { hasFaults: false, healing: "all", hasBulk: false } };

@@ -60,7 +60,7 @@ test.each([
   ["the rules were already gone", OF_0_10, [], "other", []],
 ])("a kind that rules shared with obligations gets the right note if %s", (_what, input, kinds, digest, expected) => {
   for (const kind of [SHARED, "raft.turns"]) {
-    const rules = deletedRulesOf({ kinds: [kind], input, digest: "same" }, { kinds, digest });
+    const rules = deletedRulesOf({ tool: "0.7.0", kinds: [kind], input, digest: "same" }, { kinds, digest });
     expect(rules.map(({ isCertain }) => isCertain)).toEqual(expected);
   }
 });

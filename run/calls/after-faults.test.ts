@@ -1,4 +1,4 @@
-/** What the edition 0.9 requires once the faults have ended. */
+/** What a workload requires once the faults have ended. */
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../index.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
@@ -7,7 +7,6 @@ import { learnTiming, run } from "../execute.ts";
 import { resolveInput } from "../resolve.ts";
 import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, throwing } from "./calls.fixture.ts";
 
-const NEW = { edition: "0.9" };
 const project = projects();
 
 /** At 2 s, it calls `begin` with its state. */
@@ -25,10 +24,10 @@ test("a call that only the next call would release fails, unless it may wait", a
     }),
   );
   const outcomeWith = (more) => outcomeOf(echo(never, { participant, ...more }), [PAUSE]);
-  const { kinds, reason } = await outcomeWith(NEW);
+  const { kinds, reason } = await outcomeWith({});
   expect(kinds).toEqual(["calls-return: call() never returned"]);
   expect(reason).toContain("mayWait");
-  for (const more of [{}, { ...NEW, mayWait: ["call"] }]) expect((await outcomeWith(more)).verdict).toBe("held");
+  expect((await outcomeWith({ mayWait: ["call"] })).verdict).toBe("held");
 });
 
 test("atRest is asked before the next call can tidy up", async () => {
@@ -38,7 +37,7 @@ test("atRest is asked before the next call can tidy up", async () => {
     const call = () => void (isLeaking = false);
     return { call, atRest: () => isLeaking && "a leak" };
   };
-  const { history, kinds } = await outcomeOf(echo(never, { ...NEW, participant }), [PAUSE]);
+  const { history, kinds } = await outcomeOf(echo(never, { participant }), [PAUSE]);
   expect(kinds).toEqual(["at-rest: something is wrong at rest"]);
   expect(history.at(-1).timeUs).toBeLessThanOrEqual(3.6 * SECOND);
 });
@@ -51,7 +50,7 @@ test("the wait for open calls does not shorten the deadline of the next ones", a
         state.calls === undefined || (state.calls++ === 0 ? host.timers.sleep(9 * SECOND) : Promise.reject("busy")),
     }),
   );
-  expect((await outcomeOf(echo(never, { ...NEW, participant }), [PAUSE])).verdict).toBe("held");
+  expect((await outcomeOf(echo(never, { participant }), [PAUSE])).verdict).toBe("held");
 });
 
 test.each([{ kind: "loss", perMillion: 1_000_000 }, { kind: "kill" }])(
@@ -69,7 +68,7 @@ test.each([{ kind: "loss", perMillion: 1_000_000 }, { kind: "kill" }])(
         call: () => new Promise((resolve) => socket.send({ host: "n1", port: 7 }, { id: waiting.push(resolve) })),
       };
     };
-    const scenario = echo(never, { ...NEW, server, participant, faults: { also: { servers: ["kill"] } } });
+    const scenario = echo(never, { server, participant, faults: { also: { servers: ["kill"] } } });
     const outcome = await outcomeOf(scenario, [{ ...fault, hosts: ["n1"], atUs: SECOND, forUs: SECOND }]);
     expect(outcome).toMatchObject({ verdict: "held", tested: { openCallsWithFaults: [{ f: "call" }] } });
   },
@@ -81,7 +80,7 @@ test("a last write is tried often enough to get through a pool of dead connectio
     host.timers.after(3.6 * SECOND, () => void (dead = 40));
     return { other() {}, call: () => dead-- > 0 && Promise.reject(new Error("Connection is closed")) };
   };
-  const pooled = echo(never, { ...NEW, participant, writes: { other: () => [], call: () => [] } });
+  const pooled = echo(never, { participant, writes: { other: () => [], call: () => [] } });
   expect((await outcomeOf(pooled, [PAUSE])).verdict).toBe("held");
 });
 
@@ -94,18 +93,16 @@ test("a start() that keeps throwing is printed, and cuts the overtime short", as
 
 test("values vary in length, and a compare-and-set still expects a written one", async () => {
   const participant = () => ({ read() {}, write() {}, cas: () => false });
-  const store = await learnTiming(keyValue({ ...NEW, hasCas: true, participant }));
-  const valuesOf = (settings) =>
-    resolveInput(store, { seed: "a/9", settings }).workload.flatMap(({ value }) => value ?? []);
-  const varied = valuesOf({});
-  const plain = valuesOf({ hasFixes09: false });
-  expect(new Set(varied.map(({ length }) => length)).size).toBeGreaterThan(8);
-  expect(new Set(varied).size).toBe(new Set(plain).size);
-  expect(varied.map((value) => `v${Number(value.slice(1))}`)).toEqual(plain);
+  const store = await learnTiming(keyValue({ hasCas: true, participant }));
+  const { workload } = resolveInput(store, { seed: "a/9" });
+  const values = workload.flatMap(({ value }) => value ?? []);
+  expect(new Set(values.map(({ length }) => length)).size).toBeGreaterThan(8);
+  // A value has one spelling, whether it is written or expected.
+  expect(new Set(values.map((value) => Number(value.slice(1)))).size).toBe(new Set(values).size);
 });
 
 test("the keys of transactions keep their length, so that the final reads see their appends", async () => {
-  const store = await learnTiming(transactions({ ...NEW, participant: () => ({ transact: () => "refused" }) }));
+  const store = await learnTiming(transactions({ participant: () => ({ transact: () => "refused" }) }));
   const steps = resolveInput(store, { seed: "a/9" }).workload.flatMap(({ value }) => value);
   expect(new Set(steps.map(([, key]) => key.length))).toEqual(new Set([2]));
 });
@@ -120,8 +117,6 @@ test("queue kills a worker during a job, and says if it did not", async () => {
   const aimed = await run(forgetful, { seed: "1", settings: { hasJobKills: true } });
   expect(aimed.properties).toContainEqual(expect.objectContaining({ name: "jobs-finish", verdict: "invalid" }));
   expect(aimed.happened.leftOut.join()).not.toContain("killed during a job");
-  const older = await run(forgetful, { seed: "1", settings: { hasFixes09: false } });
-  expect(JSON.stringify(older.input.plan)).not.toContain("job.running");
   expect((await outcomeOf(forgetful)).happened.leftOut.join()).toContain("killed during a job");
 });
 
@@ -135,7 +130,7 @@ test("a stranded call is named, and no fault is blamed for it on a guess", async
   });
   const reset = { kind: "reset", hosts: ["c1"], atUs: SECOND, forUs: 1_000 };
   const calls = [0, 2 * SECOND].map((afterUs) => ({ process: 0, afterUs, f: "call", value: { $call: 1 } }));
-  const { reason } = await outcomeOf(echo(never, { ...NEW, server, participant }), [reset], {}, calls);
+  const { reason } = await outcomeOf(echo(never, { server, participant }), [reset], {}, calls);
   expect(reason).toMatch(/call\(.*\) of c1 at [\d.]+ ms has not returned/);
   expect(reason).not.toContain("the reset");
 });

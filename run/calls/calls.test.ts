@@ -4,7 +4,7 @@ import { compose, rpc } from "../../index.ts";
 import { election, keyValue, lock, membership, transactions, workload } from "../../workloads/index.ts";
 import { execute } from "../execute.ts";
 import { resolveSettings } from "../settings.ts";
-import { echo, never, OLD, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
+import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
 
 test("a call that never returns fails a run without faults, which names the oldest", async () => {
   const { kinds, reason } = await outcomeOf(echo(never));
@@ -48,10 +48,9 @@ test.each([
   ["a thrown value that is no error", echo(throwing(undefined)), "failed"],
   ["an aborted transaction", echo(throwing(Object.assign(new Error("x"), { code: "40001" }))), "held"],
   ["a timeout", echo(TIMEOUT, STRESS), "failed", { hasBursts: false, isOpenLoop: false }],
-  ["a timeout under bursts", echo(TIMEOUT, STRESS), "held", { hasBursts: true }],
+  ["a timeout under bursts that has not waited", echo(TIMEOUT, STRESS), "failed", { hasBursts: true }],
   ["another error under bursts", echo(BROKEN, STRESS), "failed", { hasBursts: true }],
   ["a refusal", echo(() => "refused"), "held"],
-  ["a repro of 0.7.0", echo(BROKEN), "held", { hasFixes08: false }],
 ])("%s", async (_, scenario, verdict, settings = {}) => {
   expect((await outcomeOf(scenario, [], settings)).verdict).toBe(verdict);
 });
@@ -71,19 +70,14 @@ test("a follower that refuses everything does not excuse the errors of its leade
   expect((await outcomeOf(echo(never, { participant, participants: 2 }))).verdict).toBe("failed");
 });
 
-test("without an edition or with a fault, the run holds and its account has the calls", async () => {
+test("after a fault, a call that never returns is only named", async () => {
   const open = [{ f: "call", error: expect.stringMatching(/^call\(7\) of n1/), times: expect.any(Number) }];
-  expect(await outcomeOf(echo(never, OLD))).toMatchObject({ verdict: "held", tested: { openCalls: open } });
   const faulty = await outcomeOf(echo(never), [PAUSE]);
   expect(faulty).toMatchObject({ verdict: "held", tested: { openCallsWithFaults: open } });
-  const early = await outcomeOf(echo(BROKEN), [{ ...PAUSE, atUs: 2 * SECOND }], { hasFixes09: false });
-  expect(early).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call", error: "Error: broken" }] } });
-  expect(await outcomeOf(echo(BROKEN, OLD))).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call" }] } });
-  expect((await outcomeOf(echo(BROKEN, { ...OLD, expectedErrors: ["broken"] }))).tested.errors).toEqual([]);
 });
 
 test("the calls of other workloads count too, also outside operations and in a composition", async () => {
-  const common = { ...QUICK, edition: "0.8", stress: false, participants: 1 };
+  const common = { ...QUICK, stress: false, participants: 1 };
   const leader = election({ ...common, overlapUs: 0, participant: () => ({ isLeader: seventh(BROKEN) }) });
   expect((await outcomeOf(leader)).kinds).toEqual(["calls-succeed: isLeader() threw Error: broken"]);
   const stranded = (host) => {
@@ -109,7 +103,7 @@ test("the calls of other workloads count too, also outside operations and in a c
 });
 
 test("a lock may be denied by an error, and a transaction aborted by one", async () => {
-  const common = { ...QUICK, edition: "0.8", participants: 1 };
+  const common = { ...QUICK, participants: 1 };
   const mutex = () => {
     let isTaken = false;
     return { acquire: () => (isTaken ? BROKEN() : (isTaken = true)), release: () => (isTaken = false) };
@@ -166,7 +160,7 @@ function bank(order, hasBug, more = {}) {
 }
 const OUTAGE = [{ kind: "pause", hosts: ["audit"], atUs: SECOND, forUs: 5 * SECOND }];
 
-test("a deadlock in a write that is not the first fails, also without an edition", async () => {
+test("a deadlock in a write that is not the first fails", async () => {
   const settings = { chaosUs: 8 * SECOND };
   const kindsOf = async (...given) =>
     (await outcomeOf(bank(["deposit", "transfer"], ...given), OUTAGE, settings)).kinds;
@@ -175,7 +169,6 @@ test("a deadlock in a write that is not the first fails, also without an edition
   const model = { initial: () => ({}), deposit() {}, transfer() {} };
   const short = await outcomeOf(bank(["deposit", "transfer"], true, { model }), OUTAGE, {
     ...settings,
-    isShort: true,
     hasVolleys: true,
   });
   expect(short.kinds).toEqual(["writes-answer: transfer() no longer responds"]);
@@ -194,13 +187,13 @@ test("so does one in cas, where an error is a response", async () => {
     };
   };
   const kindsOf = async (broken) => {
-    const definition = { ...QUICK, edition: "0.8", hasCas: true, participants: 1, participant: store(broken) };
+    const definition = { ...QUICK, hasCas: true, participants: 1, participant: store(broken) };
     return (await outcomeOf(keyValue(definition), [PAUSE], { hasBulk: false })).kinds;
   };
   expect([await kindsOf(never), await kindsOf(BROKEN)]).toEqual([["writes-answer: cas() no longer responds"], []]);
 });
 
-test("without an edition, a write may wait if it also waits without faults", async () => {
+test("a write that waits only because of a fault fails", async () => {
   // Only the fault leaves the queue empty, so the same run without it never waits.
   const participant = (host) => {
     let [items, lastUs] = [0, host.clock.monotonicUs()];
@@ -220,23 +213,21 @@ test("without an edition, a write may wait if it also waits without faults", asy
   const input = { seed: "1", plan, workload, settings: { chaosUs: 5 * SECOND } };
   const invalidIn = async (scenario) =>
     (await execute(scenario, input)).result.properties.flatMap((it) => (it.verdict === "invalid" ? it.name : []));
-  expect([await invalidIn(queue(OLD)), await invalidIn(queue())]).toEqual([[], ["writes-answer"]]);
+  expect(await invalidIn(queue())).toEqual(["writes-answer"]);
 });
 
-test("the edition implies stress, and some of the first runs have concurrency but no fault", () => {
+test("stress is the default, and some of the first runs have concurrency but no fault", () => {
   const settingsOf = (more, seed) => resolveSettings(echo(never, more), seed, {});
   for (const base of ["a", "b", "c"])
     expect(settingsOf({ stress: undefined }, `${base}/2`)).toMatchObject({ hasFaults: false, hasBursts: false });
   expect(settingsOf({}, "a/2")).not.toHaveProperty("hasBursts");
-  expect(settingsOf({ ...OLD, stress: true }, "a/2").hasFaults).toBe(true);
   expect(resolveSettings(echo(never), "a/2", { hasFaults: true }).hasFaults).toBe(true);
-  const limits = [{}, { hasProductionLimits: false }, OLD].map((more) => echo(never, more).hasProductionLimits);
-  expect(limits).toEqual([true, false, undefined]);
+  const limits = [{}, { hasProductionLimits: false }].map((more) => echo(never, more).hasProductionLimits);
+  expect(limits).toEqual([true, false]);
 });
 
 test.each([
   [{ edition: "0.7" }, /edition: .*"0.9"/],
-  [{ edition: undefined }, /nothing would be checked.*edition/],
   [{ mayWait: ["cal"] }, /mayWait: no function "cal". Did you mean "call"/],
   [{ expectedErrors: [""] }, /expectedErrors\[0\]: expected a regular expression/],
 ])("%j is refused", (more, message) => {

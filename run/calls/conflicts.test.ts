@@ -26,7 +26,7 @@ test.each([
   [[409, 200], "failed"],
 ])("an error after the statuses %j: %s", async (statuses, verdict) => {
   const [server, participant] = [SERVER, participantOf(statuses)].map((code) => project({ "main.js": code }));
-  const outcome = await outcomeOf(echo(never, { edition: "0.10", server, participant }));
+  const outcome = await outcomeOf(echo(never, { server, participant }));
   expect(outcome.verdict).toBe(verdict);
   // The server has confirmed the excuse, so the summary has no note.
   expect(outcome.tested.errorsWithExcuse).toBeUndefined();
@@ -43,6 +43,6 @@ test("a back-off after the last reply is no timeout of a call that may wait", as
       throw new Error("server error");
     };`;
   const [server, participant] = [SERVER, code].map((text) => project({ "main.js": text }));
-  const scenario = echo(never, { edition: "0.10", server, participant, mayWait: ["call"] });
+  const scenario = echo(never, { server, participant, mayWait: ["call"] });
   expect((await outcomeOf(scenario, [], { latencyUs: 1_000 })).kinds[0]).toMatch(/^calls-succeed/);
 });

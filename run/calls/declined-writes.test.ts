@@ -4,15 +4,13 @@ import { echo, never, outcomeOf, PAUSE, SECOND } from "./calls.fixture.ts";
 
 const none = () => [];
 const faults = { participants: ["pause", "kill"] };
-const bounded = (participant, writes) =>
-  echo(never, { edition: "0.10", expectedErrors: ["full"], faults, participant, writes });
+const bounded = (participant, writes) => echo(never, { expectedErrors: ["full"], faults, participant, writes });
 const full = () => Promise.reject(new Error("full"));
 
 test("another write may succeed in place of one that the state rejects", async () => {
   const scenario = bounded(() => ({ put: full, take: () => 1 }), { put: none, take: none });
   const { verdict, happened } = await outcomeOf(scenario, [PAUSE]);
   expect([verdict, happened.limits]).toEqual(["held", [expect.stringMatching(/^liveness of put\(\)/)]]);
-  expect((await outcomeOf(scenario, [PAUSE], { hasFixes010: false })).kinds[0]).toMatch(/^liveness/);
 });
 
 test("liveness is untested if the state rejects every write without faults too", async () => {

@@ -1,13 +1,12 @@
-/** Which facts excuse an error or a wait, and what must keep holding without an edition. */
+/** Which facts excuse an error or a wait. */
 import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { rpc } from "../../index.ts";
 import { conflictReader } from "../../servers/traffic.ts";
 import { keyValue } from "../../workloads/index.ts";
-import { echo, never, OLD, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
+import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
 import { EXCUSES } from "./excuses.ts";
 
-const NEW = { edition: "0.9" };
 const BURSTS = { hasBursts: true, isOpenLoop: false, runSize: 40, loadFactor: 1 };
 const api = rpc(7000, ["call", "other"]);
 const served = (server, more) =>
@@ -62,10 +61,8 @@ test.each([
   ["that has not waited", () => ({ call: seventh(throwing(new Error("timed out"))) }), /^calls-succeed/],
 ])("a timeout %s", async (_, participant, expected) => {
   for (const isOpenLoop of [false, true]) {
-    const outcomeWith = (more) =>
-      outcomeOf(echo(never, { participant, stress: true, ...more }), [], { ...BURSTS, isOpenLoop });
-    expect(await outcomeWith({})).toMatchObject({ verdict: "held", tested: { errors: [{ f: "call" }] } });
-    const { kinds, verdict, tested } = await outcomeWith(NEW);
+    const scenario = echo(never, { participant, stress: true });
+    const { kinds, verdict, tested } = await outcomeOf(scenario, [], { ...BURSTS, isOpenLoop });
     expect(kinds[0] ?? verdict).toMatch(expected);
     expect(tested.errors).toEqual([]);
   }
@@ -85,26 +82,25 @@ test("a conflict needs its standard words, and other work", async () => {
     return { call };
   };
   const standard = "could not serialize access";
-  const inBursts = (words) => echo(never, { ...NEW, stress: true, participant: database(words, false) });
+  const inBursts = (words) => echo(never, { stress: true, participant: database(words, false) });
   const excused = {
     verdict: "held",
     tested: { excused: { excusedErrors: expect.any(Number) }, errorsWithExcuse: [{ f: "call" }] },
   };
   expect(await outcomeOf(inBursts(standard), [], BURSTS)).toMatchObject(excused);
-  expect(await outcomeOf(echo(never, { ...NEW, participant: database(standard, true) }))).toMatchObject(excused);
+  expect(await outcomeOf(echo(never, { participant: database(standard, true) }))).toMatchObject(excused);
   expect(await kindsOf(inBursts("current transaction is aborted"), [], BURSTS)).toMatch(/^calls-succeed/);
-  expect((await outcomeOf(echo(throwing(new Error(standard)), NEW))).reason).toContain("No other work overlapped it");
+  expect((await outcomeOf(echo(throwing(new Error(standard))))).reason).toContain("No other work overlapped it");
 });
 
-test.each(["0.8", "0.9"])("with %s, a function may start late, but it must start", async (edition) => {
+test("a function may start late, but it must start", async () => {
   const server = (startUs) => (host) => {
     let isUp = false;
     host.timers.after(startUs, () => void (isUp = true));
     api.serve(host, { other() {}, call: () => isUp || Promise.reject(new Error("no mail server")) });
   };
-  for (const startUs of [2 * SECOND, 8 * SECOND])
-    expect(await kindsOf(served(server(startUs), { edition }))).toBe("held");
-  expect(await kindsOf(served(server(1_000 * SECOND), { edition }))).toMatch(/^calls-succeed: call.*no mail server/);
+  for (const startUs of [2 * SECOND, 8 * SECOND]) expect(await kindsOf(served(server(startUs)))).toBe("held");
+  expect(await kindsOf(served(server(1_000 * SECOND)))).toMatch(/^calls-succeed: call.*no mail server/);
 });
 
 /** Only the call that begins the set-up waits for it. */
@@ -129,10 +125,9 @@ const twoWrites = (participant, more) =>
 
 test("a race on first use is no slow start", async () => {
   const participant = racingSetUp(throwing(new Error("EEXIST")));
-  const kindsWith = (edition, ...names) => kindsOf(twoWrites(participant, { edition }), [], BURSTS, callsOf(...names));
-  for (const edition of ["0.8", "0.9"]) expect(await kindsWith(edition, "other", "call", "+call")).toMatch(/EEXIST/);
-  expect(await kindsWith("0.9", "call", "+call")).toMatch(/EEXIST/);
-  expect(await kindsWith("0.8", "call", "+call")).toBe("held");
+  const kindsWith = (...names) => kindsOf(twoWrites(participant), [], BURSTS, callsOf(...names));
+  expect(await kindsWith("other", "call", "+call")).toMatch(/EEXIST/);
+  expect(await kindsWith("call", "+call")).toMatch(/EEXIST/);
 });
 
 test.each([
@@ -141,7 +136,7 @@ test.each([
   ["the database system is starting up", 500_000, /^held$/],
 ])("beside a first call that succeeds, %j after %i us", async (words, afterUs, expected) => {
   const fail = (host) => Promise.resolve(afterUs && host.timers.sleep(afterUs)).then(throwing(new Error(words)));
-  expect(await kindsOf(twoWrites(racingSetUp(fail), NEW), [], BURSTS, callsOf("call", "+call"))).toMatch(expected);
+  expect(await kindsOf(twoWrites(racingSetUp(fail)), [], BURSTS, callsOf("call", "+call"))).toMatch(expected);
 });
 
 test("a call in mayWait is load, unless it waits in vain", async () => {
@@ -150,7 +145,7 @@ test("a call in mayWait is load, unless it waits in vain", async () => {
       let count = 0;
       return { call: () => holding(host), other: () => ++count !== 2 || withDeadline(host, 50_000, never()) };
     };
-    const scenario = twoWrites(participant, { ...NEW, mayWait: ["call"], timeoutUs: SECOND });
+    const scenario = twoWrites(participant, { mayWait: ["call"], timeoutUs: SECOND });
     return kindsOf(scenario, [], BURSTS, callsOf("other", "call", "+other"));
   };
   expect(await kindsWith((host) => host.timers.sleep(200_000))).toBe("held");
@@ -165,7 +160,7 @@ test("a write in mayWait that has thrown must wait or succeed again", async () =
       host.timers.after(untilUs, () => void (call = afterwards));
       return { call: () => call(), other() {} };
     };
-    return kindsOf(twoWrites(participant, { ...NEW, stress: false, mayWait: ["call"] }), [PAUSE], { runSize: 40 });
+    return kindsOf(twoWrites(participant, { stress: false, mayWait: ["call"] }), [PAUSE], { runSize: 40 });
   };
   for (const afterwards of [never, () => 1]) expect(await kindsWith(6 * SECOND, afterwards)).toBe("held");
   expect(await kindsWith(1_000 * SECOND, never)).toBe("writes-answer: call() keeps throwing");
@@ -197,7 +192,7 @@ test("a function in mayWait may also wait after healing, and in the final reads"
 
 test("an error outside of any call makes a run without faults unknown", async () => {
   const unreadable = () => ({ toJSON: () => undefined.name });
-  expect(await outcomeOf(echo(unreadable, NEW))).toMatchObject({
+  expect(await outcomeOf(echo(unreadable))).toMatchObject({
     verdict: "unknown",
     reason: expect.stringContaining("not in a call"),
   });
@@ -209,23 +204,21 @@ test("an assertion does not see the effects of the last writes", async () => {
     effects = 0;
     api.serve(host, { other: () => void effects++, call: () => void effects++ });
   };
-  const counting = served(server, { ...OLD, assert: (calls) => calls.length === effects });
+  const counting = served(server, { assert: (calls) => calls.length === effects });
   expect(await kindsOf(counting, [PAUSE])).toBe("held");
-  expect(await kindsOf(counting, [PAUSE], { hasFixes09: false })).toMatch(/^assert/);
 });
 
-test("a prompt error answers a last write, whatever its words, until the edition 0.9 asks to list it", async () => {
+test("a prompt error answers a last write only if it is expected", async () => {
   const server = (host) => {
     let isOver = false;
     host.timers.after(2 * SECOND, () => void (isOver = true));
     api.serve(host, { other() {}, call: () => isOver && Promise.reject(new Error("the session has timed out")) });
   };
-  for (const more of [OLD, {}, { ...NEW, expectedErrors: ["session"] }])
-    expect(await kindsOf(served(server, more), [PAUSE])).toBe("held");
-  expect(await kindsOf(served(server, NEW), [PAUSE])).toBe("writes-answer: call() keeps throwing");
+  expect(await kindsOf(served(server, { expectedErrors: ["session"] }), [PAUSE])).toBe("held");
+  expect(await kindsOf(served(server), [PAUSE])).toBe("writes-answer: call() keeps throwing");
 });
 
-test("without an edition, a client's state(key) is not compared, but its state() is", async () => {
+test("a client's state(key) is not compared, but its state() is", async () => {
   const store = rpc(7000, ["read", "write", "state"]);
   const having = (state) => {
     const server = (host) => {
@@ -273,9 +266,8 @@ test.each([
     const client = api.client(host, "n1");
     return { call: callOf(host, () => client.call()) };
   };
-  const scenario = echo(never, { ...NEW, stress: true, server: slowServer, participant });
+  const scenario = echo(never, { stress: true, server: slowServer, participant });
   expect(await kindsOf(scenario, [], BURSTS)).toMatch(expected);
-  expect(await kindsOf(scenario, [], { ...BURSTS, hasFixes010: false })).toMatch(/^calls-succeed/);
 });
 
 test("a server's last reply shows a conflict, also after the client has tidied up", () => {

@@ -4,9 +4,9 @@ import { projects } from "../../runtime/guests/project.fixture.ts";
 import { echo, never, outcomeOf } from "./calls.fixture.ts";
 
 const project = projects();
-const verdictOf = async (code, settings) => {
+const verdictOf = async (code) => {
   const participant = project({ "main.js": `const fs = require("node:fs");\n${code}` });
-  return (await outcomeOf(echo(never, { edition: "0.9", participant }), [], settings)).verdict;
+  return (await outcomeOf(echo(never, { participant }))).verdict;
 };
 
 test.each([
@@ -26,8 +26,7 @@ test.each([
     };`,
   ],
 ])("%s", async (_, code) => {
-  expect(await verdictOf(code, {})).toBe("held");
-  expect(await verdictOf(code, { hasFixes010: false })).toBe("failed");
+  expect(await verdictOf(code)).toBe("held");
 });
 
 test("a process that has exited answers no other call of the same tick", async () => {
@@ -40,9 +39,9 @@ test("a process that has exited answers no other call of the same tick", async (
       hasExited = true;
       process.exit(0);
     };`;
-  const scenario = echo(never, { edition: "0.9", stress: true, participant: project({ "main.js": code }) });
+  const scenario = echo(never, { stress: true, participant: project({ "main.js": code }) });
   const burst = [1, 2].map((id) => ({ process: 0, afterUs: 0, f: "call", value: [id], isConcurrent: true }));
-  const hasGhost = async (hasFixes010) =>
-    JSON.stringify((await outcomeOf(scenario, [], { hasFixes010 }, burst)).history).includes("ghost");
-  expect([await hasGhost(true), await hasGhost(false)]).toEqual([false, true]);
+  const { history } = await outcomeOf(scenario, [], {}, burst);
+  expect(history.map(({ f }) => f)).toContain("call");
+  expect(JSON.stringify(history)).not.toContain("ghost");
 });

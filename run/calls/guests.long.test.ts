@@ -1,6 +1,5 @@
 /** The calls of guests: over connections that break, on files, and in long chains of immediates. */
 import { expect, test } from "vitest";
-import { FILE_ORDER } from "../../runtime/guest-bridge/file-order.ts";
 import { replicas, set, workload } from "../../workloads/index.ts";
 import { run } from "../execute.ts";
 import { outcomeOf, QUICK, SECOND } from "./calls.fixture.ts";
@@ -11,7 +10,6 @@ const fixture = (name, FIXED = "") => ({ file: new URL(`fixtures/${name}.cjs`, i
 function interrupted(fault, fixed) {
   const scenario = workload({
     ...QUICK,
-    edition: "0.9",
     server: fixture("slow-echo"),
     participant: fixture("forgetful-client", fixed),
     participants: 1,
@@ -43,22 +41,17 @@ test.each([
   expect(await interrupted(fault, "1")).toMatchObject({ verdict: "held", faults: { [fault.kind]: { effective: 1 } } });
 });
 
-test("file calls overtake each other with the edition, and are otherwise named as untested", async () => {
+test("file calls overtake each other, unless the test turns that off", async () => {
   const settings = { hasBursts: true, isOpenLoop: true, hasVolleys: true, hasBulk: false, runSize: 100, loadFactor: 3 };
-  const outcomeWith = (edition, fixed, more) =>
-    outcomeOf(
-      set({ edition, participant: { ...fixture("unordered-saves", fixed), ...more }, participants: 1 }),
-      [],
-      settings,
-    );
-  expect((await outcomeWith("0.9")).verdict).toBe("failed");
-  expect((await outcomeWith("0.9", "1")).verdict).toBe("held");
-  expect((await outcomeWith("0.9", "", { reordersFileCalls: false })).verdict).toBe("held");
-  expect((await outcomeWith("0.8")).happened.limits).toContain(FILE_ORDER);
+  const outcomeWith = (fixed, more) =>
+    outcomeOf(set({ participant: { ...fixture("unordered-saves", fixed), ...more }, participants: 1 }), [], settings);
+  expect((await outcomeWith()).verdict).toBe("failed");
+  expect((await outcomeWith("1")).verdict).toBe("held");
+  expect((await outcomeWith("", { reordersFileCalls: false })).verdict).toBe("held");
 });
 
 test("a kill in a blocking call is no error of the program, and the workload's channels get no remark", async () => {
-  const log = replicas({ edition: "0.8", participant: fixture("blocking-log"), participants: 1, guarantee: "durable" });
+  const log = replicas({ participant: fixture("blocking-log"), participants: 1, guarantee: "durable" });
   const kill = { kind: "kill", hosts: ["n1"], when: { on: "disk", name: "write", count: 2 }, forUs: 1_000 };
   const { verdict, faults, tested, happened } = await outcomeOf(log, [kill]);
   expect([verdict, faults.kill.injected, tested.errorsWithFaults, happened.channels]).toEqual([
@@ -67,7 +60,6 @@ test("a kill in a blocking call is no error of the program, and the workload's c
     undefined,
     undefined,
   ]);
-  expect(happened.leftOut).not.toContain(FILE_ORDER);
 });
 
 test("chunked work does not time out because the clock races", async () => {

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { echo, never, outcomeOf, PAUSE, throwing } from "./calls.fixture.ts";
 
-const running = (participant) => echo(never, { edition: "0.10", participant });
+const running = (participant) => echo(never, { participant });
 
 test("an ordinary run has no remark, and one that calls always() has checked results", async () => {
   const plain = await outcomeOf(running(() => ({ call: () => 1 })));
@@ -30,6 +30,6 @@ test("an uncaught error after a success says how to search past it", async () =>
 
 test("a failure shows the fields of a thrown object, which expectedErrors does not search", async () => {
   const thrown = throwing({ code: -32000, message: "Error", data: "nonce too low" });
-  const { reason } = await outcomeOf(echo(thrown, { edition: "0.10", expectedErrors: ["nonce"] }));
+  const { reason } = await outcomeOf(echo(thrown, { expectedErrors: ["nonce"] }));
   expect(reason).toContain("fields: data: 'nonce too low'");
 });

@@ -6,7 +6,6 @@ import { run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 import { inputHashOf } from "./costs.ts";
 import { Traffic } from "./traffic.ts";
-import { behavioursOf } from "../../sim/behaviours.ts";
 import { requestReaderOf } from "../../servers/traffic.ts";
 
 guestUse.isLoaded = true;
@@ -96,8 +95,8 @@ test("a fault shows in its own latencies and in the time without a success, with
 });
 
 /** Each list has the writes of one client to the same port, and the server replies to each write. */
-function trafficOf(connections, settings = { hasFixes09: true }) {
-  const traffic = new Traffic(behavioursOf(settings), { requestReaderOf });
+function trafficOf(connections) {
+  const traffic = new Traffic({ requestReaderOf });
   guestUse.boots++;
   for (const [connection, writes] of connections.entries()) {
     const client = { state: "syn-sent", host: { name: "c" }, peer: { name: "s" }, connection, remotePort: 6379 };
@@ -110,10 +109,9 @@ function trafficOf(connections, settings = { hasFixes09: true }) {
   return { requests: traffic.requests.get("redis") ?? 0, messages: [...traffic.messages.values()] };
 }
 
-test("counts requests after a TLS handshake, except in a run of an older baseline", () => {
+test("counts requests after a TLS handshake", () => {
   const writes = ["\x16\x03\x03\x00\x02{}", GET, GET];
   expect(trafficOf([writes])).toEqual({ requests: 2, messages: [1, 1] });
-  expect(trafficOf([writes], {})).toEqual({ requests: 0, messages: [3, 3] });
 });
 
 test("counts the writes of a connection that is not decoded, or no longer", () => {

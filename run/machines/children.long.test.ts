@@ -7,7 +7,6 @@ import { execute, run } from "../execute.ts";
 
 const pool = (MODE, more) =>
   workload({
-    edition: "0.11",
     participant: { file: new URL("fixtures/pool.cjs", import.meta.url), env: { MODE } },
     participants: 1,
     writes: { double: (random) => [random.below(100)] },
@@ -50,18 +49,11 @@ test("children are hit only if the test allows it, by the kind or by a rate", as
   const faults = { participants: [] };
   expect(await verdictsOf(pool("racy", { faults }))).toEqual(new Set(["held"]));
   const oneMachine = { childKillsPerMillion: 200_000 };
-  expect(await verdictsOf(pool("racy", { faults, oneMachine, edition: "0.10" }))).toContain("failed");
-});
-
-test("an earlier edition refuses the child, and names the way to allow it", async () => {
-  const result = await run(pool("correct", { edition: "0.10", faults: { participants: [] } }), { seed: "1" });
-  expect(result.verdict).toBe("unknown");
-  expect(JSON.stringify(result.properties)).toMatch(/child_process fork cannot run.*edition: \\"0\.11\\"/);
+  expect(await verdictsOf(pool("racy", { faults, oneMachine }))).toContain("failed");
 });
 
 const helper = (participants, more) =>
   workload({
-    edition: "0.11",
     participant: new URL("fixtures/helper.cjs", import.meta.url),
     participants: 1,
     writes: { store: (random) => [random.below(100)] },
@@ -149,7 +141,7 @@ test.each([
   ["correct", "valid"],
 ])("the timers of a %s cluster worker are %s", async (mode, verdict) => {
   const hosts = { api: { entry: "./fixtures/leaks.cjs", argv: [mode], port: 80 } };
-  const tested = application({ name: "leaks", edition: "0.11", hosts, requests: { "GET /": {} }, comesToRest: true });
+  const tested = application({ name: "leaks", hosts, requests: { "GET /": {} }, comesToRest: true });
   const { properties } = await run(tested, { seed: "1", settings: { hasFaults: false } });
   expect(properties.find(({ name }) => name === "no-leaked-timers")).toMatchObject({ verdict });
 });

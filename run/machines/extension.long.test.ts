@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { recordWhole } from "../../explain/explain-run.ts";
 import { wholeStory } from "../../explain/story/whole.ts";
-import { SILENT_WATCH } from "../../runtime/guest-bridge/file-order.ts";
 import { guest } from "../../runtime/guests/guest.ts";
 import { keyValue, workload } from "../../workloads/index.ts";
 import { compose } from "../compose/compose.ts";
@@ -10,7 +9,7 @@ import { execute, run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 
 const fixture = (name, env = {}) => ({ file: new URL(`fixtures/${name}.cjs`, import.meta.url), env });
-const COMMON = { edition: "0.11", oneMachine: true, calls: 12, faults: { participants: [] } };
+const COMMON = { oneMachine: true, calls: 12, faults: { participants: [] } };
 const LIMITS = { loopStepsMax: 200_000 };
 
 const counter = (LOCK, more) =>
@@ -168,14 +167,6 @@ test("a database that two processes open is refused by name", async () => {
     /^sqlite: SQLite from several processes \(n\d and n\d open \/tmp\/all.db\) cannot run/,
   );
   expect(await verdictsOf(probe("ownDatabase"), 1)).toEqual(new Set(["held"]));
-});
-
-test("a run of an older edition says that its watch never fires", async () => {
-  const notesWith = async (edition) =>
-    JSON.stringify(await run(probe("watch", { edition, oneMachine: false }), { seed: "1" }));
-  const note = SILENT_WATCH.split(" (")[0];
-  expect(await notesWith("0.10")).toContain(note);
-  expect(await notesWith("0.11")).not.toContain(note);
 });
 
 test.each([

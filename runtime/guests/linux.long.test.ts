@@ -23,10 +23,10 @@ const programOf = (source) =>
   guest(write({ "main.js": `const fs = require("fs"); setInterval(() => {}, 1e6); (async () => { ${source} })();` }));
 
 /** The distinct outputs of 16 seeds. */
-async function outputs(source, script = (control) => control.run(1_000_000), followsLinux = true) {
+async function outputs(source, script = (control) => control.run(1_000_000)) {
   const [program, seen] = [programOf(source), new Set()];
   for (let seed = 0; seed < 16; seed++)
-    seen.add((await simulate({ n1: program }, script, { seed: `${seed}`, followsLinux })).lines.join());
+    seen.add((await simulate({ n1: program }, script, { seed: `${seed}` })).lines.join());
   return [...seen].sort();
 }
 
@@ -81,11 +81,10 @@ const CHOICES = `for (const name of "abcd") fs.writeFileSync("/tmp/" + name, "")
   for await (const { name } of fs.opendirSync("/tmp")) listed += name;
   const server = require("net").createServer().listen(0, () => console.log(fs.readdirSync("/tmp").join(""), listed, server.address().port));`;
 
-test("the seed decides the order of opendir and the port for 0, except in older repros", async () => {
+test("the seed decides the order of opendir and the port for 0", async () => {
   const seen = (await outputs(CHOICES)).map((line) => line.split(" "));
   const distinct = (i) => new Set(seen.map((words) => words[i])).size;
   expect([distinct(0), distinct(1) > 6, distinct(2) > 12]).toEqual([1, true, true]);
-  expect(await outputs(CHOICES, undefined, false)).toEqual(["abcd abcd 33000"]);
 });
 
 test("a closed socket keeps its unsent data for a slow reader", async () => {

@@ -1,4 +1,4 @@
-/** With an edition every call is accounted for, so a refusal in a single route must not become the service's failure. */
+/** Every call is accounted for, so a refusal in a single route must not become the service's failure. */
 import { expect, test } from "vitest";
 import { execute } from "../../run/execute.ts";
 import { workload } from "../../workloads/index.ts";
@@ -34,7 +34,6 @@ async function openPropertiesOf({ inAdd = "", inReport, onError = ANSWERS_500 })
     server,
     participant: server.replace("server.js", "client.js"),
     writes: { add: () => [], report: () => [] },
-    edition: "0.8",
     participants: 1,
   });
   const settings = { clients: 1, hasBursts: false, isOpenLoop: false };

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { withNodeEngine } from "../engine/engine.ts";
-import { behavioursOf, carrying } from "../../sim/behaviours.ts";
 import { Control } from "../../sim/control.ts";
 import { guest } from "./guest.ts";
 
@@ -24,16 +23,11 @@ test.each([
   ["nothing", /refused\.js ended as soon as it had started: it listens to nothing/],
   ["exit", /refused\.js called process\.exit\(2\) as soon as it had started/],
   ["addon", /The native add-on addon\.node cannot run in a simulation: turn this feature/],
-  ["thread", /node:worker_threads Worker cannot run in a simulation: this test allows no child .* edition: "0.11"/],
+  ["thread", /node:worker_threads Worker cannot run in a simulation: this test allows no child/],
   ["process", /node:child_process spawn cannot run in a simulation: this test allows no child .* `machines: \{\}`/],
   ["socket", /a Unix socket cannot run in a simulation: let the program listen on a port/],
 ])("a program that does %s is told why it cannot", async (action, message) => {
   expect((await troubleOf(action)).trouble).toMatch(message);
-});
-
-test("an older repro keeps the refusal of a Unix socket, which its program may have stored", async () => {
-  const { trouble } = await troubleOf("socket", { behaviours: carrying(behavioursOf({ hasFixes07: true })) });
-  expect(trouble).toMatch(/: let the program listen on a port\.$/);
 });
 
 test("output beyond a limit is cut once, and the program goes on", async () => {

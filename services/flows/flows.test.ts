@@ -136,7 +136,3 @@ test.each([
   const { forms } = valuesIn(page.replaceAll("<X", "<input type=hidden name=x"), "/");
   expect(forms.map(({ hidden }) => hidden.length)).toEqual(counts);
 });
-
-test("in an older repro, a hidden input belongs to the last form that began", () => {
-  expect(valuesIn("<form></form><input type=hidden name=x>", "/", false).forms[0].hidden).toEqual([["x", ""]]);
-});

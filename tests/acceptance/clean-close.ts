@@ -13,7 +13,6 @@ export const greet = () =>
 `;
 const scenarioOf = (faults: string): string => `import { workload } from "seedbed/workloads";
 export const greeting = workload({
-  edition: "0.11",
   servers: { db: "./server.mjs" },
   participant: "./client.mjs",
   writes: { greet: () => [] },

@@ -66,7 +66,7 @@ if (process.env.PROXY) {
 
 const SERVICE_TEST = `
 import { keyValue } from "seedbed/workloads";
-export const service = keyValue({ server: "./service.mjs", participant: "./client.mjs", servers: 1, edition: "0.11" });`;
+export const service = keyValue({ server: "./service.mjs", participant: "./client.mjs", servers: 1 });`;
 
 const CLIENT = `
 async function ask(...words) {

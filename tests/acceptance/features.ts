@@ -167,7 +167,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   unreliableNetwork: async (project) => {
     const { text } = blocksOf(readPage("README.md")).find(({ info }) => info === "ts example.ts")!;
-    project.write({ "unreliable.scenario.mts": text.replace(/edition: ".*?"/, 'edition: "0.11"') });
+    project.write({ "unreliable.scenario.mts": text });
     const campaign =
       "seedbed campaign unreliable.scenario.mts --seeds 1..6 --set hasUnreliableNetwork=true --workers 1";
     expect(await project.expect(campaign)).toMatch(/faults: \d+ delay, \d+ loss/);

@@ -62,8 +62,8 @@ export const PLANTED: { readonly [file: string]: readonly string[] } = {
 
 export type Project = { readonly folder: string; readonly main: string };
 
-/** The scenarios have `stress`, which every release knows. In the copy, the edition takes its place. */
-export function copySystems(folder: string, edition: string | undefined): void {
+/** Copies the systems. An older release needs its `edition` to have its best defaults, which replaces `stress`. */
+export function copySystems(folder: string, edition?: string): void {
   fs.writeFileSync(path.join(folder, "package.json"), '{ "type": "module" }');
   for (const name of FOLDERS) fs.cpSync(new URL(name, import.meta.url), path.join(folder, name), { recursive: true });
   if (edition === undefined) return;
@@ -72,12 +72,12 @@ export function copySystems(folder: string, edition: string | undefined): void {
     fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace("stress: true", `edition: "${edition}"`));
 }
 
-/** A temporary project with an installed package. Its scenarios have `edition`, or else the one in the package's README. */
-export function projectWith(installed: string, edition?: string): Project {
+/** A temporary project with an installed package. Its scenarios have the `edition` of the package's README, if any. */
+export function projectWith(installed: string): Project {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
   const readme = fs.readFileSync(path.join(installed, "README.md"), "utf8");
-  copySystems(folder, edition ?? /edition: "(.*?)"/.exec(readme)?.[1]);
+  copySystems(folder, /edition: "(.*?)"/.exec(readme)?.[1]);
   fs.mkdirSync(path.join(folder, "node_modules"));
   fs.symlinkSync(path.resolve(installed), path.join(folder, "node_modules/seedbed"));
   return { folder, main: path.resolve(installed, "dist/cli/main.js") };

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- protocols`: how often default campaigns fail on the bugs of planted.ts, per processor second, and with
- * `--against` how that compares with another installed package, or with another edition. README.md has the flags. Needs Linux.
+ * `--against` how that compares with another installed package. README.md has the flags. Needs Linux.
  */
 import { spawn } from "node:child_process";
 import * as fs from "node:fs";
@@ -33,8 +33,6 @@ export async function benchProtocols(args: string[]): Promise<void> {
       correct: { type: "boolean", default: false },
       package: { type: "string" },
       against: { type: "string" },
-      edition: { type: "string" },
-      "against-edition": { type: "string" },
     },
   });
   const seconds = integerOf("--seconds", values.seconds, 1) / values.base.length;
@@ -45,11 +43,8 @@ export async function benchProtocols(args: string[]): Promise<void> {
   const stray = values.bug?.find((id) => !cases.some(({ bug }) => bug === id));
   if (stray !== undefined) throw new UsageError(`no bug ${stray} (bugs are ${cases.map(({ bug }) => bug).join(", ")})`);
   const own = values.package ?? builtPackage();
-  const other = values.against ?? (values["against-edition"] && own);
-  const projects = [
-    projectWith(own, values.edition),
-    ...(other ? [projectWith(other, values["against-edition"])] : []),
-  ];
+  const other = values.against;
+  const projects = [projectWith(own), ...(other ? [projectWith(other)] : [])];
 
   console.log(`| system | bug | failures in runs (unknown) |${other ? " the other |" : ""}`);
   const rows: Row[] = [];

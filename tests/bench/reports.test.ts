@@ -4,7 +4,7 @@ import { dependenciesOf, readReport, reportNames, SCENARIO } from "./reports/man
 import { summarize } from "./reports/search.ts";
 
 /** What a user states about a system. Anything else, such as `settings` or `network`, could steer the search. */
-const OPTIONS = `server servers participant participants faults guarantee edition withinUs overlapUs holdUs keptUs
+const OPTIONS = `server servers participant participants faults guarantee withinUs overlapUs holdUs keptUs
   grantedWithinUs limit windowUs hasSilentConnections hasHangingJobs`.split(/\s+/);
 
 test("the benchmark has at least 20 reports", () => {
@@ -27,7 +27,6 @@ test.each(reportNames())("%s is a ready workload, with no fault timing or genera
   const options = shape.exec(code)![1]!;
   expect(options).not.toMatch(/\.\.\.|=>|function/);
   expect(OPTIONS).toEqual(expect.arrayContaining(options.match(/(?<=^ {2})\w+/gm)!));
-  expect(options).toContain('edition: "0.11"');
 });
 
 const symptom = { kinds: ["jobs-finish: a job was never delivered"], evidence: "no worker got it" };

@@ -54,7 +54,6 @@ export const tickets = workload({
   participant: (host) => api.client(host, "n1"),
   writes: { sell: (random) => [random.between(1, 4)] },
   model: { initial: () => ({ sold: 0 }), sell: (state, count) => (state.sold += count) },
-  edition: "0.10",
 });
 `;
 

@@ -3,7 +3,6 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { expect, test } from "vitest";
 import { starterOf } from "../../cli/starter.ts";
-import { NEWEST_EDITION } from "../../workloads/editions.ts";
 import { FAULTY, SEEDS_MAX } from "../../workloads/toys.fixture.ts";
 import { inProcess } from "./in-process.ts";
 import { temporaryFolder } from "./seedbed.ts";
@@ -16,7 +15,6 @@ test.each(BUGS)(
   async (workload, [from, to]) => {
     const cwd = temporaryFolder();
     const { files, scenario } = starterOf(workload);
-    expect(files[scenario]).toContain(`edition: "${NEWEST_EDITION}"`);
     for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(cwd, name), text.replace(from, to));
     const expectCode = async (line, ...codes) => {
       const { code, stdout, stderr } = await inProcess(line.split(" "), { cwd });

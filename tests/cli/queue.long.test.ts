@@ -131,7 +131,7 @@ test.concurrent("a seed that kills its workers is singled out, and never execute
   let deaths = 0;
   while ((await seedbed(work, { cwd, env: ARMED })).code === null) deaths++;
   expect(deaths).toBe(6);
-  // The edition adds a run without faults to the range.
+  // The campaign adds a run without faults to the range.
   expect(JSON.parse((await ended).stdout).scenarios).toMatchObject([
     { held: 2, unknowns: [{ seed: "3", reason: expect.stringContaining("with its worker") }] },
   ]);

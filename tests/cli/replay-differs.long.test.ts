@@ -7,7 +7,7 @@ import { seedbed, temporaryFolder } from "./seedbed.ts";
 const FILES = {
   "s.mjs": `import { workload } from "seedbed/workloads";
 export default workload({
-  edition: "0.10", participants: 1, calls: 10, writes: { put: () => [] }, faults: { participants: ["pause"] },
+  participants: 1, calls: 10, writes: { put: () => [] }, faults: { participants: ["pause"] },
   participant: { file: "./p.cjs", env: { MODE: process.env.STORE_MODE ?? "" } },
 });`,
   "p.cjs": 'exports.put = () => process.env.MODE === "" || require("store").put();',
@@ -35,7 +35,7 @@ const SWITCHED = `import { uniqueIds } from "seedbed/workloads";
 structuredClone(process.env);
 let runs = 0;
 export default uniqueIds({
-  edition: "0.10", participants: 1, calls: 4,
+  participants: 1, calls: 4,
   participant: (host) => {
     if (process.env.LEAKS) host.timers.after(++runs, () => {});
     let count = 0;

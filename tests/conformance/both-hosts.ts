@@ -60,10 +60,9 @@ export function connecting(overrides: (b: Side) => Partial<ConnectionHandlers> =
 }
 
 /** What has been seen after each step. */
-export function simulate(steps: readonly Step[], seed: number, hasFixes07 = true): Promise<string[]> {
+export function simulate(steps: readonly Step[], seed: number): Promise<string[]> {
   return withNodeEngine({}, async (engine) => {
     const [control, sides, states] = [new Control({ seed: `${seed}`, engine }), makeSides(), [] as string[]];
-    Object.assign(control.world, { hasFixes07, isCopying: hasFixes07 });
     for (const name of NAMES) {
       const program = (host: Host): void => {
         sides[name].host = host;

@@ -3,7 +3,7 @@ import { Socket } from "node:dgram";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { openClientHost } from "../../runtime/real/host.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
-import { connecting, expectAgreement, handlersOf, type Side, type Step, simulate } from "./both-hosts.ts";
+import { connecting, expectAgreement, handlersOf, type Side, type Step } from "./both-hosts.ts";
 
 const X = Buffer.from("x");
 const write: Step = ["a", (a) => a.connection.write(X)];
@@ -44,12 +44,6 @@ test.each<[string, Step[], ...string[]]>([
 ])("both hosts agree on %s", async (_, steps, ...results) => {
   expect((await expectAgreement([...connecting(), ...steps])).map((it) => it.replaceAll("<open>", ""))).toEqual(
     results,
-  );
-});
-
-test("older repros keep their shared Buffers and early resets", async () => {
-  expect((await simulate([...connecting(), reuse, close, write], 1, false)).at(-1)).toBe(
-    "<open><end><ECONNRESET>|<open>22",
   );
 });
 

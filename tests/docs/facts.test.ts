@@ -7,7 +7,6 @@ import { FORMATS } from "../../checkers/formats/read-history.ts";
 import { EXIT } from "../../runtime/command/errors.ts";
 import { SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
 import { COMMON_SETTINGS } from "../../run/settings.ts";
-import { isCorrection } from "../../run/definition/corrections.ts";
 import { kv } from "../../scenarios/kv/kv.ts";
 import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
@@ -154,10 +153,9 @@ test("no page names a flag that does not exist", () => {
 
 const MANUAL = new Map(pageNames().flatMap((page) => (/^docs\/(?!api)/.test(page) ? [[page, readPage(page)]] : [])));
 
-test.each(Object.entries(COMMON_SETTINGS))("the setting %s is described on the right page", (name, setting) => {
+test.each(Object.keys(COMMON_SETTINGS))("the setting %s is described on the right page", (name) => {
   const pages = [...MANUAL.keys()].filter((page) => MANUAL.get(page).includes(`\`${name}\``));
-  if (isCorrection(name, setting)) expect(pages).toEqual(["docs/reference/editions.md"]);
-  else expect(pages).toContain("docs/simulation/scenarios.md");
+  expect(pages).toContain("docs/simulation/scenarios.md");
 });
 
 test("checkers.md names every format and every linearizable model", () => {

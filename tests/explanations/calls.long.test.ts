@@ -13,8 +13,7 @@ const serverOf = (reply: string) =>
   project({
     "main.js": `require("http").createServer((request, response) => { ${reply} }).listen(80);`,
   });
-const setOf = (server: string, files) =>
-  set({ edition: "0.10", servers: { a: server }, participant: project(files), participants: 1 });
+const setOf = (server: string, files) => set({ servers: { a: server }, participant: project(files), participants: 1 });
 const FORGETFUL =
   'require("net").createServer((it) => it.on("error", () => {}).on("data", () => it.write("[]"))).listen(7000);';
 

@@ -28,13 +28,8 @@ test.each([
   expect(output.match(/check \w+: passed/g), output).toHaveLength(count);
 });
 
-test("an earlier edition lists an ignored option as untested", async () => {
-  const { code, output } = await campaign("lenient", "--seeds", "1", "--set", "hasFaults=false");
-  expect([code, output.replace(/\s+/g, " ")]).toEqual([0, expect.stringContaining(`${OPTION} (edition: "0.11")`)]);
-});
-
-test("the new edition refuses that option, and the campaign stops", async () => {
-  const { code, output } = await campaign("strict", "--seeds", "200");
+test("an option that is not simulated is refused, and the campaign stops", async () => {
+  const { code, output } = await campaign("ignored", "--seeds", "200");
   expect([code, output]).toEqual([2, expect.stringContaining("stopped after 5 runs that a server refused")]);
   expect(output).toContain(`Seedbed cannot simulate ${OPTION}`);
   expect(output).not.toContain("untested:");

@@ -3,8 +3,8 @@ import { execute } from "../../run/execute.ts";
 import { scenario } from "../../run/scenario.ts";
 import { guest } from "../../runtime/guests/guest.ts";
 
-/** A whole run of one guest that stays up, with settings such as those of an older repro. */
-export function runWith(entry: string, settings: { [name: string]: boolean } = {}): ReturnType<typeof execute> {
+/** A whole run of one guest that stays up. */
+export function runWith(entry: string): ReturnType<typeof execute> {
   const program = guest(entry);
   const probing = scenario({
     name: "probing",
@@ -16,5 +16,5 @@ export function runWith(entry: string, settings: { [name: string]: boolean } = {
     faults: { kinds: [] },
     checks: [{ name: "any", check: () => validVerdict("any", 1) }],
   });
-  return execute(probing, { seed: "1", settings });
+  return execute(probing, { seed: "1" });
 }

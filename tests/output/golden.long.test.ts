@@ -46,10 +46,7 @@ const SUBJECTS = {
       "repeating-rpc.mjs": toys["rpc.mjs"]
         .replace("const timer", "let tries = 0;\n  const timer")
         .replace("(host, request), 400", "(host, ++tries === 4 ? { ...request, id: Math.random() } : request), 400"),
-      // It has no edition, which the outputs must suggest.
-      "repeating.scenario.mjs": toys["counter.scenario.mjs"]
-        .replace("counter.participant", "repeating")
-        .replace('edition: "0.11"', "stress: true"),
+      "repeating.scenario.mjs": toys["counter.scenario.mjs"].replace("counter.participant", "repeating"),
     },
     correct: "counter.scenario.mjs",
     faulty: "repeating.scenario.mjs",

@@ -118,7 +118,7 @@ test("a power loss keeps the confirmed persistent message, and loses a transient
     expect(await s.call("c1", "basic.get", { queue: "q" })).toMatchObject([{ body: "confirmed", messageCount: 0 }]);
   }));
 
-/** Returns how many of ten confirmed messages a strict broker has after a crash. */
+/** Returns how many of ten confirmed messages the broker has after a crash. */
 function survivors(type, how, waitMs = 0) {
   const run = async (wire, control) => {
     const s = new Session(wire);
@@ -130,10 +130,10 @@ function survivors(type, how, waitMs = 0) {
     await restart(wire, control, how);
     return (await s.call("b1", "queue.declare", { queue: "q", passive: true }))[0].messageCount;
   };
-  return simulated(run, { isStrict: true });
+  return simulated(run);
 }
 
-test("a strict broker loses confirmed messages only from a classic queue, in a power loss soon after them", async () => {
+test("the broker loses confirmed messages only from a classic queue, in a power loss soon after them", async () => {
   expect(await survivors("classic", "powerLoss")).toBeLessThan(10);
   expect(await survivors("classic", "powerLoss", 31_000)).toBe(10);
   expect(await survivors("classic", "kill")).toBe(10);

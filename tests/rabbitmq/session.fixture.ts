@@ -1,6 +1,5 @@
 /** A client that sends single frames, to the emulator or to the real broker, and lists what each step causes. */
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
-import { behavioursOn, carrying } from "../../sim/behaviours.ts";
 import { Control } from "../../sim/control.ts";
 import { type Field, integerOf, type Table, uint } from "../../servers/rabbitmq/fields.ts";
 import { contentFrames, FRAME, frameAt, methodFrame, PROTOCOL_HEADER } from "../../servers/rabbitmq/frames.ts";
@@ -226,14 +225,9 @@ export class Session {
 }
 
 /** Runs a test on a client's host, next to the emulator on the host "rabbit". */
-export function simulated<T>(
-  test: (wire: Wire, control: Control) => Promise<T>,
-  { isStrict = false, ...options } = {},
-  seed = "1",
-): Promise<T> {
+export function simulated<T>(test: (wire: Wire, control: Control) => Promise<T>, options = {}, seed = "1"): Promise<T> {
   return withNodeEngine({}, async (engine) => {
-    const behaviours = carrying({ ...behavioursOn({}), ...(isStrict && { hasStrictServers: true }) });
-    const control = new Control({ seed, engine, behaviours });
+    const control = new Control({ seed, engine });
     let outcome: Promise<T> | undefined;
     const program = (host) => {
       const wire: Wire = {

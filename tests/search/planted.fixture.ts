@@ -4,17 +4,16 @@ import * as path from "node:path";
 import { onTestFinished, vi } from "vitest";
 import { loadUserFile } from "../../campaign/load-file.ts";
 import { learnTiming } from "../../run/execute.ts";
-import { NEWEST_EDITION } from "../../workloads/editions.ts";
 import { copySystems, PLANTED } from "../bench/planted.ts";
 
-/** A system of tests/bench with the newest edition and its profile. A module reads `BUG` once, so each gets a copy. */
+/** A system of tests/bench with its profile. A module reads `BUG` once, so each gets a copy. */
 export async function planted(system, bug = "") {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-search-"));
   onTestFinished(() => {
     fs.rmSync(folder, { recursive: true });
     vi.unstubAllEnvs();
   });
-  copySystems(folder, NEWEST_EDITION);
+  copySystems(folder);
   vi.stubEnv("BUG", bug);
   const file = Object.keys(PLANTED).find((name) => name.includes(`/${system}.scenario.`));
   const [scenario] = Object.values(await loadUserFile(path.join(folder, file)));

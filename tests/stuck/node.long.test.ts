@@ -33,15 +33,6 @@ test("a script, and a system that crashes by design, stay unknown", async () => 
   expect((await run(scenarioOf("late", { uncaughtIsFailure: false }), input)).verdict).toBe("unknown");
 });
 
-test("a repro of 0.4.0 keeps its restarts and its property", async () => {
-  const scenario = scenarioOf("fatal", { limits: { livenessUsMax: 1_000_000 } });
-  const { input, restarts } = await run(scenario, INPUT);
-  const { findsStuck: _, ...settings } = input.settings;
-  const old = await run(scenario, { ...input, settings });
-  expect(old.restarts?.["app"]).toBeGreaterThan(restarts!["app"]! + 10);
-  expect([reasonOf(old, "no-crash-loop"), reasonOf(old, "liveness")]).toEqual([undefined, expect.any(String)]);
-});
-
 test.each(["logs", "reads", "awaits", "retries", "recurses", "chains", "ticks", "clock", "timer"])(
   "a loop that never waits fails, and replays: %s",
   async (mode) => {

@@ -38,7 +38,6 @@ export const CALM: RunInput = { seed: "1", settings: { chaosUs: 1_000_000 }, pla
 /** One participant, by default immediates.cjs in this mode. */
 export function immediatesScenario(MODE: string, participant?: WorkloadDefinition["participant"]): Scenario {
   return workload({
-    edition: "0.8",
     stress: false,
     participant: participant ?? { file: new URL("./immediates.cjs", import.meta.url), env: { MODE } },
     participants: 1,

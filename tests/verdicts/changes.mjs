@@ -27,9 +27,9 @@ function unrelated(host) {
 /** Both parts use the same key of `agree`, and have a `state` and an action of their own. */
 function composed(make, definition, order) {
   const agreeing = (value) => (host) => host.agree("part", value);
-  const { faults, withinUs, limits, edition, stress, hasSilentConnections } = definition;
+  const { faults, withinUs, limits, stress, hasSilentConnections } = definition;
   const other = workloads.uniqueIds({
-    ...{ faults, withinUs, limits, hasSilentConnections, ...(edition ? { edition } : { stress }) },
+    ...{ faults, withinUs, limits, hasSilentConnections, stress },
     server: agreeing("other"),
     participant: (host) => {
       let count = 0;

@@ -1,8 +1,6 @@
 // Runs the table of verdicts (table.mjs) against a built or installed package, and exits with 1 if a cell is wrong.
 //
-//   node tests/verdicts/main.mjs PACKAGE [--grep REGEXP] [--sample N --turn T] [--list] [--without-go] [--stress]
-//
-// `--stress` takes the place of the edition, for a release that has none.
+//   node tests/verdicts/main.mjs PACKAGE [--grep REGEXP] [--sample N --turn T] [--list] [--without-go]
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -12,7 +10,7 @@ import { sampleOf } from "../schedule/sample.mjs";
 import { stage } from "./stage.mjs";
 
 const [text, flag] = [{ type: "string" }, { type: "boolean" }];
-const options = { grep: text, sample: text, turn: text, list: flag, "without-go": flag, stress: flag };
+const options = { grep: text, sample: text, turn: text, list: flag, "without-go": flag };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (positionals.length !== 1) throw new Error("Name the folder of the package, such as node_modules/seedbed.");
 process.env.SEEDBED_TEST_HANG_MS = "300";
@@ -22,7 +20,6 @@ process.on("exit", () => fs.rmSync(project, { recursive: true }));
 await stage(path.resolve(positionals[0]), project);
 const { cellsOf } = await import(pathToFileURL(path.join(project, "table.mjs")));
 const all = await cellsOf({
-  defaults: values.stress ? { stress: true } : { edition: "0.11" },
   hasGo: !values["without-go"],
 });
 

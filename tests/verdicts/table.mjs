@@ -22,8 +22,8 @@ const SILENT = ["does nothing", "returns a wrong value"];
 /** A host on which nothing happens, to see what a participant returns. */
 const idle = new Proxy(() => idle, { get: (_, name) => (name === Symbol.toPrimitive ? () => 0 : idle) });
 
-export async function cellsOf({ defaults, hasGo }) {
-  const complete = ({ stress: _, edition: __, ...definition }) => ({ ...SHORT, ...definition, ...defaults });
+export async function cellsOf({ hasGo }) {
+  const complete = ({ stress: _, ...definition }) => ({ ...SHORT, ...definition });
   const systems = { ...correct };
   const [guests, inGo] = [await examplesIn("guest"), hasGo ? await examplesIn("go") : {}];
   return Object.entries(workloads).flatMap(([workload, make]) => {

@@ -8,7 +8,7 @@ import { rpc } from "../../systems/kit/rpc.ts";
 import { drawValue } from "./arguments.ts";
 import { workload } from "./workload.ts";
 
-const SETTINGS = { chaosUs: 1_000_000, isShort: true, probes: false, hasVolleys: true, storm: "none" };
+const SETTINGS = { chaosUs: 1_000_000, runSize: 7, probes: false, hasVolleys: true, storm: "none" };
 const CALM = { seed: "1", settings: SETTINGS, plan: { format: 1, faults: [] } };
 const WITHOUT_MODEL = { ...CALM, settings: { chaosUs: 1_000_000 } };
 const api = rpc(7000, ["add", "get"], { timeoutUs: 50_000 });
@@ -36,7 +36,7 @@ test("the simulation suggests the server's order, and changes no digest", async 
       .map(({ output }) => output);
     return scenario.checks[0].check(data);
   };
-  const input = { ...CALM, settings: { ...SETTINGS, isShort: false } };
+  const input = { ...CALM, settings: { ...SETTINGS, runSize: 100 } };
   const outcome = await execute({ ...scenario, checks: [{ ...scenario.checks[0], check }] }, input);
   expect(outcome.result.verdict).toBe("held");
   expect(order).toEqual([...order.keys()]);
@@ -65,7 +65,7 @@ test("a probe keeps writes from a server that does not answer", async () => {
     get: (id) => (++reads % 2 === 0 ? "refused" : all[id]),
   });
   let reads = 0;
-  const settings = { ...SETTINGS, probes: true, isShort: false };
+  const settings = { ...SETTINGS, probes: true, runSize: 100 };
   const { result, history } = await execute(list({ participant, participants: 1 }), { ...CALM, settings });
   expect(result.verdict).toBe("held");
   expect(history).toContainEqual(expect.objectContaining({ f: "add", type: "fail" }));
@@ -122,7 +122,7 @@ test.each([
       ...(isWrapped && { save: () => () => true, pay: () => () => true }),
     },
   });
-  const { verdict, warnings = [] } = await run(scenario, { ...CALM, settings: { chaosUs: 1_000_000, isShort: true } });
+  const { verdict, warnings = [] } = await run(scenario, { ...CALM, settings: { chaosUs: 1_000_000, runSize: 7 } });
   expect([verdict, warnings.join()]).toEqual(["held", expect.stringMatching(expected)]);
 });
 

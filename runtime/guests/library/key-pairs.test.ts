@@ -45,7 +45,7 @@ test("keys that cannot be seeded are refused", async () => {
   expect((await runScript(project({ "main.js": main }))).lines).toEqual(Array(3).fill("GuestError"));
 });
 
-test("an older repro is still refused compression streams and key pairs", async () => {
+test("a whole run can use compression streams and key pairs", async () => {
   const main = `setInterval(() => {}, 60000);
     for (const attempt of [
       () => new CompressionStream("gzip"),
@@ -53,10 +53,8 @@ test("an older repro is still refused compression streams and key pairs", async 
       () => require("crypto").generateKeyPairSync("ed25519"),
       () => crypto.subtle.generateKey("Ed25519", true, ["sign"]),
     ]) (async () => attempt())().then(() => console.log("works"), (error) => console.log(error.name));`;
-  const printed = async (hasFixes08: boolean) =>
-    (await runWith(project({ "main.js": main }), { hasFixes08 })).prints.map(({ text }) => text).sort();
-  expect(await printed(true)).toEqual(Array(4).fill("works"));
-  expect(await printed(false)).toEqual(["GuardError", "GuardError", "GuestError", "GuestError"]);
+  const { prints } = await runWith(project({ "main.js": main }));
+  expect(prints.map(({ text }) => text)).toEqual(Array(4).fill("works"));
 });
 
 test("a seed has the RSA-PSS signatures that it had in 0.8.0", async () => {

@@ -66,7 +66,7 @@ test("a syntax error names its line: before the run if Node would not start, and
   expect((await runScript(late)).lines).toEqual(["SyntaxError: Expression expected (/app/broken.ts:3)"]);
 });
 
-test("files that mix export with CommonJS import each other as the output of tsc does, except in an older repro", async () => {
+test("files that mix export with CommonJS import each other as the output of tsc does", async () => {
   const entry = write({
     "main.ts": `import Client, { count, Part } from "./index";
       const { log } = console; setInterval(() => {}, 60000);
@@ -84,7 +84,6 @@ test("files that mix export with CommonJS import each other as the output of tsc
       export const once = () => 21; export const twice = () => 2 * exports.once();`,
   });
   expect((await runWith(entry)).prints.map(({ text }) => text)).toEqual(["true true Client 2 42"]);
-  expect(JSON.stringify(await runWith(entry, { hasFixes09: false }))).toContain("Cannot access '_default' before");
 });
 
 test("a name from a CommonJS module stays current, also in a cycle", async () => {
@@ -103,7 +102,7 @@ test("a stack names the line of a file with an import assignment", async () => {
   expect((await runScript(write({ "main.ts": main }))).lines.join()).toContain("/app/main.ts:5)");
 });
 
-test("loader hooks are skipped with a note, and refused in an older repro", async () => {
+test("loader hooks are skipped with a note", async () => {
   const entry = write({
     "main.mjs": `import { register } from "node:module"; setInterval(() => {}, 60000);
       const { port1, port2 } = new MessageChannel();
@@ -117,5 +116,4 @@ test("loader hooks are skipped with a note, and refused in an older repro", asyn
       happened: { limits: ['loader hooks (the hooks of module.register("tracer/hook.mjs") are skipped)'] },
     },
   });
-  expect((await runWith(entry, { hasFixes09: false })).result.verdict).toBe("unknown");
 });

@@ -74,7 +74,7 @@ describe.runIf(has("mongodb"))("the installed MongoDB", () => {
     expect([result, leftOut]).toEqual([expect.stringContaining("3"), [expect.stringContaining("write concern")]]);
   });
 
-  test("a strict server takes undefined orders from the seed, and another lists them as untested", async () => {
+  test("undefined orders come from the seed", async () => {
     const numbers = [1, 2, 3, 4, 5, 6, 7, 8];
     const script = async ({ json }) => {
       await json({ insert: "c", documents: numbers.map((n) => ({ n })) });
@@ -96,17 +96,11 @@ describe.runIf(has("mongodb"))("the installed MongoDB", () => {
         missing: await setOf({ $setUnion: "$x" }),
       };
     };
-    const [one, two] = [
-      await play(script, { seed: "1", hasStrictServers: true }),
-      await play(script, { seed: "2", hasStrictServers: true }),
-    ];
+    const [one, two] = [await play(script, { seed: "1" }), await play(script, { seed: "2" })];
     expect([one.result.sorted, one.result.missing, one.leftOut]).toEqual(["12345678", null, []]);
     for (const [i, order] of one.result.orders.entries()) {
       expect([...order].sort().join("")).toBe("12345678");
       expect(order).not.toBe(two.result.orders[i]);
     }
-    const older = await play(script);
-    expect(new Set(older.result.orders)).toEqual(new Set(["12345678"]));
-    expect(older.leftOut).toContain(`other orders of MongoDB's $group (edition: "0.11")`);
   });
 });

@@ -73,7 +73,7 @@ describe.runIf(has("mongodb"))("the installed MongoDB", () => {
     ]);
   });
 
-  test.each([{}, { hasStrictServers: true }])("results without a defined order repeat, with %j", async (options) => {
+  test("results without a defined order repeat", async () => {
     const texts = await replayed(async ({ text }) => {
       await text(index({ t: "text" }));
       await text(insert(...MANY));
@@ -101,7 +101,7 @@ describe.runIf(has("mongodb"))("the installed MongoDB", () => {
       const all = [];
       for (const command of commands) all.push(await text(command));
       return [...all, await text({ listDatabases: 1 }, { $db: "admin" })];
-    }, options);
+    });
     expect(texts.filter((text) => /^ERROR|^no documents/.test(text))).toEqual([]);
   });
 

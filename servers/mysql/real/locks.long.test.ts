@@ -133,7 +133,7 @@ describe.runIf(has("any-mysql"))("the installed MySQL", () => {
     expect([result, leftOut]).toEqual([["error 1452", "error 1205"], [expect.stringContaining("deadlocks")]]);
   });
 
-  test("knows named time zones, except in an older repro", async () => {
+  test("knows named time zones", async () => {
     const script = async ({ connect }: Stage) => {
       const client = await connect();
       const hours = [
@@ -144,15 +144,10 @@ describe.runIf(has("any-mysql"))("the installed MySQL", () => {
       return [await client.ask(`SELECT ${hours}`), await client.ask("SET time_zone = 'UTC'")];
     };
     expect((await play(script)).result).toEqual(["13,8,21", "0"]);
-    expect((await play(script, { behaviours: { correctsStores: false } })).result).toEqual([
-      "null,null,null",
-      "error 1298",
-    ]);
   });
 
-  test("a global setting without an effect is refused by a strict server, and otherwise listed", async () => {
+  test("a global setting without an effect is refused", async () => {
     const script = async ({ connect }: Stage) => (await connect()).ask("SET GLOBAL read_only = 1");
-    expect((await play(script)).leftOut).toEqual(['SET GLOBAL read_only of MySQL (edition: "0.11")']);
-    expect((await play(script, { behaviours: { hasStrictServers: true } })).refusal).toContain("SET GLOBAL read_only");
+    expect((await play(script)).refusal).toContain("SET GLOBAL read_only");
   });
 });

@@ -62,7 +62,7 @@ test("a command whose name is damaged begins the corrupt tail", async () => {
 });
 
 /** Sends a command every 50 ms, and returns the words of the last reply. A restart applies the settings. */
-async function ask(commands: string[], { seed = "1", boots = 2, followsLinux = true, followsRedis = true } = {}) {
+async function ask(commands: string[], { seed = "1", boots = 2 } = {}) {
   let reply = "";
   const client: Program = async ({ net, timers }) => {
     for (const command of commands) {
@@ -73,7 +73,6 @@ async function ask(commands: string[], { seed = "1", boots = 2, followsLinux = t
     }
   };
   const script = async (control: Control): Promise<void> => {
-    if (!followsRedis) control.world.redisSeed = null;
     for (let boot = 1; boot < boots; boot++) {
       control.kill("n1");
       control.boot("n1", true);
@@ -81,7 +80,7 @@ async function ask(commands: string[], { seed = "1", boots = 2, followsLinux = t
     }
     await control.run(1_000_000);
   };
-  await simulate({ n1: guest(redisServer), c1: client }, script, { seed, followsLinux });
+  await simulate({ n1: guest(redisServer), c1: client }, script, { seed });
   return reply.replace(/[*$]\d+\r\n|\r\n$/g, "").replaceAll("\r\n", " ");
 }
 
@@ -94,15 +93,14 @@ const SCAN = `local seen, found, pages, cursor = {}, 0, 0, 0 for i = 1, 200 do r
   until cursor == '0' return {found, pages}`;
 
 test.each([
-  ["CLIENT SETINFO", "followsLinux", ["CLIENT SETINFO LIB-NAME mine"], /^\+OK$/, /^-ERR unknown subcommand 'SETINFO'/],
-  ["a scan", "followsRedis", [commandOf(["EVAL", SCAN, "0"])], /^:200 :\d\d$/, /^:200 :1$/],
-  ["a set", "followsRedis", MEMBERS, /^(?!a b c)[a-h ]{15}$/, /^a b c d e f g h$/],
-  ["TIME", "followsRedis", ["TIME\r\nTIME"], /^(\d+ \d+) (?!\1)/, /^(\d+ \d*0) \1$/],
-  ["expiry under load", "followsRedis", ["SET k v PX 10", "PING", "PING", "DBSIZE"], /:0/, /:1/],
-  ["a cyclic reply", "followsRedis", ["EVAL ARGV[1]=ARGV;return(ARGV) 0"], /stack limit/, /^\$-1$/],
-])("%s is as in Redis, except in repros without %s", async (_, setting, commands, expected, older) => {
+  ["CLIENT SETINFO", ["CLIENT SETINFO LIB-NAME mine"], /^\+OK$/],
+  ["a scan", [commandOf(["EVAL", SCAN, "0"])], /^:200 :\d\d$/],
+  ["a set", MEMBERS, /^(?!a b c)[a-h ]{15}$/],
+  ["TIME", ["TIME\r\nTIME"], /^(\d+ \d+) (?!\1)/],
+  ["expiry under load", ["SET k v PX 10", "PING", "PING", "DBSIZE"], /:0/],
+  ["a cyclic reply", ["EVAL ARGV[1]=ARGV;return(ARGV) 0"], /stack limit/],
+])("%s is as in Redis", async (_, commands, expected) => {
   expect(await ask(commands)).toMatch(expected);
-  expect(await ask(commands, { [setting]: false })).toMatch(older);
 });
 
 test("orders depend on the seed and not on the boot, and the store of episodes gets that of insertion", async () => {

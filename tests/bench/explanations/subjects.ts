@@ -101,7 +101,7 @@ export const SYSTEMS: readonly System[] = [
       [SAGA, "count += added", "for (const { id } of added) memo[id] = true"],
     ],
   } },
-  { half: "applications", scenario: "tests/bench/systems/seats/seats.scenario.ts", settings: { isShort: true }, bugs: {
+  { half: "applications", scenario: "tests/bench/systems/seats/seats.scenario.ts", settings: { runSize: 7 }, bugs: {
     "sweep-unconditional": [
       [SEATS, "store.serve(host", "memo[host.boot.incarnation] = true"],
       [SEATS, "if (due.length > 0)", "for (const key of due) memo[key] = rows[key].version"],

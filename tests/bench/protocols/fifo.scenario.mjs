@@ -17,7 +17,6 @@ function apply(host, { data, sessions }, command) {
 
 export const fifo = workload({
   name: "fifo",
-  edition: "0.8",
   server: (host, neighbors) => server(host, neighbors, apply.bind(null, host)),
   servers: 3,
   participant: (host, { servers }) => {

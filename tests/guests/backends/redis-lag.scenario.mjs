@@ -4,7 +4,6 @@ import { set } from "seedbed/workloads";
 const test = (name, env) =>
   set({
     name,
-    edition: "0.11",
     servers: { redis: redisServer },
     participant: { file: "./replicated.cjs", env },
     faults: { servers: ["redis-failover"], participants: [] },

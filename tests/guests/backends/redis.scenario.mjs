@@ -4,7 +4,6 @@ import { keyValue } from "seedbed/workloads";
 const test = (name, env) =>
   keyValue({
     name,
-    edition: "0.9",
     servers: { redis: redisServer },
     participant: { file: "./redis.cjs", env },
     faults: { also: { servers: ["redis-switchover"] } },

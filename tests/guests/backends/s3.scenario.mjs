@@ -4,7 +4,6 @@ import { set } from "seedbed/workloads";
 const test = (name, env) =>
   set({
     name,
-    edition: "0.9",
     servers: { aws: aws() },
     participant: { file: "./s3.mjs", env },
     expectedErrors: ["PreconditionFailed"],

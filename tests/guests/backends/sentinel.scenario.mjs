@@ -4,7 +4,6 @@ import { set } from "seedbed/workloads";
 const test = (name, env) =>
   set({
     name,
-    edition: "0.9",
     servers: { redis: redisServer },
     participant: { file: "./sentinel.cjs", env },
     faults: { also: { servers: ["redis-failover"] } },

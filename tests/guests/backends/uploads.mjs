@@ -73,15 +73,6 @@ async function checksums() {
   assert.equal((await s3.listParts(where)).Parts[0].ChecksumSHA256, ChecksumSHA256);
   await assert.rejects(complete({ ETag }), { name: "InvalidRequest" });
   await complete({ ETag, ChecksumSHA256 });
-
-  // Only an earlier edition accepts these options.
-  for (const options of [
-    { ChecksumAlgorithm: "CRC32", ChecksumType: "FULL_OBJECT" },
-    { ChecksumAlgorithm: "SHA512" },
-  ]) {
-    const { where, complete } = await start(options);
-    await complete({ ETag: (await s3.uploadPart({ ...where, Body: "abc" })).ETag });
-  }
 }
 
 export async function invoke() {

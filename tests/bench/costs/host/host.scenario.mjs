@@ -7,5 +7,4 @@ export const quorumStore = keyValue({
   participant: client,
   faults: { servers: ["kill", "power-loss", "partition", "loss"] },
   stress: false,
-  edition: "0.8",
 });

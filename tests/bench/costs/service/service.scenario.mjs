@@ -24,5 +24,4 @@ export const boards = workload({
     chaosUs: { kind: "integer", min: 2_000_000, max: 3_000_000, about: "length of the chaos phase" },
   },
   stress: false,
-  edition: "0.8",
 });

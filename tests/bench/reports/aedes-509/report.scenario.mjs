@@ -9,5 +9,4 @@ export const report = pubSub({
     servers: ["partition", "pause", "delay", "loss", "hold"],
     participants: ["partition", "pause", "delay", "loss", "hold"],
   },
-  edition: "0.11",
 });

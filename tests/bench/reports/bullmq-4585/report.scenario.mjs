@@ -4,5 +4,4 @@ import { queue } from "seedbed/workloads";
 export const report = queue({
   servers: { db: redisServer },
   participant: "./participant.cjs",
-  edition: "0.11",
 });

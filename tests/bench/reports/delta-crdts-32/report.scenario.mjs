@@ -2,5 +2,4 @@ import { replicas } from "seedbed/workloads";
 
 export const report = replicas({
   participant: "./participant.cjs",
-  edition: "0.11",
 });

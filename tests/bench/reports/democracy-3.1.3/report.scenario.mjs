@@ -4,5 +4,4 @@ import { election } from "seedbed/workloads";
 export const report = election({
   participant: "./participant.cjs",
   overlapUs: 4_250_000,
-  edition: "0.11",
 });

@@ -5,5 +5,4 @@ export const report = election({
   servers: { db: etcd() },
   participant: "./participant.cjs",
   overlapUs: 2_000_000,
-  edition: "0.11",
 });

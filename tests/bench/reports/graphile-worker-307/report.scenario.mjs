@@ -6,5 +6,4 @@ export const report = queue({
   servers: { db: postgres({ engine: "installed" }) },
   participant: "./participant.cjs",
   guarantee: "at-most-once",
-  edition: "0.11",
 });

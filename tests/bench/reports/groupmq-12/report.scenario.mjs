@@ -6,5 +6,4 @@ export const report = queue({
   participant: "./participant.mjs",
   // After a restart of Redis, every call fails with NOSCRIPT. That is another bug with the same symptom.
   faults: { spared: { db: ["kill"] } },
-  edition: "0.11",
 });

@@ -6,5 +6,4 @@ export const report = replicas({
   participant: "./participant.mjs",
   // No fault breaks a connection to Redis, which does not repeat the messages that a subscriber has missed.
   faults: { servers: ["partition", "pause", "delay", "loss", "hold"] },
-  edition: "0.11",
 });

@@ -6,5 +6,4 @@ export const report = keyValue({
   servers: { db: redisServer },
   participant: "./participant.cjs",
   guarantee: "linearizable",
-  edition: "0.11",
 });

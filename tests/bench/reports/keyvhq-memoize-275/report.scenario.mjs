@@ -5,5 +5,4 @@ export const report = keyValue({
   servers: { origin: redisServer, cache: redisServer },
   participant: "./participant.cjs",
   guarantee: "read-your-writes",
-  edition: "0.11",
 });

@@ -10,5 +10,4 @@ export const report = queue({
     participants: ["partition", "pause", "delay", "loss", "hold"],
   },
   hasHangingJobs: true,
-  edition: "0.11",
 });

@@ -10,5 +10,4 @@ export const report = keyValue({
     servers: ["partition", "pause", "delay", "loss", "hold"],
     participants: ["partition", "pause", "delay", "loss", "hold"],
   },
-  edition: "0.11",
 });

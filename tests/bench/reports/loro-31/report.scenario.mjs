@@ -4,5 +4,4 @@ export const report = replicas({
   server: "./server.mjs",
   participant: "./participant.mjs",
   hasSilentConnections: true,
-  edition: "0.11",
 });

@@ -4,5 +4,4 @@ import { membership } from "seedbed/workloads";
 export const report = membership({
   servers: { db: redisServer },
   participant: "./participant.cjs",
-  edition: "0.11",
 });

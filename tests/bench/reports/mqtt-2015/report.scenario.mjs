@@ -5,5 +5,4 @@ export const report = pubSub({
   participant: "./participant.cjs",
   guarantee: "offline-queue",
   hasSilentConnections: true,
-  edition: "0.11",
 });

@@ -5,5 +5,4 @@ export const report = election({
   overlapUs: 500_000,
   // The report is about nodes that join. After a pause or a partition, two masters overlap by design.
   faults: { participants: ["kill"] },
-  edition: "0.11",
 });

@@ -4,5 +4,4 @@ import { pubSub } from "seedbed/workloads";
 export const report = pubSub({
   servers: { db: redisServer },
   participant: "./participant.cjs",
-  edition: "0.11",
 });

@@ -5,5 +5,4 @@ export const report = pubSub({
   servers: { db: postgres({ engine: "installed" }) },
   participant: "./participant.cjs",
   guarantee: "best-effort",
-  edition: "0.11",
 });

@@ -9,5 +9,4 @@ export const report = keyValue({
     }),
   },
   participant: "./participant.cjs",
-  edition: "0.11",
 });

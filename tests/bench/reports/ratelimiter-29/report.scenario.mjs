@@ -8,5 +8,4 @@ export const report = rateLimit({
   limit: 5,
   windowUs: 2_000_000,
   guarantee: "fixed-window",
-  edition: "0.11",
 });

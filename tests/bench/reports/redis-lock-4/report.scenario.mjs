@@ -6,5 +6,4 @@ export const report = lock({
   participant: "./participant.cjs",
   overlapUs: 100_000,
   grantedWithinUs: 500_000,
-  edition: "0.11",
 });

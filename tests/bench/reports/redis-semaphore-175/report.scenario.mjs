@@ -5,5 +5,4 @@ export const report = lock({
   servers: { db: redisServer },
   participant: "./participant.cjs",
   overlapUs: 500_000,
-  edition: "0.11",
 });

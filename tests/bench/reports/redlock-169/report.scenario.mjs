@@ -6,5 +6,4 @@ export const report = lock({
   participant: "./participant.cjs",
   overlapUs: 300_000,
   keptUs: 1_700_000,
-  edition: "0.11",
 });

@@ -4,5 +4,4 @@ export const report = replicas({
   servers: { api: "./server.cjs" },
   participant: "./participant.cjs",
   guarantee: "convergent",
-  edition: "0.11",
 });

@@ -3,5 +3,4 @@ import { replicas } from "seedbed/workloads";
 export const report = replicas({
   server: "./server.mjs",
   participant: { file: "./participant.mjs", isBrowser: true },
-  edition: "0.11",
 });

@@ -3,5 +3,4 @@ import { replicas } from "seedbed/workloads";
 export const report = replicas({
   server: { file: "./server.mjs", env: { JWT_SECRET: "test", PROJECT_ID: "p" } },
   participant: { file: "./participant.mjs", isBrowser: true },
-  edition: "0.11",
 });
