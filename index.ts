@@ -16,7 +16,7 @@ export type { CampaignEvent, CampaignOptions } from "./campaign/campaign-options
 export type { CampaignReport } from "./campaign/summary/campaign-report.ts";
 export type { PlannedRun } from "./campaign/runs/run-plan.ts";
 export { builtIn, type Cataloged, type ScenarioRef, type Selection, selectScenarios } from "./campaign/catalog.ts";
-export { EXIT, UsageError } from "./runtime/command/errors.ts";
+export { UsageError } from "./runtime/command/errors.ts";
 export { execute, learnTiming, run } from "./run/execute.ts";
 export { LATENCIES, type LatencyPreset } from "./run/definition/latencies.ts";
 export type { RunOptions } from "./run/run-options.ts";
@@ -29,19 +29,14 @@ export type {
   PropertyResult,
   ResolvedInput,
   RunInput,
-  PublicRunOutcome as RunOutcome,
-  PublicRunResult as RunResult,
+  RunOutcome,
+  RunResult,
   RunVerdict,
   Thrown,
 } from "./run/result.ts";
 export type { Explanation } from "./explain/reruns/explain.ts";
 export { type RunLine, Store } from "./campaign/store/store.ts";
-export {
-  VALIDATED_ONE_IN,
-  type ValidationMismatch,
-  type ValidationMode,
-  type ValidationResult,
-} from "./run/specification/validation.ts";
+export type { ValidationMismatch, ValidationMode, ValidationResult } from "./run/specification/validation.ts";
 export type { Difference, FieldDifference, Mismatch } from "./checkers/differences.ts";
 export { type HistoryEvent, type Operation, type PlainJson, pairOperations } from "./checkers/history.ts";
 export type { HostRecords, Listeners, Moment, Monitor, Violation } from "./checkers/monitor.ts";
@@ -90,7 +85,7 @@ export type { HeldMessage, NetworkMessage, OfferedMessage } from "./sim/net/held
 export type { Control } from "./sim/control.ts";
 export * from "./sim/host.ts";
 export type { Random } from "./sim/random.ts";
-export type { PublicTraceRecord as TraceRecord } from "./sim/trace.ts";
+export type { TraceRecord } from "./sim/trace.ts";
 export { jsonCodec } from "./systems/kit/json-codec.ts";
 export { type JsonJournal, type JsonJournalOptions, openJournal } from "./systems/kit/json-journal.ts";
 export { type Rpc, type RpcClient, RpcError, type RpcHandlers, type RpcOptions, rpc } from "./systems/kit/rpc.ts";

@@ -5,17 +5,6 @@
  */
 import type { Violation } from "./monitor.ts";
 
-/** Options of the exported monitors `IdleMonitor` and `TrafficMonitor`. */
-export type AddedObligations = {
-  /**
-   * If true, the monitors also report a connection that stays open long after it became idle, and a circuit breaker
-   * that opens too early. Default: false, because these checks could fail a user's working test.
-   */
-  readonly hasAddedObligations?: boolean;
-  /** @deprecated No exported monitor has ever read this option. */
-  readonly hasProgressBounds?: boolean;
-};
-
 /**
  * Matches the stack frames of helpers that only forward a violation, so that the frame of the rule itself can be found.
  * A bundler may append digits to function names.

@@ -1,6 +1,7 @@
 /** Parses the values of flags. Throws UsageError for invalid, repeated or mistyped values that yargs would accept. */
 import { GUIDED_STRATEGIES, isGuided, type SearchStrategy } from "../campaign/search/strategy.ts";
-import { STRATEGIES, type Strategy } from "../nemesis/index.ts";
+import { STRATEGIES } from "../nemesis/draw/strategies.ts";
+import type { Strategy } from "../nemesis/index.ts";
 import { integerOf } from "../runtime/command/values.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 import type { ValidationMode } from "../run/specification/validation.ts";

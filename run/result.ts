@@ -9,8 +9,7 @@ import type { PlannedOperation } from "./scenario.ts";
 import type { SettingValue } from "./settings.ts";
 import type { FileSize } from "../sim/disk/file-sizes.ts";
 import type { MachineState } from "../sim/machine.ts";
-import type { Omittable } from "../sim/omittable.ts";
-import type { PublicTraceRecord, TraceRecord } from "../sim/trace.ts";
+import type { TraceRecord } from "../sim/trace.ts";
 import type { FaultFates } from "../sim/fates.ts";
 import type { Choice, Print, Reseed } from "../sim/world.ts";
 import type { StateVisit } from "./states.ts";
@@ -347,18 +346,6 @@ export type RunOutcome = {
   readonly hasDoubtfulErrors?: true;
   /** The code that guest programs have loaded, by package name. The name "." stands for the programs' own files. */
   readonly packages?: { readonly [name: string]: LoadedPackage };
-};
-
-/**
- * The result of a run, exported as `RunResult`. A program that builds such a value may omit `planned`, `unstruck` and
- * `thrown`.
- */
-export type PublicRunResult = Omittable<RunResult, "planned" | "unstruck" | "thrown">;
-
-/** A run's result with its history, trace and evidence, exported as `RunOutcome`. */
-export type PublicRunOutcome = Omit<RunOutcome, "result" | "trace"> & {
-  readonly result: PublicRunResult;
-  readonly trace: readonly PublicTraceRecord[];
 };
 
 export type NodeState = {

@@ -20,7 +20,7 @@ import { withDefaults } from "./definition/optional-parts.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./definition/scenario-schema.ts";
 import type { Sentences } from "./definition/sentences.ts";
-import { type ReleasedFields, type Service, withReleasedFields } from "./service.ts";
+import type { Service } from "./service.ts";
 import type { ResourceBounds } from "./leaks.ts";
 import type { Combination, NoSettings, Settings, SettingsSpec } from "./settings.ts";
 import { withAbsoluteFolders } from "./specification/specification-files.ts";
@@ -311,7 +311,7 @@ export type Upgrade<S extends SettingsSpec = SettingsSpec> = {
 };
 
 /** A test definition; create one with `scenario()`. `S` types the settings that its functions read. */
-export type Scenario<S extends SettingsSpec = SettingsSpec> = ReleasedFields & {
+export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   /** The name of the scenario: lower-case words joined by `-`. */
   readonly name: string;
   /** A one-line description, which the command `list` shows. */
@@ -507,9 +507,7 @@ export function scenario<const S extends SettingsSpec = NoSettings>(
 export function scenario(definition: Omit<ScenarioDefinition, "floors">): Scenario {
   requireScenario(definition);
   rememberPlace(definition);
-  const located = withAbsoluteFolders(withReleasedFields(withDefaults(withAutoTiming(withHealing(definition)))), () =>
-    fileOf(definition),
-  );
+  const located = withAbsoluteFolders(withDefaults(withAutoTiming(withHealing(definition))), () => fileOf(definition));
   rememberPlace(located);
   return located;
 }

@@ -77,20 +77,3 @@ export type KnownRoute = {
   readonly gap: string | null;
   readonly isAccepted: boolean;
 };
-
-/** @deprecated Fields of a scenario for programs written against 0.2.0. Seedbed reads only `service`. */
-export type ReleasedFields = Pick<Service, "episodes" | "flows" | "realTime"> & {
-  readonly routes?: { readonly mustCover: boolean; readonly all: readonly KnownRoute[] };
-};
-
-/**
- * Copies `episodes`, `flows` and `realTime` from `service` to the scenario's deprecated top-level fields. If a program
- * has set such a field itself, its value overrides the one in `service`.
- */
-export function withReleasedFields(scenario: Scenario): Scenario {
-  const whole = { ...scenario.service, ...scenario };
-  const fields = (["episodes", "flows", "realTime"] as const).filter((field) => field in whole);
-  if (fields.length === 0) return scenario;
-  const members = Object.fromEntries(fields.map((field) => [field, whole[field]]));
-  return { ...scenario, ...members, service: { ...scenario.service, ...members } };
-}

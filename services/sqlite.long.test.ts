@@ -11,7 +11,7 @@ function bank(request, env = {}, more = {}) {
 const failures = ({ properties }) => properties.filter(({ verdict }) => verdict !== "valid");
 
 async function episodesOf(request, env, more = {}) {
-  const result = await run(bank(request, env, { episodes: true, ...more }).episodes.scenarioOf(1), {
+  const result = await run(bank(request, env, { episodes: true, ...more }).service.episodes.scenarioOf(1), {
     seed: "episodes/1",
   });
   expect(failures(result).filter(({ verdict }) => verdict === "unknown")).toEqual([]);

@@ -66,14 +66,14 @@ test.each([
   ["idle", ["it changed no data"]],
   ["fail", ['it gets 200 {"errors"']],
 ])("a write counts only if it succeeds and changes data: %s", async (field, reasons) => {
-  const { episodes } = application({
+  const { service } = application({
     name: "operations",
     hosts: { api: { entry: "./fixtures/operations.cjs", port: 80 } },
     requests: { "POST /": { body: { query: `mutation ($id: ID) { ${field}(id: $id) }` } } },
     episodes: true,
   });
   const route = `POST / mutation ${field}`;
-  expect((await run(episodes.scenarioOf(1), { seed: "episodes/1" })).episodes).toMatchObject({
+  expect((await run(service.episodes.scenarioOf(1), { seed: "episodes/1" })).episodes).toMatchObject({
     effective: reasons.length === 0 ? [route] : [],
     ineffective: reasons.map((reason) => ({ route, reason: expect.stringContaining(reason) })),
   });

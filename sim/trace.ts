@@ -3,7 +3,6 @@
  * recording does not change the run. docs/reference/trace.md describes the format.
  */
 import type { PlainData } from "./host.ts";
-import type { Omittable } from "./omittable.ts";
 import { withEnds, withShortLists } from "./short-text.ts";
 
 export type TraceRecord = {
@@ -22,12 +21,6 @@ export type TraceRecord = {
    */
   readonly cause: number;
 };
-
-/**
- * A record of a run's trace, or one that a program builds itself, in which case it may omit `cause`. Exported as
- * `TraceRecord`.
- */
-export type PublicTraceRecord = Omittable<TraceRecord, "cause">;
 
 const BYTES_SHOWN_MAX = 64;
 
@@ -50,7 +43,7 @@ export function contentText(message: unknown, lengthMax: number = CONTENT_MAX): 
  * Formats a trace record as one line of JSON, with its keys in a fixed order. Byte arrays become lower-case
  * hexadecimal, cut at 64 bytes.
  */
-export function formatTraceRecord(record: PublicTraceRecord): string {
+export function formatTraceRecord(record: TraceRecord): string {
   const line: Record<string, unknown> = { event: record.event, timeUs: record.timeUs };
   if (record.host !== null) line["host"] = record.host;
   line["action"] = record.action;

@@ -4,16 +4,8 @@ import { expect, test } from "vitest";
 import { orSetSpec } from "../checkers/crdt/sets.ts";
 import { compareText as checkersOrder } from "../checkers/values.ts";
 import { compareCodePoints } from "../sim/disk/paths.ts";
-import {
-  Clock,
-  compareText as crdtOrder,
-  decodeState,
-  encodeState,
-  DotContext,
-  mvRegister,
-  orSet,
-  textCodec,
-} from "../systems/crdt/index.ts";
+import { Clock, decodeState, encodeState, DotContext, mvRegister, orSet, textCodec } from "../systems/crdt/index.ts";
+import { compareText as crdtOrder } from "../systems/kit/text.ts";
 
 const ORDERS = [compareCodePoints, checkersOrder, crdtOrder] as const;
 

@@ -12,29 +12,15 @@ export {
   type Counterexample,
   counterexampleToItf,
   showCounterexample,
-  showSteps,
   type TraceState,
 } from "./checker/counterexample.ts";
 export type { Budget, Progress, ViolationKind } from "./checker/explore.ts";
-export { checkNames } from "./checker/names.ts";
 export { simulateSpecification, type SimulationOptions, type SimulationResult } from "./checker/simulate.ts";
-export {
-  type Call,
-  describeError,
-  describeRange,
-  describeSpan,
-  isStackOverflow,
-  type Span,
-  TlaError,
-  type TlaErrorKind,
-} from "./errors.ts";
+export { type Call, type Span, TlaError, type TlaErrorKind } from "./errors.ts";
 export type { Surroundings } from "./eval/machine.ts";
 export type { ModelSource } from "./eval/model.ts";
-export { type TranslationStatus, translationWarnings } from "./pluscal/read.ts";
+export type { TranslationStatus } from "./pluscal/read.ts";
 export { type TranslatedModule, translatePlusCal } from "./pluscal/write.ts";
-export { type Config, parseConfig } from "./syntax/config.ts";
-export { parseModules } from "./syntax/parse-module.ts";
-export { type Behaviour, behaviourOf } from "./trace/behaviour.ts";
 export type { Falsehood } from "./trace/explain.ts";
 export type { EventMapping, Observation, ObservedChange, TraceMapping } from "./trace/mapping.ts";
 export { type ModelName, modelValue, type PlainValue } from "./trace/plain.ts";

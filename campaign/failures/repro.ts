@@ -11,7 +11,7 @@ import { REVISION } from "../../runtime/engine/undecided.ts";
 import { readTextFile } from "../store/document.ts";
 import { demandDocument, parseJson } from "../../runtime/files/json-document.ts";
 import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
-import type { PublicRunResult, RunOutcome, RunResult, RunVerdict } from "../../run/result.ts";
+import type { RunOutcome, RunResult, RunVerdict } from "../../run/result.ts";
 import { demandTape } from "../../run/definition/demand-tape.ts";
 import { reproSchema } from "./repro-schema.ts";
 import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
@@ -153,7 +153,7 @@ const NODE_LIBRARIES = ["zlib", "brotli", "zstd", "icu", "tz", "openssl", "nghtt
 /** Creates the repro of a run. `from` describes the code that ran. */
 export function makeRepro(
   ref: ScenarioRef,
-  result: PublicRunResult,
+  result: RunResult,
   from: Provenance | CodeVersion,
   bug?: Repro["bug"],
 ): Repro {

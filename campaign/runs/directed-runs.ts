@@ -1,7 +1,8 @@
 /**
  * Creates the directed runs, each of which demonstrates one fault kind, and restricts scenarios to chosen fault kinds.
  */
-import { directedPlan, type FaultKind } from "../../nemesis/index.ts";
+import { directedPlan } from "../../nemesis/draw/directed.ts";
+import type { FaultKind } from "../../nemesis/index.ts";
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
 import { planKindsOf } from "../../nemesis/reach.ts";
 import { Random } from "../../sim/random.ts";

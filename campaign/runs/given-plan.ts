@@ -1,5 +1,6 @@
 /** Checks a plan from `--plan` against the settings that seeds can draw, before any run. */
-import { type Plan, undeclaredTriggers } from "../../nemesis/index.ts";
+import type { Plan } from "../../nemesis/index.ts";
+import { undeclaredTriggers } from "../../nemesis/parse-plan.ts";
 import { boundsOf } from "../../run/resolve.ts";
 import { chaosEndUs, WORKLOAD_START_US } from "../../run/timeline.ts";
 import type { Scenario } from "../../run/scenario.ts";

@@ -489,13 +489,12 @@ test("what has been silent for the idle time is forgotten, and nothing else", ()
 });
 
 test("an idle connection may wait for a later search, but must not leak", () => {
-  const isBroken = (searchesUs: readonly number[], hasAddedObligations = true): boolean => {
-    const { listens, violations } = new IdleMonitor({ idleUs: 100, hasAddedObligations });
+  const isBroken = (searchesUs: readonly number[]): boolean => {
+    const { listens, violations } = new IdleMonitor({ idleUs: 100 });
     listens["balancer.choice"](choice(candidate(A), null, 0));
     for (const atUs of searchesUs) listens["balancer.idle"]({ ...ORIGIN, atUs, connections: [] });
     return violations.some(({ designRule }) => designRule === undefined);
   };
   expect(isBroken([900, 950])).toBe(false);
   expect(isBroken([100, 151])).toBe(true);
-  expect(isBroken([100, 151], false)).toBe(false);
 });

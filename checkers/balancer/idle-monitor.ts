@@ -5,7 +5,7 @@
  * dropped leaks a table entry and keeps its backend in memory. Each scan for idle connections is checked against the
  * forwarded packets on the host's own clock, so a pause neither excuses nor causes a violation.
  */
-import { type AddedObligations, addViolation, designRule } from "../design-rule.ts";
+import { addViolation, designRule } from "../design-rule.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import type { BalancerRecords, IdleRecord, Origin } from "./record.ts";
 import { type BalancerViolation, VIOLATIONS_MAX } from "./violation.ts";
@@ -32,14 +32,12 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
   };
   readonly violations: BalancerViolation[] = [];
   readonly #idleUs: number;
-  readonly #findsLeaks: boolean;
   readonly #boots: Map<string, BootState> = new Map();
   /** The number of connections that were dropped as idle. */
   forgotten = 0;
 
-  constructor({ idleUs, hasAddedObligations = false }: AddedObligations & { readonly idleUs: number }) {
+  constructor({ idleUs }: { readonly idleUs: number }) {
     this.#idleUs = idleUs;
-    this.#findsLeaks = hasAddedObligations;
   }
 
   #checkScan(record: IdleRecord): void {
@@ -54,7 +52,7 @@ export class IdleMonitor implements Monitor<BalancerRecords> {
       // Keeping an idle connection until a later scan breaks only a design rule. Keeping it for more than half the idle
       // time beyond that is a leak, which eventually fills the table.
       silence.leftUs ??= atUs;
-      const isLeaked = this.#findsLeaks && 2 * (atUs - silence.leftUs) > this.#idleUs;
+      const isLeaked = 2 * (atUs - silence.leftUs) > this.#idleUs;
       const rule = !found.has(connection) && !isLeaked && { designRule: designRule() };
       addViolation(this.violations, { property: "balancer.idle", host, incarnation, message, ...rule }, VIOLATIONS_MAX);
     }

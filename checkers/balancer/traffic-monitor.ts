@@ -11,7 +11,7 @@
  *
  * Times are on the host's monotonic clock, so a paused or drifting host is held to its own clock.
  */
-import { type AddedObligations, addViolation } from "../design-rule.ts";
+import { addViolation } from "../design-rule.ts";
 import type { Difference } from "../differences.ts";
 import type { Listeners, Monitor } from "../monitor.ts";
 import { classDifferences, type Entry, type Knowledge, parseEntry, poolFault, scoreFault } from "./candidates.ts";
@@ -29,7 +29,7 @@ import type {
 } from "./record.ts";
 import { type BalancerProperty, type BalancerViolation, VIOLATIONS_MAX, violationAt } from "./violation.ts";
 
-export type TrafficOptions = AddedObligations & {
+export type TrafficOptions = {
   readonly decayUs: number;
   readonly failuresMax: number;
   readonly backoffUs: number;
@@ -173,7 +173,7 @@ export class TrafficMonitor implements Monitor<BalancerRecords> {
     if (record.kind !== "begin" && record.kind !== "forget") learn(known, record);
     if (record.kind === "failure" && known.failures === this.#options.failuresMax) this.trips += 1;
     const isEarly = record.isTripped && !known.isTripped && known.failures < this.#options.failuresMax;
-    if (isEarly && this.#options.hasAddedObligations) {
+    if (isEarly) {
       const message = `${record.backend} was taken out of service after ${known.failures} failures in a row; the limit is ${this.#options.failuresMax}`;
       this.#violate("balancer.breaker-cause", record, message);
     }

@@ -1,11 +1,9 @@
 /** The checkers of replicated data types. */
-export { type Contents, covers, keyOfContents, parseContents, type UpdateId } from "./contents.ts";
+export type { Contents, UpdateId } from "./contents.ts";
 export { counterSpec, extremumSpec } from "./counters.ts";
-export { judgeDeclined } from "./declined.ts";
 export { type DiskImage, DiskMonitor, type DiskState } from "./disk-monitor.ts";
 export { DurabilityMonitor, type DurabilityRecord } from "./durability.ts";
 export { keyedSpec } from "./keyed.ts";
-export { findBrokenLaw, type Lattice } from "./lattice.ts";
 export { type Interleaving, listSpec } from "./lists.ts";
 export {
   mapOfCountersSpec,

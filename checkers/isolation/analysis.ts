@@ -30,14 +30,9 @@ export type AnalysisOptions = {
   /** Anomalies that make the history invalid. */
   readonly forbidden: ReadonlySet<string>;
   readonly orders: Exclude<Orders, "auto">;
-} & (
-  | {
-      /** The consistency models that must hold, as lattice.ts names them. Empty if the options name only anomalies. */
-      readonly models: readonly string[];
-    }
-  // This alternative lets callers omit `models`, yet read it without a check for undefined (see Omittable in sim/).
-  | { readonly [key: `models${string}`]: readonly string[] }
-);
+  /** The consistency models that must hold, as lattice.ts names them. Empty if the options name only anomalies. */
+  readonly models: readonly string[];
+};
 
 export const ANALYSIS_OPTIONS: Readonly<Record<string, string>> = {
   "consistency-models": "comma-separated consistency models that must hold (strict-serializable)",

@@ -53,7 +53,7 @@ test.each([
     flows,
     operations: 8,
   });
-  const { history } = await execute(scenario.flows.scenarioOf(["mine"]), { seed: "1" });
+  const { history } = await execute(scenario.service.flows.scenarioOf(["mine"]), { seed: "1" });
   const reports = JSON.parse(history[1].result);
   expect(reports.map(({ error }) => error)).toEqual([null, null, null, null, expect.stringContaining("absent")]);
   expect(JSON.parse(reports[2].response.text)).toEqual([{ n: 1, s: text, z: null }]);

@@ -1,7 +1,8 @@
 /** `seedbed tla translate`: writes the TLA+ translation of a PlusCal algorithm into its module. */
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { MIB } from "../../runtime/files/text-file.ts";
-import { describeError, isStackOverflow, TlaError, type TranslatedModule, translatePlusCal } from "../../tla/index.ts";
+import { describeError, isStackOverflow } from "../../tla/errors.ts";
+import { TlaError, type TranslatedModule, translatePlusCal } from "../../tla/index.ts";
 import { findModule, MODULE_BYTES_MAX } from "../../tla/runner/model-files.ts";
 import { editTextFile } from "../edit-text-file.ts";
 import { makeTerminal } from "../terminal.ts";

@@ -97,7 +97,7 @@ export async function explainOutcome(
   const { verdict } = outcome.result;
   const { findings = [] } = outcome.result.episodes ?? {};
   if (verdict === "failed" && findings.length > 0)
-    return explanationOfFindings(findings, scenario.realTime === undefined ? replay : null);
+    return explanationOfFindings(findings, scenario.service?.realTime === undefined ? replay : null);
   if (failingIn(outcome) === null)
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
   const { evidence } = failedIn(outcome);

@@ -7,7 +7,7 @@ import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { delayedText } from "../../explain/story/faults.ts";
-import { familyOf, isFaultKind } from "../../nemesis/index.ts";
+import { familyOf, isFaultKind } from "../../nemesis/kinds/registry.ts";
 import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import { NOTE } from "../../run/verdict/denials.ts";

@@ -31,12 +31,12 @@ import type { EngineChoice } from "./engine.ts";
 import { Environment } from "../../services/project/environment.ts";
 import { FlowsFile } from "./flows-file.ts";
 import { addressesOf, foundLines, hasPort, routelessLines, troubleLines, unservedLines } from "./found.ts";
-import { isEarlierScenario, writeGenerated } from "./generated-files.ts";
+import { writeGenerated } from "./generated-files.ts";
 import { probeInChild, probeNumbered } from "./probe-process.ts";
 import { guessAdvice, outsideFilesOf } from "./outside.ts";
 import { writesIn } from "../../services/discovery/unsent.ts";
 import { projectFilesOf, sourcesOf } from "../../services/project/project-files.ts";
-import { programsOf, relative, withDeclaredReplicas } from "../../services/project/programs.ts";
+import { programsOf, withDeclaredReplicas } from "../../services/project/programs.ts";
 import { existingFile, projectOf, REAL_PROCESSES, unstartedIn } from "../../services/project/project.ts";
 import { requireLoadable, scenarioText } from "./scenario-text.ts";
 import { migrated, postgresLines, type Setup } from "../../services/project/setup.ts";
@@ -107,14 +107,6 @@ export function prepare(
   const print = (lines: readonly string[]): void => terminal.out(lines.map((line) => `${line}\n`).join(""));
 
   const { replicas = 1, env = {} } = Object.values(programs)[0]!;
-  const flags = { env: flagged, replicas, isDurable: args.durable, client: relative(path.dirname(stem), given ?? own) };
-  if (
-    entries.length + steps.length + args.files.length + (args.acceptGaps?.length ?? 0) === 1 &&
-    isEarlierScenario(file, flags)
-  ) {
-    print([`using ${scenario} of an earlier version; delete it to probe the service again`]);
-    return { scenario, retention: null, isFailing: false, failing: [] };
-  }
   if (!isRepeated) print(environment.notices);
   terminal.err(`probing ${entries.map((entry) => path.relative(".", entry)).join(", ")} without faults …\n`);
   const isNumbered = entries.length === 1 && (replicas > 1 || given !== null);

@@ -75,13 +75,14 @@ const oneSpecification = z.strictObject({
 
 const specification = oneSpecification.extend({ also: z.array(oneSpecification).optional() });
 
-const serviceMembers = {
+const service = z.strictObject({
   realTime: anyFunction.optional(),
   flows: z.strictObject({ file: text, names: z.array(text), scenarioOf: anyFunction }).optional(),
   episodes: z
     .strictObject({ count: z.int().min(0), scenarioOf: anyFunction, exhaustive: anyFunction.optional() })
     .optional(),
-};
+  verdictOf: anyFunction.optional(),
+});
 
 const scenarioSchema = z.strictObject({
   name: z.string(),
@@ -108,9 +109,7 @@ const scenarioSchema = z.strictObject({
   sentences: anyFunction.optional(),
   plan: anyFunction.optional(),
   script: z.strictObject({ play: anyFunction, withinUs: z.int().min(1), search: z.boolean() }).optional(),
-  service: z.strictObject({ ...serviceMembers, verdictOf: anyFunction.optional() }).optional(),
-  ...serviceMembers,
-  routes: z.strictObject({ mustCover: z.boolean(), all: z.array(z.looseObject({})) }).optional(),
+  service: service.optional(),
   floors: floorsSchema.optional(),
   limits: limitsSchema.optional(),
   network: anyFunction.optional(),

@@ -1,5 +1,6 @@
 /** Exports a run as a behaviour of its TLA+ specification, in Apalache's Informal Trace Format (its ADR-015). */
-import { behaviourOf, counterexampleToItf, type Observation } from "../../tla/index.ts";
+import { counterexampleToItf, type Observation } from "../../tla/index.ts";
+import { behaviourOf } from "../../tla/trace/behaviour.ts";
 import { contextOf } from "../resolve.ts";
 import type { RunOutcome } from "../result.ts";
 import type { Scenario, Specification } from "../scenario.ts";

@@ -14,18 +14,18 @@ import type { ScenarioContext, Specification } from "../scenario.ts";
 import { hashSpecification, isIncluded, SpecificationError, specificationFolder } from "./specification-files.ts";
 import { demandModelInput, demandObservation } from "../definition/specification-schema.ts";
 import type { Control } from "../../sim/control.ts";
+import { describeError } from "../../tla/errors.ts";
 import {
   createTraceModel,
-  describeError,
   type Observation,
   startValidation,
   TlaError,
   type TraceMismatch,
   type TraceModel,
   type TranslationStatus,
-  translationWarnings,
   type Validation,
 } from "../../tla/index.ts";
+import { translationWarnings } from "../../tla/pluscal/read.ts";
 import {
   type RunValidation,
   SPECIFICATION_PROPERTY,

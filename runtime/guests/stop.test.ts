@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Nemesis } from "../../nemesis/index.ts";
+import { Nemesis } from "../../nemesis/execute/nemesis.ts";
 import { guest } from "./guest.ts";
 import { simulate } from "./run.fixture.ts";
 

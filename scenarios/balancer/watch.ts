@@ -194,14 +194,13 @@ function makeMonitors(
     balancerOptions(settings);
   const attemptUsMax = Math.max(connectTimeoutUs, responseTimeoutUs);
   return {
-    idle: new IdleMonitor({ idleUs, hasAddedObligations: true }),
+    idle: new IdleMonitor({ idleUs }),
     traffic: new TrafficMonitor({
       decayUs,
       failuresMax,
       backoffUs,
       attemptUsMax,
       wholeScanMax,
-      hasAddedObligations: true,
     }),
     tables: new TablesMonitor(),
     truth: new TruthMonitor({

@@ -3,6 +3,7 @@
  * model's prediction. The document's events, patches and snapshots must agree with that value.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
+import { equalBytes } from "../../systems/crdt/crdt.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { type Expect, expectOn, reject, reportCall } from "./observation.ts";
 import { type Call, EditorCalls, type Entry, outcomeOf, type Untyped, viewOf } from "./editor-calls.ts";
@@ -101,7 +102,7 @@ export class CheckedDocument {
     this.expect("document-editors", "the outcome of update", outcome, isFailing ? "throws RangeError" : "done");
     this.expect("document-editors", "the value", this.value, isFailing ? before : { ...before, [field]: expected });
     if (isFailing) this.#checkField(field);
-    return crdt.equalBytes(version, document.version()) ? null : model.calls;
+    return equalBytes(version, document.version()) ? null : model.calls;
   }
 
   /**
@@ -130,7 +131,7 @@ export class CheckedDocument {
     const [events, patchEvents] = [this.#events.splice(0), this.#patchEvents.splice(0)];
     this.unsent.push(...events.map(({ changes }) => changes));
     const named = new Set(events.flatMap(({ fields }) => fields));
-    const isChanged = !crdt.equalBytes(version, document.version());
+    const isChanged = !equalBytes(version, document.version());
     const isRefused = String(outcome).startsWith("throws") && outcome !== "throws AggregateError";
     const flaws = {
       "had an effect, although it was refused": isRefused && (cause.isLocal ? changed.length > 0 : isChanged),

@@ -7,7 +7,7 @@ import { type DiskImage, DiskMonitor, type DiskState } from "../../checkers/crdt
 import type { Sent } from "../../checkers/crdt/protocol/step.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
-import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/index.ts";
+import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/replication/observation.ts";
 import { DurableImageReader, type DurableState } from "../../systems/crdt/replication/durable-image.ts";
 import { ActorNames } from "../../systems/crdt-store/actor-names.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";

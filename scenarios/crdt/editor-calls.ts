@@ -4,6 +4,7 @@
  * snapshot. It recognizes the kind of an editor by its methods.
  */
 import type { HostRandom } from "../../sim/host.ts";
+import { compareText } from "../../systems/kit/text.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { mismatch, pathText } from "./plain-copy.ts";
 
@@ -192,7 +193,7 @@ export class EditorCalls {
     const withValue = (value: unknown): Entry[] =>
       isList
         ? before.map((each) => (each === entry ? { id: name, value } : each))
-        : [...others, { key: name, value }].sort((a, b) => crdt.compareText(a.key!, b.key!));
+        : [...others, { key: name, value }].sort((a, b) => compareText(a.key!, b.key!));
     const action = random.below(12);
     if (action === 0 && this.#format === 1) this.expect(editor, path, "erase", [name], "throws TypeError");
     else if (action < 4) {

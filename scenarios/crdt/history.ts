@@ -2,7 +2,8 @@
 import { type Contents, parseContents } from "../../checkers/crdt/contents.ts";
 import type { Call, DeclinedRecord, ReadRecord, ReplicaHistory, UpdateRecord } from "../../checkers/crdt/record.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
-import type { Clock, UpdateCounts } from "../../systems/crdt/index.ts";
+import type { Clock } from "../../systems/crdt/index.ts";
+import type { UpdateCounts } from "../../systems/crdt/replication/observation.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 
 /** The value of a planned operation: the store to call (`at`), and the call's argument. */

@@ -14,7 +14,7 @@ import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
-import { UPDATE_KIND } from "../../systems/crdt/index.ts";
+import { UPDATE_KIND } from "../../systems/crdt/replication/observation.ts";
 import { RETRY_ROUNDS as DELTA_RETRY_ROUNDS } from "../../systems/crdt/replication/delta-log.ts";
 import { RETRY_ROUNDS as OP_RETRY_ROUNDS, RELAY_ROUNDS } from "../../systems/crdt/replication/op-log.ts";
 import { RETRY_ROUNDS as PUSH_RETRY_ROUNDS } from "../../systems/crdt/replication/push-queue.ts";

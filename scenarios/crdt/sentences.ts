@@ -8,7 +8,7 @@ import type { Step } from "../../checkers/crdt/protocol/step.ts";
 import { UpdateIndex } from "../../checkers/crdt/record.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Sentence, Sentences, Wording } from "../../run/definition/sentences.ts";
-import type { ReplicaRecord } from "../../systems/crdt/index.ts";
+import type { ReplicaRecord } from "../../systems/crdt/replication/observation.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { Audit } from "./audit.ts";
 import { Exchanges } from "./exchanges.ts";

@@ -7,7 +7,7 @@ import { TrimMonitor } from "../../checkers/crdt/trim-monitor.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Listeners, Monitor } from "../../checkers/monitor.ts";
 import type { Control } from "../../sim/control.ts";
-import { REPLICA_KIND } from "../../systems/crdt/index.ts";
+import { REPLICA_KIND } from "../../systems/crdt/replication/observation.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Backend } from "../../systems/crdt-store/backend.ts";

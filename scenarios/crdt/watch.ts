@@ -19,7 +19,7 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { Control } from "../../sim/control.ts";
-import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/index.ts";
+import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/replication/observation.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type MonitorWatch, watchMonitors } from "../../run/monitors.ts";

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { decodeTopology, encodeTopology } from "../../systems/mysql/format.ts";
+import { parsePosition } from "../../systems/mysql/position.ts";
 import * as mysql from "../../systems/mysql/index.ts";
 import { topologyOf } from "../../systems/mysql/layout.ts";
 import { type Bench, withServers } from "./bench.fixture.ts";
@@ -82,7 +83,7 @@ test("a failover after a replica has restarted needs acceptsLoss, and reports th
     const { loss, notAttached } = await manager.run({ ...FAILOVER, acceptsLoss: true });
     expect(loss).toEqual({
       server: "db1",
-      after: mysql.parsePosition("0-1-4"),
+      after: parsePosition("0-1-4"),
       reasons: ["db2 has restarted, and lost its relay log"],
     });
     expect(notAttached).toEqual(["db1"]);

@@ -8,10 +8,10 @@ import { KV_PROTOCOL } from "../../systems/ranges/collections/kv-service.ts";
 import { ARCHIVE, entryKey, LOG_PROTOCOL, stemOfName, TAIL } from "../../systems/ranges/collections/log-rows.ts";
 import { CHUNK, HEAD, OBJECT_PROTOCOL } from "../../systems/ranges/collections/object-rows.ts";
 import { MEMBER_ID_MAX, RANGE_ID_MAX } from "../../systems/ranges/descriptor.ts";
+import { VALUE_BYTES_MAX } from "../../systems/ranges/collections/data.ts";
 import {
   adminOf,
   collectionServices,
-  KEY_BYTES_MAX,
   kvCollection,
   logCollection,
   objectCollection,
@@ -21,10 +21,9 @@ import {
   type Router,
   type RouterOptions,
   startRangeNode,
-  VALUE_BYTES_MAX,
   wholeKey,
 } from "../../systems/ranges/index.ts";
-import { contains } from "../../systems/ranges/keys.ts";
+import { contains, KEY_BYTES_MAX } from "../../systems/ranges/keys.ts";
 import { METADATA } from "../../systems/ranges/protocols.ts";
 
 /**

@@ -24,9 +24,9 @@ test("races behind a mail, a signature and a timer are discovered, and are gone 
     const all = { ...hosts, api: { ...hosts.api, ...more } };
     const scenario = application({ name: "shop", hosts: all, flows, jobs, episodes: true, spareReplica: true });
     const lines = [];
-    for (let i = 1; i <= scenario.episodes.count; i++) {
+    for (let i = 1; i <= scenario.service.episodes.count; i++) {
       // The first operation of a run races its step with itself.
-      const workload = scenario.episodes.scenarioOf(i).operations().slice(0, 1);
+      const workload = scenario.service.episodes.scenarioOf(i).operations().slice(0, 1);
       if (workload[0].f === "during") continue;
       const { episodes } = await run(scenario, { seed: `episodes/${i}`, workload });
       expect(episodes.untested).toEqual([]);

@@ -53,7 +53,9 @@ export function processes(given: Processes): Scenario {
   const subject = { definition, rules: { flows, ignore, compare, accept, skipped, searchesStates: true } };
   const scenarioWith = (fixed: Partial<RunInput>, more: Service = {}): Scenario =>
     scenario({
-      ...{ name, title, ...NO_SIMULATION, routes: { mustCover: true, all: known.routes } },
+      name,
+      title,
+      ...NO_SIMULATION,
       service: {
         ...more,
         realTime: (options) => sessionOf(subject, options, fixed),

@@ -2,13 +2,13 @@
  * The backend of a CRDT store: a common interface over a replica of a single object and a replica with one object per
  * key.
  */
+import { demandFit } from "../crdt/crdt.ts";
 import {
   type Actor,
   Clock,
   type CrdtType,
   CrdtError,
   decodeState,
-  demandFit,
   encodeState,
   KeyedReplica,
   OpReplica,
@@ -16,9 +16,9 @@ import {
   Replica,
   type TrimmingOptions,
   type UpdateId,
-  violation,
   WHOLE,
 } from "../crdt/index.ts";
+import { violation } from "../crdt/violation.ts";
 import { countsOf } from "../crdt/replication/observation.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import { ActorNames } from "./actor-names.ts";

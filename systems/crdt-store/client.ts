@@ -10,7 +10,7 @@
  * store, and violates ANSWER_PROPERTY.
  */
 import type { DatagramSocket, Host, PlainData } from "../../sim/host.ts";
-import { compareText } from "../crdt/index.ts";
+import { compareText } from "../kit/text.ts";
 import { openLarge } from "../kit/large-datagrams.ts";
 import type { StoreCall } from "./kind.ts";
 import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type StoreRequest } from "./protocol.ts";

@@ -8,7 +8,6 @@ import {
   boundedCounterIncrement,
   boundedCounterTransfer,
   boundedCounterValue,
-  compareText,
   counter,
   type ExtremumOp,
   type ExtremumRegister,
@@ -25,6 +24,7 @@ import {
   pnCounterValue,
   rightsOf,
 } from "../crdt/index.ts";
+import { compareText } from "../kit/text.ts";
 import { keyedKind, type PreparedOperation, type Service, type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 
 const signed = ({ f, value }: StoreCall): number => (f === "decrement" ? -Number(value) : Number(value));

@@ -3,7 +3,6 @@
  * it removes or overwrites only what that read saw.
  */
 import {
-  compareText,
   disableWinsFlag,
   dvvSet,
   enableWinsFlag,
@@ -20,6 +19,7 @@ import {
   twoPhaseSet,
   WHOLE,
 } from "../crdt/index.ts";
+import { compareText } from "../kit/text.ts";
 import type { Host } from "../../sim/host.ts";
 import { keyedKind, type Service, type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 

@@ -1,5 +1,6 @@
 /** The stores of a movable tree (calls: move, remove) and of a Merkle register (call: put). */
-import { compareText, merkleRegister, moveTree, textCodec } from "../crdt/index.ts";
+import { merkleRegister, moveTree, textCodec } from "../crdt/index.ts";
+import { compareText } from "../kit/text.ts";
 import { type StoreKind, storeKind } from "./kind.ts";
 
 const PER_MILLE = 1000;

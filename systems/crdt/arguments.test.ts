@@ -2,6 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
+import { demandFit } from "./crdt.ts";
 import * as crdt from "./index.ts";
 
 const [set, bytes] = [crdt.orSet(crdt.textCodec), crdt.mvRegister(crdt.bytesCodec)];
@@ -50,8 +51,8 @@ test.each([
   ["needs a codec", () => crdt.mvRegister()],
   ["pass state.seen", () => set.add(set.create(), "a", "x")],
   ['"0" is not an integer', () => crdt.fugueText.insert(crdt.fugueText.create(), "a", "0", "x")],
-  ["or null", () => crdt.demandFit(set, set.create(), undefined, false)],
-  ["prepare must return", () => crdt.demandFit(set, set.create(), Promise.reject(), false)],
+  ["or null", () => demandFit(set, set.create(), undefined, false)],
+  ["prepare must return", () => demandFit(set, set.create(), Promise.reject(), false)],
 ])("a wrong call is explained: %s", (message, call) => expect(call).toThrow(message));
 
 test("removing what is absent changes nothing", () => {

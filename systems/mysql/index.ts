@@ -22,7 +22,7 @@ export { createManager, type Manager, type ManagerOptions, type Report } from ".
 export { type ModelClient, modelClient, modelDriver, type WriteOutcome } from "./model/client.ts";
 export { mysqlServer, type ServerOptions } from "./model/server.ts";
 export { modelStore, storeServer } from "./model/store.ts";
-export { formatPosition, type Gtid, type Position, parsePosition } from "./position.ts";
+export type { Gtid, Position } from "./position.ts";
 export { type Routing, type Shard, shardFor } from "./routing.ts";
 export type {
   Child,

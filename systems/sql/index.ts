@@ -1,7 +1,6 @@
 /** `seedbed/sql`: a Postgres-compatible front end on `seedbed/transactions`. See docs/systems/sql.md. */
 export { type ErrorFields, LimitError, SqlError, UnsupportedError } from "./errors.ts";
 export { SQL_LIMITS, type SqlLimits } from "./limits.ts";
-export type { InternalRecord, RefusedRecord, StatementRecord } from "./records.ts";
 export type { ConnectOptions } from "./session/context.ts";
 export { type SqlEngine, type SqlEngineOptions, sqlEngine } from "./session/engine.ts";
 export type { QueryResult, Session } from "./session/session.ts";

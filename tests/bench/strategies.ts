@@ -18,7 +18,7 @@ import { buildMutant } from "../../campaign/bugs/mutant.ts";
 import { GUIDED_STRATEGIES, type SearchStrategy } from "../../campaign/search/strategy.ts";
 import { searchStrategyOf } from "../../cli/arguments.ts";
 import { integerOf } from "../../runtime/command/values.ts";
-import { STRATEGIES } from "../../nemesis/index.ts";
+import { STRATEGIES } from "../../nemesis/draw/strategies.ts";
 
 type Measurement = {
   readonly bug: string;

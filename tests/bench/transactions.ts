@@ -8,16 +8,12 @@
 import { DEFAULT_BUDGET } from "../../checkers/budget.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { generateEvents, type GeneratorOptions, generateTransactions } from "../../checkers/isolation/generate.ts";
-import {
-  type Analysis,
-  analyseListRecords,
-  analyseRegisterRecords,
-  RecordsBuilder,
-  readAnalysisOptions,
-  readRegisterOptions,
-  type TransactionRecords,
-  transactionCheckers,
-} from "../../checkers/isolation/index.ts";
+import { type Analysis, readAnalysisOptions } from "../../checkers/isolation/analysis.ts";
+import { analyseListRecords } from "../../checkers/isolation/list-append.ts";
+import type { TransactionRecords } from "../../checkers/isolation/records.ts";
+import { RecordsBuilder } from "../../checkers/isolation/records-builder.ts";
+import { transactionCheckers } from "../../checkers/isolation/registry.ts";
+import { analyseRegisterRecords, readRegisterOptions } from "../../checkers/isolation/rw-register.ts";
 import { medianOf, row, secondsOf, short } from "./measure.ts";
 
 const TRANSACTIONS = 1_000_000;

@@ -12,14 +12,9 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import {
-  checkNames,
-  type CheckResult,
-  checkSpecification,
-  describeError,
-  isStackOverflow,
-  TlaError,
-} from "../../tla/index.ts";
+import { checkNames } from "../../tla/checker/names.ts";
+import { describeError, isStackOverflow } from "../../tla/errors.ts";
+import { type CheckResult, checkSpecification, TlaError } from "../../tla/index.ts";
 
 const cases = Number(process.env["BROKEN_CASES"] ?? 100);
 const processes = Number(process.env["BROKEN_PROCESSES"] ?? 1);

@@ -22,10 +22,7 @@ export type Signature = Parameters & { readonly returns: Shape; readonly generic
 export type TypeParameter = { readonly name: string; readonly bound?: Shape; readonly hasDefault?: true };
 
 export type Members = {
-  /**
-   * The key of an optional property ends in "?", and that of an omittable one (sim/omittable.ts) in "!". The key of an
-   * index signature is "[string]" or the like.
-   */
+  /** The key of an optional property ends in "?". The key of an index signature is "[string]" or the like. */
   readonly props?: { readonly [key: string]: Shape };
   readonly call?: readonly Signature[];
   readonly new?: readonly Signature[];

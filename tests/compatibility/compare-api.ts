@@ -121,8 +121,8 @@ class Comparison {
     // A program can pass in only such instances as the package has given to it.
     if (flow === "in" && before.isNominal) return this.#members(before, now, "out", at);
     const changes: string[] = flow === "in" && now.isNominal ? [`${at}: an input has private members now`] : [];
-    const olds = properties(before, flow);
-    const news = properties(now, flow);
+    const olds = properties(before);
+    const news = properties(now);
     for (const [name, old] of olds) {
       const current = news.get(name);
       const place = `${at}.${name}`;
@@ -209,10 +209,9 @@ function variants(shape: Shape, api: Api): readonly Shape[] {
 
 type Property = { readonly shape: Shape; readonly isOptional: boolean };
 
-function properties({ props = {} }: Members, flow: Flow): ReadonlyMap<string, Property> {
-  const isOptional = (key: string): boolean => key.endsWith("?") || (flow === "in" && key.endsWith("!"));
+function properties({ props = {} }: Members): ReadonlyMap<string, Property> {
   return new Map(
-    Object.entries(props).map(([key, shape]) => [key.replace(/[?!]$/, ""), { shape, isOptional: isOptional(key) }]),
+    Object.entries(props).map(([key, shape]) => [key.replace(/\?$/, ""), { shape, isOptional: key.endsWith("?") }]),
   );
 }
 

@@ -207,24 +207,10 @@ class ApiReader {
   /** Keeps `A | undefined` short where A is a large union with a name. */
   #union(type: ts.UnionType): Shape {
     const members = type.getTypes();
-    const omittable = members.length === 2 ? this.#omittable(members) : null;
-    if (omittable !== null) return omittable;
     const nullish = members.filter(({ flags }) => flags & (ts.TypeFlags.Undefined | ts.TypeFlags.Null));
     const rest = nullish.length > 0 && members.length > 2 ? this.#checker.getNonNullableType(type) : undefined;
     const parts = rest?.getAliasSymbol() === undefined ? members : [...nullish, rest];
     return { or: parts.map((part) => this.#shape(part)) };
-  }
-
-  /** Reads the union that `Omittable` builds as one record; null for any other union. */
-  #omittable(pair: readonly ts.Type[]): Members | null {
-    const hasPatternKeys = (type: ts.Type): boolean =>
-      type.isIntersectionType() &&
-      this.#checker.getIndexInfosOfType(type).some(({ keyType }) => keyType.isTemplateLiteralType());
-    const partial = pair.find(hasPatternKeys);
-    if (partial === undefined) return null;
-    const kept = this.#members(partial).props ?? {};
-    const all = Object.entries(this.#members(pair.find((type) => type !== partial)!).props ?? {});
-    return { props: Object.fromEntries(all.map(([key, shape]) => [key in kept ? key : `${key}!`, shape])) };
   }
 
   /** A mapped type over a type parameter has no members until it is instantiated. */

@@ -6,6 +6,7 @@ import yargs from "yargs";
 import { main } from "../../cli/program.ts";
 import type { Api } from "./api-shape.ts";
 import { breakingChanges } from "./compare-api.ts";
+import { documentedNames } from "./documented-names.ts";
 import { readApi } from "./read-api.ts";
 import { breakingCliChanges, type Cli, readCli } from "./read-cli.ts";
 
@@ -19,8 +20,15 @@ export function committedSnapshot(): Snapshot {
   return JSON.parse(fs.readFileSync(FILE, "utf8")) as Snapshot;
 }
 
+/**
+ * Describes the exported values, and the exported types that the manual names. Any other type is protected only as a
+ * part of those.
+ */
 export async function currentSnapshot(): Promise<Snapshot> {
-  return { ...readApi(REPOSITORY), cli: await readCli(helpOf) };
+  const api = readApi(REPOSITORY);
+  const documented = documentedNames();
+  const types = Object.entries(api.exportedTypes).filter(([key]) => documented.has(key.split(" ")[1]!));
+  return { ...api, exportedTypes: Object.fromEntries(types), cli: await readCli(helpOf) };
 }
 
 export function breakingSnapshotChanges(before: Snapshot, now: Snapshot): string[] {

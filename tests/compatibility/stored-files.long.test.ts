@@ -11,6 +11,7 @@ import { main } from "../../cli/program.ts";
 import { Board } from "../../cli/report/dashboard/board.ts";
 import type { CampaignPage, RunPage } from "../../cli/report/html/page-data.ts";
 import { EXIT } from "../../runtime/command/errors.ts";
+import { TYPE_TAG } from "../../systems/crdt/crdt.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { type CommandResult, expectRefusal, told } from "../broken/project.ts";
 import { type CrdtBytes, crdtSamples } from "./crdt-samples.ts";
@@ -96,9 +97,9 @@ describe.each(["e67b4ad", "5faf6ad"])("the files of %s", (release) => {
     const stored = JSON.parse(read(path.join(FIXTURES, release, "crdt.json"))) as Record<string, CrdtBytes>;
     const samples = crdtSamples(crdt);
     // These types are newer than these releases. wire.test.ts has their samples.
-    const { record, table, movableList } = crdt.TYPE_TAG;
+    const { record, table, movableList } = TYPE_TAG;
     const tags = [...samples.map(({ type }) => type.signature[0]), record, table, movableList];
-    expect(new Set(tags).size).toBe(Object.keys(crdt.TYPE_TAG).length);
+    expect(new Set(tags).size).toBe(Object.keys(TYPE_TAG).length);
     const bytes = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, "hex"));
     for (const { type, bytes: today } of samples) {
       const { state, ops } = stored[type.name]!;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Nemesis } from "../../nemesis/index.ts";
+import { Nemesis } from "../../nemesis/execute/nemesis.ts";
 import { simulate } from "../../runtime/guests/run.fixture.ts";
 import { guest } from "../../servers/index.ts";
 

@@ -71,17 +71,6 @@ test("the name of the file need not be that of a variable", async () => {
   );
 });
 
-test("the scenario and the client of an earlier version are used as they are", async () => {
-  const cwd = folderWith(PLAIN);
-  const earlier = { "server.scenario.mjs": "scenario", "server.client.mjs": "client" };
-  const textOf = (name: string): string => readPage(`cli/try/fixtures/${name}.txt`);
-  for (const [file, name] of Object.entries(earlier)) fs.writeFileSync(path.join(cwd, file), textOf(name));
-  expect((await seedbed(["try", "server.js", "--seeds", "1", "--base", "a", "-j", "1"], { cwd })).code).toBe(EXIT.held);
-  expect((await seedbed(["try", "server.js", "--replicas", "2"], { cwd })).code).toBe(EXIT.usage);
-  for (const [file, name] of Object.entries(earlier))
-    expect(fs.readFileSync(path.join(cwd, file), "utf8")).toBe(textOf(name));
-});
-
 test("a route that fails without faults stops the command, with its response and its log", async () => {
   const cwd = folderWith(`require("http").createServer((request, response) => {
     if (request.url === "/broken") console.error("no such table");

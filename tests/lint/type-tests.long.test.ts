@@ -48,7 +48,7 @@ function copyWithImports(files: readonly string[], folder: string): void {
 
 test("every test with assertions about types compiles, and a false assertion does not", () => {
   const files = typeTests();
-  expect(files).toContain(path.join(repository, "tests/compatibility/old-programs.test.ts"));
+  expect(files).toContain(path.join(repository, "run/settings.test.ts"));
 
   // Inside the repository, so that its packages resolve.
   const cache = path.join(repository, "node_modules/.cache");

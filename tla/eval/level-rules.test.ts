@@ -1,6 +1,6 @@
 /** Formulas whose levels do not fit are refused before the search, as SANY does; and what fits is not. */
 import { describe, expect, it } from "vitest";
-import { describeError, TlaError } from "../index.ts";
+import { describeError, TlaError } from "../errors.ts";
 import { checkText } from "../testing.fixture.ts";
 
 const counter = "VARIABLE x\nInit == x = 0\nNext == x' = 1 - x\nSpec == Init /\\ [][Next]_x";

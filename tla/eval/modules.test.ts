@@ -1,6 +1,8 @@
 /** What a module sees of another, and what INSTANCE may substitute. */
 import { describe, expect, it } from "vitest";
-import { checkNames, checkSpecification, describeError, TlaError } from "../index.ts";
+import { checkNames } from "../checker/names.ts";
+import { describeError } from "../errors.ts";
+import { checkSpecification, TlaError } from "../index.ts";
 
 const body = "VARIABLE x\nInit == x = 0\nNext == x' = x";
 const config = "INIT Init\nNEXT Next\n";

@@ -1,6 +1,7 @@
 /** What SANY and TLC refuse is refused, naming the place; and what they accept is accepted. */
 import { describe, expect, it } from "vitest";
-import { checkSpecification, describeError, TlaError } from "../index.ts";
+import { describeError } from "../errors.ts";
+import { checkSpecification, TlaError } from "../index.ts";
 import { checkText, evaluated } from "../testing.fixture.ts";
 
 const counter = "VARIABLE x\nInit == x = 0\nNext == x' = 1 - x";

@@ -5,7 +5,8 @@
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { checkSpecification, describeError, TlaError } from "../index.ts";
+import { describeError } from "../errors.ts";
+import { checkSpecification, TlaError } from "../index.ts";
 import { createLibrary, loadRoot } from "../eval/modules.ts";
 import { builtinModules } from "./builtin.ts";
 import { missingModules, missingOperators } from "./missing.ts";

@@ -1,5 +1,6 @@
 /** Helpers for tests: algorithms given as text. */
-import { type CheckResult, checkSpecification, describeError, TlaError, translatePlusCal } from "../index.ts";
+import { describeError } from "../errors.ts";
+import { type CheckResult, checkSpecification, TlaError, translatePlusCal } from "../index.ts";
 import { readSource } from "./read.ts";
 
 /** The algorithm starts in line 3. */

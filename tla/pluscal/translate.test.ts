@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { checkSpecification, showSteps } from "../index.ts";
+import { showSteps } from "../checker/counterexample.ts";
+import { checkSpecification } from "../index.ts";
 import { check, moduleWith, refusal, statusOf, translated } from "./pluscal.fixture.ts";
 
 const { raw } = String;

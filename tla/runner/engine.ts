@@ -3,7 +3,8 @@ import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/command/errors.ts";
 import { MIB } from "../../runtime/files/text-file.ts";
-import { isStackOverflow, type Progress } from "../index.ts";
+import { isStackOverflow } from "../errors.ts";
+import type { Progress } from "../index.ts";
 import {
   backlogOf,
   type FromEngine,

@@ -2,7 +2,8 @@
  * Describes the scope of a check for the report: the constants of its configuration, and the properties that it checks.
  */
 import { UsageError } from "../../runtime/command/errors.ts";
-import { type Config, describeError, parseConfig, TlaError } from "../index.ts";
+import { describeError, TlaError } from "../errors.ts";
+import { type Config, parseConfig } from "../syntax/config.ts";
 import type { Scope } from "./protocol.ts";
 
 type ConstantValue = NonNullable<Config["constants"][number]["value"]>;

@@ -7,22 +7,21 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { UsageError } from "../../runtime/command/errors.ts";
+import { showSteps } from "../checker/counterexample.ts";
+import { checkNames } from "../checker/names.ts";
+import { describeError, isStackOverflow } from "../errors.ts";
 import {
   type CheckResult,
   type Counterexample,
-  checkNames,
   checkSpecification,
   counterexampleToItf,
-  describeError,
   type FoundViolation,
-  isStackOverflow,
   showCounterexample,
-  showSteps,
   simulateSpecification,
   TlaError,
   type TranslationStatus,
-  translationWarnings,
 } from "../index.ts";
+import { translationWarnings } from "../pluscal/read.ts";
 import { readDataFile } from "./data-file.ts";
 import { moduleLoader } from "./model-files.ts";
 import {

@@ -1,7 +1,6 @@
 /** Trace validation: complete and partial observations, hidden steps, stuttering, and what a mismatch says. */
 import { describe, expect, it } from "vitest";
 import {
-  behaviourOf,
   createTraceModel,
   modelValue,
   type Observation,
@@ -10,6 +9,7 @@ import {
   type TraceResult,
   validateTrace,
 } from "../index.ts";
+import { behaviourOf } from "./behaviour.ts";
 import { loader } from "../testing.fixture.ts";
 
 /** Nodes pass a token round and count; messages may be lost unseen. */

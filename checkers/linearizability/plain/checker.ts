@@ -28,8 +28,6 @@ import { CallsDiffer, type Clocks, Steps } from "./steps.ts";
 export type Insight = Clocks & {
   readonly hints: readonly Hint[];
   readonly firstFaultUs: number;
-  /** True if the run replays a repro of release 0.7.0, and so must be checked by that release's more lenient rules. */
-  readonly isLenient?: boolean;
   /** True if this error of a failed call means that the user's function returned "refused". */
   readonly isRefusal?: (error: string) => boolean;
 };
@@ -69,10 +67,9 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
         epochUs: integerOption(options, "epoch-us", insight?.epochUs ?? 0, 0),
         skewUs: integerOption(options, "skew-us", insight?.skewUs ?? 0, 0),
       };
-      const isLenient = insight?.isLenient === true;
-      const echoes = new Echoes(history, operations, isLenient);
+      const echoes = new Echoes(history, operations);
       const keyOf = (operation: Operation): string => keyIn(plain, operation);
-      const lost = plain.keyOf === undefined || isLenient ? [] : operations.filter((each) => keyOf(each) === NO_KEY);
+      const lost = plain.keyOf === undefined ? [] : operations.filter((each) => keyOf(each) === NO_KEY);
       const refused = refusedIn(history.events, insight);
       const warnings = new Set<string>();
       const checkKey = (own: readonly Operation[], offered: readonly Operation[], meter: Meter): Verdict => {
@@ -82,7 +79,7 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
         const examples = names.size === 0 ? [] : operations.filter(({ f, isPending }) => !isPending && names.has(f));
         const fits = (call: Operation, result: PlainJson): boolean =>
           !offered.includes(call) || hasKey(plain, { ...call, output: result, isPending: false }, keyOf(own[0]!));
-        const steps = new Steps(plain, [...new Set([...part, ...examples])], { ...clocks, echoes, isLenient, fits });
+        const steps = new Steps(plain, [...new Set([...part, ...examples])], { ...clocks, echoes, fits });
         const verdict = checkPart(part, steps, meter, { operations, insight, offered });
         if (verdict.kind === "valid") for (const warning of modelWarnings(steps, part, refused)) warnings.add(warning);
         return verdict;

@@ -63,11 +63,9 @@ export class Echoes {
   /** The functions known to return real results, even if those sometimes equal the argument. */
   readonly #returning: Set<string> = new Set();
   readonly #accepted: Set<string> = new Set();
-  readonly #isLenient: boolean;
 
-  constructor({ events }: RecordedHistory, operations: readonly Operation[], isLenient: boolean) {
+  constructor({ events }: RecordedHistory, operations: readonly Operation[]) {
     this.#withResult = new Set(events.flatMap(({ index, result }) => (result === undefined ? [] : index)));
-    this.#isLenient = isLenient;
     for (const { f, input, output, isPending, return: end } of operations) {
       const isOther = !isPending && !this.#withResult.has(end) && output !== false && !isSameValue(input, output);
       if (isQuery(f) || isOther) this.#returning.add(f);
@@ -84,7 +82,7 @@ export class Echoes {
       if (expected !== false && isSameValue(expected, input)) this.#returning.add(f);
       return false;
     }
-    const isEcho = (this.#isLenient || !this.#returning.has(f)) && isSameValue(input, output);
+    const isEcho = !this.#returning.has(f) && isSameValue(input, output);
     if (isEcho) this.#accepted.add(f);
     return isEcho;
   }
@@ -94,7 +92,7 @@ export class Echoes {
    * repeated. Clears the record of accepted echoes.
    */
   takeMistake(): boolean {
-    const wasWrong = !this.#isLenient && [...this.#accepted].some((f) => this.#returning.has(f));
+    const wasWrong = [...this.#accepted].some((f) => this.#returning.has(f));
     this.#accepted.clear();
     return wasWrong;
   }

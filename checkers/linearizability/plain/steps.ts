@@ -18,8 +18,6 @@ export type Clocks = { readonly epochUs: number; readonly skewUs: number };
 
 export type StepOptions = Clocks & {
   readonly echoes: Echoes;
-  /** True when replaying a repro of release 0.7.0, so that results are compared by that release's rules. */
-  readonly isLenient: boolean;
   /** True if a pending call with this result would belong to the key that is being checked. */
   readonly fits: (pending: Operation, result: PlainJson) => boolean;
 };
@@ -140,7 +138,7 @@ export class Steps {
 
   #run(state: State, operation: Operation, choose: (count: number) => number, meter: Meter): Branch {
     const { f, input, output, isPending } = operation;
-    const { echoes, isLenient, fits } = this.#options;
+    const { echoes, fits } = this.#options;
     const plain = this.#plain;
     const value = copyOf(state.value, state.isIrregular);
     const args = copyOf(argumentsIn(input));
@@ -171,17 +169,17 @@ export class Steps {
       const results = isPending ? this.#guessesFor(operation, meter) : [output];
       if (results.length === 0) return {};
       found = { answer: attempt(() => returned(copyOf(results[choose(results.length)]))) };
-      if (!isLenient) requireSynchronous(found.answer, () => `the function that ${part()} returned`);
+      requireSynchronous(found.answer, () => `the function that ${part()} returned`);
       isLegal = found.answer !== false;
     } else if (thrown === undefined) {
-      const expected = isLenient ? jsonOf(returned) : expectedOf(returned, part);
+      const expected = expectedOf(returned, part);
       found = { expected };
       if (!isPending) walk(expected, () => meter.spend(1));
       isLegal = isPending
         ? fits(operation, expected)
         : echoes.standsFor(operation, expected) ||
           isSameValue(expected, output) ||
-          (!isLenient && isSameInAnyOrder(returned, expected, output));
+          isSameInAnyOrder(returned, expected, output);
     }
     if (thrown !== undefined) return { thrown };
     if (!isLegal) return found;

@@ -177,7 +177,7 @@ type Monitors = { readonly traffic: TrafficMonitor; readonly tables: TablesMonit
 
 function watch(control: Control, options: BalancerOptions): Monitors {
   const attemptUsMax = Math.max(options.connectTimeoutUs, options.responseTimeoutUs);
-  const traffic = new TrafficMonitor({ ...options, attemptUsMax, hasAddedObligations: true });
+  const traffic = new TrafficMonitor({ ...options, attemptUsMax });
   const tables = new TablesMonitor();
   // No node dies in these scripts.
   const steadyForUs = () => ({ isDown: false, forUs: control.nowUs });

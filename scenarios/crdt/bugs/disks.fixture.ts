@@ -3,7 +3,7 @@
  * are read from outside.
  */
 import { DurableImageReader } from "../../../systems/crdt/replication/durable-image.ts";
-import type { ReplicaRecord } from "../../../systems/crdt/index.ts";
+import type { ReplicaRecord } from "../../../systems/crdt/replication/observation.ts";
 import { expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
 /**

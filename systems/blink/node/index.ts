@@ -10,7 +10,7 @@ export type { Cursor, Data, Entry, KeyRange, StorageErrorCode, Write, WriteOptio
 export { StorageError } from "../../storage/store.ts";
 export type { BlinkHost } from "../context.ts";
 export { openBlink } from "../database.ts";
-export { type BlinkOptions, LIMITS, type Limits } from "../options.ts";
+export type { BlinkOptions, Limits } from "../options.ts";
 export { SubscriberOverflow } from "../subscribers.ts";
 export type {
   Blink,

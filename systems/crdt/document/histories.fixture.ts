@@ -1,13 +1,14 @@
 /** A record with every kind of field, and random edits of it. */
 import { applyPatch } from "../../../scenarios/crdt/plain-copy.ts";
 import { Random } from "../../../sim/random.ts";
+import { compareText } from "../../kit/text.ts";
 import * as crdt from "../index.ts";
 
 /** Returns JSON with sorted keys, because a copy built from patches gets its keys in the order of the patches. */
 export function canonical(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(JSON.stringify(value));
   if (Array.isArray(value)) return `[${value.map(canonical).join()}]`;
-  const keys = Object.keys(value).sort(crdt.compareText);
+  const keys = Object.keys(value).sort(compareText);
   return `{${keys.map((key) => `${JSON.stringify(key)}:${canonical(value[key])}`).join()}}`;
 }
 

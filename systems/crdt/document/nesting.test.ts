@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { sweep } from "../../../tests/sweep.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
 import { sealChecksum } from "../../kit/checksum.ts";
+import { equalBytes } from "../crdt.ts";
 import * as crdt from "../index.ts";
 import { canonical, drawHistory, follow, pair, patchesOf, sync } from "./histories.fixture.ts";
 
@@ -66,7 +67,7 @@ test.each([TABLE_SUBJECT, LIST_SUBJECT])("changed bytes of $type.name are refuse
         if (error instanceof crdt.DecodeError) continue;
         throw error;
       }
-      expect(crdt.equalBytes(encode(type, decoded), each)).toBe(true);
+      expect(equalBytes(encode(type, decoded), each)).toBe(true);
       use(decoded);
     }
   };

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { sweep } from "../../../tests/sweep.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
 import { sealChecksum } from "../../kit/checksum.ts";
+import { TYPE_TAG } from "../crdt.ts";
 import * as crdt from "../index.ts";
 import { drawHistory, FIELDS, follow, sync } from "./histories.fixture.ts";
 
@@ -134,8 +135,8 @@ test("a record with too many or too deep unknown fields is refused", () => {
   expect(wide.receive(wide.save())).toBe(true);
   expect(() => CrdtDocument.open(wide.save())).toThrow("more than 1000 unknown fields");
   const signature = new ByteWriter();
-  signature.raw(Uint8Array.of(crdt.TYPE_TAG.record, 1, 0));
-  signature.blob(new Uint8Array(100_000).fill(crdt.TYPE_TAG.movableList));
+  signature.raw(Uint8Array.of(TYPE_TAG.record, 1, 0));
+  signature.blob(new Uint8Array(100_000).fill(TYPE_TAG.movableList));
   const version = new ByteWriter();
   version.raw(Uint8Array.of(0, 0, 0, 0, 2, 0));
   version.blob(signature.finish());

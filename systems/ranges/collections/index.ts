@@ -4,7 +4,7 @@ import { kvService } from "./kv-service.ts";
 import { type LogServiceOptions, logService } from "./log-service.ts";
 import { type ObjectServiceOptions, objectService } from "./object-service.ts";
 
-export { type Data, VALUE_BYTES_MAX } from "./data.ts";
+export type { Data } from "./data.ts";
 export { type KvCollection, type KvEntry, type KvScan, kvCollection } from "./kv.ts";
 export {
   type LogCollection,
@@ -14,7 +14,7 @@ export {
   type Subscription,
   TrimmedError,
 } from "./logs.ts";
-export { OBJECT_BYTES_MAX, type ObjectCollection, objectCollection, type Upload } from "./objects.ts";
+export { type ObjectCollection, objectCollection, type Upload } from "./objects.ts";
 
 export type CollectionOptions = ObjectServiceOptions & LogServiceOptions;
 

@@ -98,7 +98,7 @@ export const PAGES: { readonly [name: string]: Page } = {
 
 /** These types are internal, or have a page in the manual. A declaration that uses one does not bring it in. */
 export const OPAQUE: readonly string[] = `
-  Control Service ReleasedFields EpisodeReport TraceMapping Observation FaultKind GenerateOptions Profile GoParticipant
+  Control Service EpisodeReport TraceMapping Observation FaultKind GenerateOptions Profile GoParticipant
   KvTransport ByteWriter ByteReader IdentifierRun OriginRun Level Column Path TreeNode ModeKind ModeParts Mode Contents
   LoadedContents LogEntry MvEntry MapEntry OrSetEntry DeferredRemoves Trimmer RaftNode OriginList IdentifierList OriginOp
   IdentifierOp ListInsert IdentifierInsert DotStore MoveTree MerkleRegister ValuesOf Optional Evidence Progress Invoke
