@@ -6,7 +6,7 @@ import { enabled, JSON_OUTPUT, list, oneOrMore, required, text, toggle } from ".
 const SPEC = { spec: required("a .tla file") };
 
 const MODEL = {
-  config: text("a TLC configuration (default: the .cfg file next to the specification)"),
+  config: text("a TLC configuration (default: the .cfg file next to the specification, or its CONFIG section)"),
   library: list("also look for modules in this directory"),
   "time-limit": text("stop after this time: 60s, 5m"),
   "max-distinct": text("stop at this many distinct states"),

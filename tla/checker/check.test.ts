@@ -50,7 +50,10 @@ describe("safety", () => {
 
   it("finds deadlocks, and not when they are allowed", () => {
     const text = "VARIABLE x\nInit == x = 0\nNext == x < 2 /\\ x' = x + 1\nSpec == Init /\\ [][Next]_x";
-    expect(checkText(text, "SPECIFICATION Spec").violations[0]!.kind).toBe("deadlock");
+    expect(checkText(text, "SPECIFICATION Spec").violations[0]).toMatchObject({
+      kind: "deadlock",
+      message: expect.stringContaining("CHECK_DEADLOCK FALSE"),
+    });
     expect(checkText(text, "SPECIFICATION Spec").violations[0]!.counterexample!.states).toHaveLength(3);
     expect(checkText(text, "SPECIFICATION Spec\nCHECK_DEADLOCK FALSE").verdict).toBe("held");
   });

@@ -19,6 +19,7 @@ import {
   type Progress,
   type Violation,
   type ViolationKind,
+  DEADLOCK_MESSAGE,
 } from "./explore.ts";
 import { checkLiveness, whyNotCheckable } from "./liveness.ts";
 import { exploreDepthFirst } from "./depth-first.ts";
@@ -251,7 +252,7 @@ function describeViolation(exploration: Exploration, violation: Violation): Foun
     );
   const texts: Readonly<Record<string, string>> = {
     invariant: `Invariant ${violation.name} is violated.`,
-    deadlock: "Deadlock reached.",
+    deadlock: DEADLOCK_MESSAGE,
     step: `Action property ${violation.name} is violated.`,
     initial: `Property ${violation.name} is violated by the initial state.`,
   };

@@ -33,6 +33,9 @@ export type Progress = {
   readonly queued: number;
 };
 
+export const DEADLOCK_MESSAGE =
+  "Deadlock reached. If behaviours may end, add CHECK_DEADLOCK FALSE to the configuration.";
+
 export type ViolationKind =
   | "assumption"
   | "invariant"

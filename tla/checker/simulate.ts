@@ -11,7 +11,7 @@ import type { Value } from "../values/types.ts";
 import { type Checks, createChecks, demandBehaviour, failedAssumption, inState, inStep } from "./checks.ts";
 import { algorithmSteps } from "./algorithm-steps.ts";
 import type { Counterexample, TraceState } from "./counterexample.ts";
-import { asTlaError, EXIT_REQUESTED, type ViolationKind } from "./explore.ts";
+import { asTlaError, DEADLOCK_MESSAGE, EXIT_REQUESTED, type ViolationKind } from "./explore.ts";
 
 export type SimulationOptions = ModelSource & {
   readonly walks: number;
@@ -122,7 +122,7 @@ function walkOnce(model: Model, checks: Checks, walk: TraceState[], depthMax: nu
       m.level = walk.length;
       const successors = outcomes(model, checks.next, from);
       if (successors.length === 0 && model.config.checkDeadlock)
-        return { kind: "deadlock", name: "Deadlock", message: "Deadlock reached." };
+        return { kind: "deadlock", name: "Deadlock", message: DEADLOCK_MESSAGE };
       at = pick(
         model,
         checks,

@@ -211,17 +211,24 @@ function inheritedNamesOf(scope: Scope): InheritedNames {
     isKnown: (name) => imported.has(name) || (scope.parent !== undefined && lookup(scope.parent, name) !== undefined),
     owner: (name) => {
       const entity = imported.get(name);
-      const module = entity !== undefined && "module" in entity ? entity.module : undefined;
-      // Names from the Community Modules may be redefined, because what those modules export varies between their
-      // releases.
-      const isLoose = module === undefined || (builtinModules.has(module) && !standardModules.has(module));
-      return isLoose ? undefined : module;
+      return entity === undefined || isFromCommunity(entity) || !("module" in entity) ? undefined : entity.module;
     },
   };
 }
 
+/** Names from the Community Modules may be redefined, because what those modules export varies between releases. */
+function isFromCommunity(entity: Entity): boolean {
+  return "module" in entity && builtinModules.has(entity.module) && !standardModules.has(entity.module);
+}
+
+/** Adds an imported name to a scope, unless it is from the Community Modules and the specification has its own. */
+function importName(target: Scope, name: string, entity: Entity): void {
+  const known = target.names.get(name);
+  if (known === undefined || isFromCommunity(known) || !isFromCommunity(entity)) target.names.set(name, entity);
+}
+
 function importNames(target: Scope, source: Scope): void {
-  for (const [name, entity] of source.names) if (source.hidden?.has(name) !== true) target.names.set(name, entity);
+  for (const [name, entity] of source.names) if (source.hidden?.has(name) !== true) importName(target, name, entity);
 }
 
 function addUnit(library: Library, scope: Scope, unit: Unit, module: string, context: Context): void {
@@ -276,7 +283,7 @@ export function addInstance(library: Library, scope: Scope, unit: InstanceUnit, 
       if (made.hidden?.has(name) === true || declared.has(name)) continue;
       if (!unit.isLocal) scope.hidden?.delete(name);
       else if (!scope.names.has(name)) scope.hidden?.add(name);
-      if (!scope.names.has(name) || entity.kind !== "native") scope.names.set(name, entity);
+      if (!scope.names.has(name) || entity.kind !== "native") importName(scope, name, entity);
     }
     return;
   }

@@ -63,13 +63,15 @@ const naturals: Readonly<Record<string, Native>> = {
   Nat: pure(0, () => Nat),
 };
 
+/** Shifts a number of 32 bits as TLC does: zeros come in from the left, and `places` counts modulo 32. */
 function shiftRight(value: number, places: number): number {
+  if (value === (value | 0)) return (value >>> places) | 0;
   return Number(BigInt(value) >> BigInt(natural(places, "shiftR")));
 }
 
-/** Inverts the bits up to the highest one that is set: Not(5) = 2, and Not(0) = 0. */
+/** Inverts the bits up to the highest one that is set: Not(5) = 2. As in TLC, the result is 0 for 0 and below. */
 function invert(value: number): number {
-  return natural(value, "Not") === 0 ? 0 : Number((1n << BigInt(value.toString(2).length)) - 1n) - value;
+  return value <= 0 ? 0 : Number((1n << BigInt(value.toString(2).length)) - 1n) - value;
 }
 
 function natural(value: number, operator: string): number {

@@ -1,4 +1,5 @@
-/** Native implementations of the operators of the Bags module that sum over a bag or build a set of bags. */
+/** Native implementations of the operators of Bags and BagsExt that fold a bag or build a set of bags. */
+import { fail } from "../errors.ts";
 import type { Machine } from "../eval/machine.ts";
 import { enumerate, interval } from "../values/lazy.ts";
 import type { Value } from "../values/types.ts";
@@ -27,6 +28,20 @@ function subBags(m: Machine, bag: Value): Value {
   });
   return m.u.set(bags);
 }
+
+/**
+ * A left fold that visits each copy of each element, as TLC's Java implementation does. The community's TLA+ definition
+ * agrees with it only if the operator is commutative and associative, and the base is neutral.
+ */
+export const foldBag: Native = pure(3, (m, args) => {
+  const combine = asOperator(args[0], "FoldBag");
+  let result = args[1]!;
+  for (const [element, copies] of entriesOf(m, args[2], "FoldBag")) {
+    if (copies <= 0) return fail(`FoldBag needs a bag, found an element with ${copies} copies`);
+    for (let i = 0; i < copies; i++) result = combine.apply([result, element]);
+  }
+  return result;
+});
 
 export const bagNatives: Readonly<Record<string, Native>> = {
   BagCardinality: pure(1, (m, args) =>

@@ -3,7 +3,7 @@
  * standard one.
  */
 import { arithmeticModules } from "./arithmetic.ts";
-import { bagNatives } from "./bags.ts";
+import { bagNatives, foldBag } from "./bags.ts";
 import { mappingNatives } from "./mappings.ts";
 import { graphNatives, setNatives } from "./sets.ts";
 import { collectionModules, collectionNatives } from "./collections.ts";
@@ -15,6 +15,7 @@ import { tlcModules } from "./tlc.ts";
 /** For each built-in module that is written in TLA+, the operators that are implemented in TypeScript instead. */
 const nativesOf: Readonly<Record<string, Readonly<Record<string, Native>>>> = {
   Bags: bagNatives,
+  BagsExt: { FoldBag: foldBag },
   Functions: { ...pick(["FoldFunction", "FoldFunctionOnSet"]), ...mappingNatives },
   FiniteSetsExt: { ...pick(["FoldSet"]), ...setNatives },
   SVG: pick(["SVGElemToString"]),
@@ -24,6 +25,8 @@ const nativesOf: Readonly<Record<string, Readonly<Record<string, Native>>>> = {
     "FoldRight",
     "FlattenSeq",
     "LongestCommonPrefix",
+    "SelectInSubSeq",
+    "SelectLastInSubSeq",
     "SetToSeq",
     "SetToSeqs",
     "SetToSortSeq",

@@ -62,6 +62,7 @@ const sequences: Readonly<Record<string, Native>> = {
 };
 
 function flatten(m: Machine, sequence: Value): Value {
+  if (isText(sequence) && asString(sequence, "FlattenSeq") === "") return sequence;
   const parts = asSequence(m, sequence, "FlattenSeq");
   if (isText(parts[0])) return m.u.string(parts.map((part) => asString(part, "FlattenSeq")).join(""));
   return m.u.normalTuple(parts.flatMap((part) => asSequence(m, part, "FlattenSeq")));
@@ -96,19 +97,32 @@ function foldFunctionOn(m: Machine, combine: Value, base: Value, fcn: Value, ind
   return result;
 }
 
-function foldSequence(
-  m: Machine,
-  args: readonly Value[],
-  fromLeft: boolean,
-  accumulatorFirst: boolean,
-  at: { items: number; base: number },
-): Value {
-  const operator = asOperator(args[0], "a fold");
-  const items = [...asSequence(m, args[at.items], "a fold")];
-  if (!fromLeft) items.reverse();
-  let result = args[at.base]!;
-  for (const item of items) result = operator.apply(accumulatorFirst ? [result, item] : [item, result]);
-  return result;
+function foldLeft(m: Machine, combine: Value, base: Value, sequence: Value): Value {
+  const operator = asOperator(combine, "a fold");
+  return asSequence(m, sequence, "a fold").reduce((result, item) => operator.apply([result, item]), base);
+}
+
+function foldRight(m: Machine, combine: Value, sequence: Value, base: Value): Value {
+  const operator = asOperator(combine, "a fold");
+  return asSequence(m, sequence, "a fold").reduceRight((result, item) => operator.apply([item, result]), base);
+}
+
+/**
+ * Defines an operator that searches a part of a sequence, and returns 0 if no item passes the test. As in TLC's Java
+ * implementation, the result is an index into the whole sequence. The community's TLA+ definition counts from the part.
+ */
+function selection(operator: string, search: "findIndex" | "findLastIndex"): Native {
+  return pure(4, (m, args) => {
+    const items = asSequence(m, args[0], operator);
+    const from = asNumber(args[1], operator);
+    const to = asNumber(args[2], operator);
+    const test = asOperator(args[3], operator);
+    if (from > to) return 0;
+    if (from < 1 || to > items.length)
+      return fail(`${operator} from ${from} to ${to} is out of range for the sequence ${showValue(args[0]!)}`);
+    const offset = items.slice(from - 1, to)[search]((item) => asBoolean(test.apply([item]), operator));
+    return offset < 0 ? 0 : from + offset;
+  });
 }
 
 function sorted(m: Machine, items: readonly Value[], before: Value | undefined): Value {
@@ -123,15 +137,19 @@ function sorted(m: Machine, items: readonly Value[], before: Value | undefined):
   return m.u.tuple(result);
 }
 
+const foldFunction: Native = pure(3, (m, args) =>
+  foldFunctionOn(m, args[0]!, args[1]!, args[2]!, asFunction(m, args[2], "a fold").domain),
+);
+
 export const collectionNatives: Readonly<Record<string, Native>> = {
   FoldSet: pure(3, foldSet),
-  FoldFunction: pure(3, (m, args) =>
-    foldFunctionOn(m, args[0]!, args[1]!, args[2]!, asFunction(m, args[2], "FoldFunction").domain),
-  ),
+  FoldFunction: foldFunction,
+  FoldSeq: foldFunction,
   FoldFunctionOnSet: pure(4, (m, args) => foldFunctionOn(m, args[0]!, args[1]!, args[2]!, args[3]!)),
-  FoldSeq: pure(3, (m, args) => foldSequence(m, args, true, false, { items: 2, base: 1 })),
-  FoldLeft: pure(3, (m, args) => foldSequence(m, args, true, true, { items: 2, base: 1 })),
-  FoldRight: pure(3, (m, args) => foldSequence(m, args, false, false, { items: 1, base: 2 })),
+  FoldLeft: pure(3, (m, args) => foldLeft(m, args[0]!, args[1]!, args[2]!)),
+  FoldRight: pure(3, (m, args) => foldRight(m, args[0]!, args[1]!, args[2]!)),
+  SelectInSubSeq: selection("SelectInSubSeq", "findIndex"),
+  SelectLastInSubSeq: selection("SelectLastInSubSeq", "findLastIndex"),
   SVGElemToString: pure(1, (m, args) => m.u.string(svgText(m, args[0]!))),
   SetToSeq: pure(1, (m, args) => m.u.tuple(elementsOf(m, args[0]))),
   SetToSeqs: pure(1, (m, args) => mappings(m, BIJECTION, interval(1, cardinality(m.u, args[0]!)), args[0]!)),

@@ -36,6 +36,11 @@ type Claim = readonly [operators: string, bounds: string, claim: string];
 const claims: Readonly<Record<string, readonly Claim[]>> = {
   Functions: [
     [
+      "SumFunction SumFunctionOnSet",
+      String.raw`f \in Maps`,
+      String.raw`SumFunction(f) = Total(f, DOMAIN f) /\ \A D \in SUBSET DOMAIN f : SumFunctionOnSet(f, D) = Total(f, D)`,
+    ],
+    [
       "Restrict",
       String.raw`f \in Maps`,
       String.raw`\A S \in SUBSET DOMAIN f : DOMAIN Restrict(f, S) = S /\ \A x \in S : Restrict(f, S)[x] = f[x]`,
@@ -127,6 +132,36 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
     ["Choices", String.raw`F \in Fams`, String.raw`\A C \in Sets : C \in Choices(F) => \A S \in F : S \cap C # {}`],
   ],
   SequencesExt: [
+    [
+      "SelectInSubSeq SelectLastInSubSeq",
+      String.raw`s \in Sqs`,
+      String.raw`\A a \in 1..4, z \in 0..Len(s) : LET I == {i \in a..z : Big(s[i])} IN <<SelectInSubSeq(s, a, z, Big), SelectLastInSubSeq(s, a, z, Big)>> = IF I = {} THEN <<0, 0>> ELSE <<Min(I), Max(I)>>`,
+    ],
+    [
+      "FoldSeq FoldLeftDomain FoldRightDomain",
+      "TRUE",
+      String.raw`FoldSeq(Cat, 9, 0 :> 6 @@ 5 :> 7) = <<7, <<6, 9>>>> /\ FoldLeftDomain(Append, <<9>>, <<6, 7>>) = <<9, 1, 2>> /\ FoldRightDomain(Cons, <<6, 7>>, <<9>>) = <<1, 2, 9>>`,
+    ],
+    [
+      "ToBag IsSorted RemoveFirstMatch",
+      String.raw`s \in Sqs`,
+      String.raw`ToBag(s) = [v \in ToSet(s) |-> Len(s) - Len(Remove(s, v))] /\ (IsSorted(s, =<) <=> s = SortSeq(s, <)) /\ RemoveFirstMatch(s, Big) = RemoveFirst(s, 2)`,
+    ],
+    [
+      "SetToAllKPermutations SeqMod Interleave",
+      "TRUE",
+      String.raw`SetToAllKPermutations(Vals) = {s \in Sqs : IsInjective(s)} /\ <<SeqMod(0, 3), SeqMod(3, 3), SeqMod(4, 3)>> = <<3, 3, 1>> /\ Interleave(<<1, 2>>, <<3, 4>>) = <<<<1>>, <<3>>, <<2>>, <<4>>>>`,
+    ],
+    [
+      "IndexFirstSubSeq ReplaceSubSeqAt ReplaceFirstSubSeq",
+      "TRUE",
+      String.raw`IndexFirstSubSeq(<<2, 2>>, <<1, 2, 2, 2>>) = 2 /\ ReplaceSubSeqAt(2, <<9>>, <<2, 2>>, <<1, 2, 2, 2>>) = <<1, 9, 2>> /\ [s \in 1..3 |-> ReplaceFirstSubSeq("-", <<"o", "", "x">>[s], "moon")] = <<"m-on", "-moon", "moon">>`,
+    ],
+    [
+      "ReplaceAllSubSeqs",
+      "TRUE",
+      String.raw`ReplaceAllSubSeqs(<<9>>, <<2, 2>>, <<2, 2, 2, 1, 2, 2>>) = <<9, 2, 1, 9>> /\ [s \in 1..3 |-> ReplaceAllSubSeqs("-", <<"o", "", "x">>[s], "moon")] = <<"m--n", "-m-o-o-n", "moon">>`,
+    ],
     [
       "ToSet Indices",
       String.raw`s \in Sqs`,
@@ -225,7 +260,7 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
     [
       "FlattenSeq",
       String.raw`s, t \in Short`,
-      String.raw`FlattenSeq(<<s, t, s>>) = s \o t \o s /\ FlattenSeq(<<>>) = <<>> /\ FlattenSeq(<<"a", "b">>) = "ab"`,
+      String.raw`FlattenSeq(<<s, t, s>>) = s \o t \o s /\ FlattenSeq(<<>>) = <<>> /\ FlattenSeq("") = "" /\ FlattenSeq(<<"a", "b">>) = "ab"`,
     ],
     [
       "Zip",
@@ -249,6 +284,12 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
     ],
   ],
   UndirectedGraphs: [
+    [
+      "Path SimplePath",
+      String.raw`G \in Graphs`,
+      String.raw`SimplePath(G) = {w \in Walks(G) : w \in Path(G) /\ IsInjective(w)} /\ \A a, b \in G.node : Joined(a, b, G) <=> \E w \in SimplePath(G) : w[1] = a /\ Last(w) = b`,
+    ],
+    ["UndirectedGraphs", "TRUE", "UndirectedGraphs(Vals) = [node : {Vals}, edge : SUBSET {{1}, {2}, {1, 2}}]"],
     [
       "IsUndirectedGraph IsLoopFreeUndirectedGraph",
       String.raw`G \in Graphs`,
@@ -302,6 +343,11 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
   ],
   BagsExt: [
     [
+      "FoldBag",
+      "TRUE",
+      String.raw`FoldBag(Append, <<"base">>, <<2, 1>>) = <<"base", 1, 1, 2>> /\ FoldBag(LAMBDA n, e : n + 1, 10, "a" :> 2 @@ "b" :> 1) = 13 /\ FoldBag(Cat, 7, <<>>) = 7`,
+    ],
+    [
       "BagAdd BagRemove BagRemoveAll",
       "TRUE",
       String.raw`BagAdd(<<2>>, 1) = <<3>> /\ BagAdd(<<2>>, 2) = <<2, 1>> /\ BagRemove(<<2, 1>>, 2) = <<2>> /\ BagRemove(<<2>>, 1) = <<1>> /\ BagRemoveAll(<<1, 3>>, 2) = <<1>> /\ BagRemoveAll(<<1>>, 5) = <<1>>`,
@@ -339,6 +385,7 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
     ],
   ],
   Graphs: [
+    ["SimplePath", "TRUE", "SimplePath([node |-> 1..2, edge |-> {<<1>>, <<1, 2, 1>>}]) = {<<1>>, <<2>>}"],
     [
       "Graphs Path SimplePath AreConnectedIn ConnectionsIn IsStronglyConnected",
       DIGRAPHS,
@@ -368,6 +415,7 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
     ],
   ],
   DyadicRationals: [
+    ["Half", "TRUE", "Half([num |-> 3, den |-> 3]) = Half(One)"],
     [
       "Zero One Half Add PrettyPrint IsDyadicRational",
       "TRUE",
@@ -376,12 +424,18 @@ const claims: Readonly<Record<string, readonly Claim[]>> = {
   ],
   VectorClocks: [
     [
+      "CausalOrder",
+      "TRUE",
+      'CausalOrder(<<[n |-> 2, tag |-> "x"], [n |-> 1, tag |-> "y"]>>, LAMBDA e : e, LAMBDA e : "n", LAMBDA c : {"n"})[1].tag = "y"',
+    ],
+    [
       "IsCausalOrder CausalOrder",
       String.raw`log \in SetToSeqs({<<1>>, <<0, 1>>, <<2, 1>>})`,
       String.raw`LET id(c) == c s == CausalOrder(log, id, Len, Indices) IN (IsCausalOrder(log, id) <=> log[3] = <<2, 1>>) /\ IsCausalOrder(s, id) /\ ToSet(s) = ToSet(log)`,
     ],
   ],
   Bitwise: [
+    ["Not shiftR", "TRUE", String.raw`Not(-5) = 0 /\ shiftR(-8, 1) = 2147483644 /\ shiftR(5, 33) = 2`],
     [
       "& | ^^ shiftR shiftL",
       String.raw`a, b \in 0..9`,
@@ -472,6 +526,18 @@ describe("what is missing", () => {
     expect(checkSpecification({ load, spec: "M", config: "" }).verdict).toBe("held");
   });
 
+  it.each(["EXTENDS Own, SequencesExt", "EXTENDS Own\nINSTANCE SequencesExt"])(
+    "a specification's own operator wins over one of a community module: %s",
+    (imports) => {
+      const load = (module: string): string | undefined =>
+        ({
+          M: `---- MODULE M ----\n${imports}\nASSUME IsSorted(1) = 3\n====`,
+          Own: "---- MODULE Own ----\nIsSorted(s) == 3\n====",
+        })[module];
+      expect(checkSpecification({ load, spec: "M", config: "" }).verdict).toBe("held");
+    },
+  );
+
   it("files are not written, and that is an error", () => {
     const text = '---- MODULE M ----\nEXTENDS Json\nASSUME JsonSerialize("f", <<>>)\n====';
     const { verdict, violations } = checkSpecification({ load: only(text), spec: "M", config: "" });
@@ -481,8 +547,8 @@ describe("what is missing", () => {
 
   it("an SVG element is told as the text it stands for", () => {
     const text = `---- MODULE M ----\nEXTENDS SVG
-ASSUME SVGElemToString(SVGElem("use", [id |-> "a", to |-> "b"], <<>>, "")) = "<use id=\\"a\\" to=\\"b\\"></use>"
-ASSUME SVGElemToString(Group(<<Text(1, 2, "hi", <<>>)>>, <<>>)) = "<g><text x=\\"1\\" y=\\"2\\">hi</text></g>"\n====`;
+ASSUME SVGElemToString(SVGElem("use", [id |-> "a", to |-> "b"], <<>>, "")) = "<use id='a' to='b'></use>"
+ASSUME SVGElemToString(Group(<<Text(1, 2, "<<1>>", <<>>)>>, <<>>)) = "<g><text x='1' y='2'>&lt;&lt;1&gt;&gt;</text></g>"\n====`;
     expect(checkSpecification({ load: only(text), spec: "M", config: "" }).violations).toEqual([]);
   });
 });

@@ -109,8 +109,8 @@ Prefixes("ab") = {"", "a", "ab"} /\ Suffixes("ab") = {"", "b", "ab"} /\ SubSeqs(
 LongestCommonPrefix({"node1", "node22", "nod"}) = "nod" /\ CommonPrefixes({"xy", "xz"}) = {"", "x"}
 atoi("+7") = 7 /\ atoi("-007") = -7 /\ zeroPadN(31, 4) = "0031" /\ IOEnvGet("constructor") = ""
 ToJsonObject(<<5, 6>>) = "{\"0\":5,\"1\":6}" /\ ToJsonObject(<<>>) = "{}" /\ ToJsonArray({2, 1}) = "[1,2]"
-SVGElemToString(Group(<<>>, [stroke_width |-> "2"])) = "<g stroke-width=\"2\"></g>"
-shiftR(5, 60) = 0 /\ "/\\" # "\\/"
+SVGElemToString(Group(<<>>, [stroke_width |-> "2"])) = "<g stroke-width='2'></g>"
+shiftR(2^40, 60) = 0 /\ "/\\" # "\\/"
 `)("%s", (claim) => expect(outcome(claim)).toBe("TRUE"));
 
   it("Print shows both values as TLC does", () => expect(outcome('Print("n", 1)')).toBe('"n"  1\n1'));
@@ -134,7 +134,7 @@ it.each([
   ["RandomSubset(-1, 1..3)", "not negative"],
   ["RandomSetOfSubsets(2, 4, 1..3)", "cannot have 4 elements"],
   ["RandomSetOfSubsets(9, 1, 1..3)", "fewer than 9 subsets"],
-  ["Not(-1)", "not negative"],
+  ["shiftL(1, -1)", "not negative"],
   ["ToJsonArray([a |-> 1])", "needs a sequence or a set"],
   ['ndJsonDeserialize("log.ndjson")', "line 3 of log.ndjson is not JSON"],
 ])("%s is an error", (expression, message) => expect(outcome(expression)).toContain(message));

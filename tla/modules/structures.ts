@@ -4,8 +4,8 @@
  */
 
 /**
- * The BagsExt module. Not a bug: as in the community's version, its folds start each element at `base`, and ignore
- * `choose`.
+ * The BagsExt module. Not a bug: as in the community's version, `MapThenFoldBag` starts each element at `base`, and
+ * ignores `choose`.
  */
 const bagsExt = String.raw`
 LOCAL INSTANCE Bags
@@ -16,7 +16,6 @@ BagRemoveAll(B, x) == B (-) [e \in {x} |-> CopiesIn(x, B)]
 MapThenFoldBag(op(_, _), base, f(_), choose(_), B) ==
   LET copies(x) == FoldSet(LAMBDA i, sum : op(sum, f(x)), base, 1..B[x])
   IN MapThenFoldSet(op, base, copies, Choose, DOMAIN B)
-FoldBag(op(_, _), base, B) == MapThenFoldBag(op, base, LAMBDA x : x, Choose, B)
 SumBag(B) == MapThenSumSet(LAMBDA x : x * B[x], DOMAIN B)
 ProductBag(B) == FoldSet(LAMBDA x, product : product * x^B[x], 1, DOMAIN B)`;
 
@@ -73,8 +72,8 @@ IsDirectedGraph(G) == DOMAIN G = {"node", "edge"} /\ \A e \in G.edge : e \in G.n
 IsUndirectedGraph(G) == IsDirectedGraph(G) /\ Transpose(G) = G
 DirectedSubgraph(G) == UNION {{Graph(N, E) : E \in SUBSET {e \in G.edge : ToSet(e) \subseteq N}} : N \in SUBSET G.node}
 UndirectedSubgraph(G) == {H \in DirectedSubgraph(G) : Transpose(H) = H}
-AllSuccessors(G, S) == G.node \cap {e[2] : e \in {d \in G.edge : d[1] \in S}}
-AllPredecessors(G, S) == G.node \cap {e[1] : e \in {d \in G.edge : d[2] \in S}}
+AllSuccessors(G, S) == G.node \cap {e[2] : e \in {d \in G.edge : DOMAIN d = 1..2 /\ d[1] \in S}}
+AllPredecessors(G, S) == G.node \cap {e[1] : e \in {d \in G.edge : DOMAIN d = 1..2 /\ d[2] \in S}}
 Successors(G, n) == AllSuccessors(G, {n})
 Predecessors(G, n) == AllPredecessors(G, {n})
 Descendants(G, n) == Reach(LAMBDA S : AllSuccessors(G, S), Successors(G, n))
@@ -100,19 +99,24 @@ const combinatorics = String.raw`
 EXTENDS Naturals
 LOCAL INSTANCE FiniteSetsExt
 factorial[n \in Nat] == ProductSet(1..n)
-choose(n, k) == IF k \notin 0..n THEN 0 ELSE FoldSet(LAMBDA i, ways : (ways * (n + 1 - i)) \div i, 1, 1..Min({k, n - k}))`;
+choose(n, k) ==
+  CASE n \in Nat /\ k > n -> 0
+    [] k \in 0..n -> FoldSet(LAMBDA i, ways : (ways * (n + 1 - i)) \div i, 1, 1..Min({k, n - k}))`;
 
 const dyadicRationals = String.raw`
 LOCAL INSTANCE Integers
 LOCAL INSTANCE Sequences
 LOCAL INSTANCE TLC
-RECURSIVE Lowest(_, _)
-LOCAL Lowest(n, d) == IF d > 1 /\ n % 2 = 0 /\ d % 2 = 0 THEN Lowest(n \div 2, d \div 2) ELSE [num |-> n, den |-> d]
+RECURSIVE Gcd(_, _)
+LOCAL Gcd(a, b) == IF b = 0 THEN a ELSE Gcd(b, a % b)
+LOCAL Lowest(n, d) == LET g == Gcd(n, d) IN [num |-> n \div g, den |-> d \div g]
 Zero == Lowest(0, 1)
 One == Lowest(1, 1)
-IsDyadicRational(r) == Lowest(0, r.den) = Zero
+IsDyadicRational(r) == \E i \in 0..52 : r.den = 2^i
 Half(p) == Lowest(p.num, 2 * p.den)
-Add(p, q) == LET d == IF p.den > q.den THEN p.den ELSE q.den IN Lowest(p.num * (d \div p.den) + q.num * (d \div q.den), d)
+Add(p, q) ==
+  LET d == IF p.den > q.den THEN p.den ELSE q.den
+  IN IF p = Zero THEN q ELSE Lowest(p.num * (d \div p.den) + q.num * (d \div q.den), d)
 PrettyPrint(p) == ToString(p.num) \o (IF p \in {Zero, One} THEN "" ELSE "/" \o ToString(p.den))`;
 
 /**
@@ -125,7 +129,7 @@ LOCAL INSTANCE TLC
 LOCAL IsAhead(a, b) == \E n \in DOMAIN a : a[n] > (IF n \in DOMAIN b THEN b[n] ELSE 0)
 IsCausalOrder(log, clock(_)) == \A i, j \in DOMAIN log : i < j => IsAhead(clock(log[j]), clock(log[i]))
 CausalOrder(log, clock(_), node(_), domain(_)) ==
-  LET sum(entry) == FoldFunction(LAMBDA a, b : a + b, 0, clock(entry))
+  LET sum(entry) == FoldFunctionOnSet(+, 0, clock(entry), domain(clock(entry)))
       keys == [i \in DOMAIN log |-> <<sum(log[i]), i>>]
       order == SortSeq(keys, LAMBDA a, b : a[1] < b[1] \/ (a[1] = b[1] /\ a[2] < b[2]))
   IN [i \in DOMAIN log |-> log[order[i][2]]]`;

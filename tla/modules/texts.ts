@@ -29,6 +29,7 @@ MapThenFoldSet(op(_, _), base, f(_), choose(_), S) == LET over[T \in SUBSET S] =
 const functions = String.raw`
 ---- MODULE Functions ----
 EXTENDS Folds
+LOCAL INSTANCE Naturals
 Restrict(f, S) == [x \in S |-> f[x]]
 RestrictDomain(f, Test(_)) == Restrict(f, {x \in DOMAIN f : Test(x)})
 RestrictValues(f, Test(_)) == Restrict(f, {x \in DOMAIN f : Test(f[x])})
@@ -37,6 +38,8 @@ Range(f) == {f[x] : x \in DOMAIN f}
 Pointwise(f, g, T(_, _)) == [x \in DOMAIN f |-> T(f[x], g[x])]
 Inverse(f, S, T) == LET image == Range(f) IN [t \in T |-> CHOOSE s \in S : t \in image => f[s] = t]
 IsSurjective(f, T) == T \subseteq Range(f)
+SumFunctionOnSet(f, S) == FoldFunctionOnSet(+, 0, f, S)
+SumFunction(f) == FoldFunction(+, 0, f)
 ====`;
 
 const finiteSetsExt = String.raw`
@@ -61,13 +64,14 @@ Reverse(s) == [i \in 1..Len(s) |-> s[Len(s) - i + 1]]
 Contains(s, e) == \E i \in 1..Len(s) : s[i] = e
 Remove(s, e) == SelectSeq(s, LAMBDA t : t # e)
 ReplaceAll(s, old, new) == [i \in 1..Len(s) |-> IF s[i] = old THEN new ELSE s[i]]
-SelectInSeq(s, P(_)) == CHOOSE i \in 0..Len(s) : IF i = 0 THEN \A j \in 1..Len(s) : ~P(s[j]) ELSE P(s[i])
-SelectLastInSeq(s, P(_)) == LET i == SelectInSeq(Reverse(s), P) IN IF i = 0 THEN 0 ELSE Len(s) + 1 - i
+SelectInSeq(s, P(_)) == SelectInSubSeq(s, 1, Len(s), P)
+SelectLastInSeq(s, P(_)) == SelectLastInSubSeq(s, 1, Len(s), P)
 InsertAt(s, i, e) == SubSeq(s, 1, i - 1) \o <<e>> \o SubSeq(s, i, Len(s))
 ReplaceAt(s, i, e) == [s EXCEPT ![i] = e]
 RemoveAt(s, i) == SubSeq(s, 1, i - 1) \o SubSeq(s, i + 1, Len(s))
 ReplaceFirst(s, old, new) == LET i == SelectInSeq(s, LAMBDA e : e = old) IN IF i = 0 THEN s ELSE ReplaceAt(s, i, new)
-RemoveFirst(s, e) == LET i == SelectInSeq(s, LAMBDA x : x = e) IN IF i = 0 THEN s ELSE RemoveAt(s, i)
+RemoveFirstMatch(s, P(_)) == LET i == SelectInSeq(s, P) IN IF i = 0 THEN s ELSE RemoveAt(s, i)
+RemoveFirst(s, e) == RemoveFirstMatch(s, LAMBDA x : x = e)
 Cons(e, s) == <<e>> \o s
 Snoc(e, s) == Append(s, e)
 Front(s) == SubSeq(s, 1, Len(s) - 1)
@@ -85,6 +89,26 @@ SeqOf(S, n) == UNION {[1..m -> S] : m \in 0..n}
 BoundedSeq(S, n) == SeqOf(S, n)
 TupleOf(S, n) == [1..n -> S]
 AllSubSeqs(s) == {FoldFunction(Snoc, <<>>, [i \in D |-> s[i]]) : D \in SUBSET DOMAIN s}
+ToBag(s) == [e \in ToSet(s) |-> Quantify(DOMAIN s, LAMBDA i : s[i] = e)]
+SetToAllKPermutations(S) == UNION {Injection(1..k, S) : k \in 0..Cardinality(S)}
+IsSorted(s, op(_, _)) == \A j \in 2..Len(s) : \A i \in 1..j - 1 : op(s[i], s[j])
+SeqMod(a, b) == ((a - 1) % b) + 1
+LOCAL Positions(s) == [i \in 1..Len(s) |-> i]
+FoldLeftDomain(op(_, _), base, s) == FoldLeft(op, base, Positions(s))
+FoldRightDomain(op(_, _), s, base) == FoldRight(op, Positions(s), base)
+Interleave(s, t) ==
+  CASE Len(s) = Len(t) ->
+    IF Len(s) = 0 THEN <<s, t>> ELSE FlattenSeq([i \in DOMAIN s |-> << <<s[i]>>, <<t[i]>> >>])
+LOCAL Occurrences(s, t) == {i \in 1..(Len(t) + 1) - Len(s) : SubSeq(t, i, (i + Len(s)) - 1) = s}
+IndexFirstSubSeq(s, t) == CHOOSE i \in Occurrences(s, t) : TRUE
+ReplaceSubSeqAt(i, r, s, t) == SubSeq(t, 1, i - 1) \o r \o SubSeq(t, i + Len(s), Len(t))
+ReplaceFirstSubSeq(r, s, t) == LET I == Occurrences(s, t) IN IF I = {} THEN t ELSE ReplaceSubSeqAt(Min(I), r, s, t)
+ReplaceAllSubSeqs(r, s, t) ==
+  LET replace(i, done) ==
+        IF i < done.next THEN done
+        ELSE [next |-> i + Len(s), items |-> done.items \o SubSeq(t, done.next, i - 1) \o r]
+      all == FoldSet(replace, [next |-> 1, items |-> SubSeq(t, 1, 0)], Occurrences(s, t) \ {Len(t) + 1})
+  IN IF s = t THEN r ELSE all.items \o SubSeq(t, all.next, Len(t))
 ====`;
 
 const undirectedGraphs = String.raw`
@@ -95,6 +119,12 @@ IsLoopFreeUndirectedGraph(G) == IsUndirectedGraph(G) /\ \A e \in G.edge : Cardin
 UndirectedSubgraph(G) == {H \in [node : SUBSET G.node, edge : SUBSET G.edge] : IsUndirectedGraph(H)}
 AreConnectedIn(m, n, G) == \E part \in ConnectedComponents(G) : {m, n} \subseteq part
 IsStronglyConnected(G) == ConnectedComponents(G) = {G.node}
+UndirectedGraphs(S) == [node : {S}, edge : SUBSET {{a, b} : a, b \in S}]
+Path(G) == {p \in Seq(G.node) : Len(p) > 0 /\ \A i \in 2..Len(p) : {p[i - 1], p[i]} \in G.edge}
+SimplePath(G) ==
+  LET RECURSIVE from(_, _)
+      from(p, rest) == {p} \cup UNION {from(Append(p, n), rest \ {n}) : n \in {k \in rest : {p[Len(p)], k} \in G.edge}}
+  IN UNION {from(<<n>>, G.node \ {n}) : n \in G.node}
 ====`;
 
 const svg = String.raw`
@@ -106,10 +136,10 @@ Line(x1, y1, x2, y2, attrs) == SVGElem("line", ("x1" :> ToString(x1) @@ "y1" :> 
 Circle(cx, cy, r, attrs) == SVGElem("circle", ("cx" :> ToString(cx) @@ "cy" :> ToString(cy) @@ "r" :> ToString(r)) @@ attrs, <<>>, "")
 Rect(x, y, w, h, attrs) == SVGElem("rect", ("x" :> ToString(x) @@ "y" :> ToString(y) @@ "width" :> ToString(w) @@ "height" :> ToString(h)) @@ attrs, <<>>, "")
 Text(x, y, text, attrs) == SVGElem("text", ("x" :> ToString(x) @@ "y" :> ToString(y)) @@ attrs, <<>>, text)
-Image(x, y, w, h, href, attrs) == SVGElem("image", ("x" :> ToString(x) @@ "y" :> ToString(y) @@ "width" :> ToString(w) @@ "height" :> ToString(h) @@ "href" :> href) @@ attrs, <<>>, "")
+Image(x, y, w, h, href, attrs) == SVGElem("image", ("x" :> ToString(x) @@ "y" :> ToString(y) @@ "width" :> ToString(w) @@ "height" :> ToString(h) @@ "xlink:href" :> href) @@ attrs, <<>>, "")
 Group(children, attrs) == SVGElem("g", attrs, children, "")
 Svg(children, attrs) == SVGElem("svg", attrs, children, "")
-SVGDoc(children, x, y, w, h, attrs) == SVGElem("svg", ("viewBox" :> (ToString(x) \o " " \o ToString(y) \o " " \o ToString(w) \o " " \o ToString(h))) @@ attrs, <<children>>, "")
+SVGDoc(children, x, y, w, h, attrs) == SVGElem("svg", ("xmlns" :> "http://www.w3.org/2000/svg" @@ "xmlns:xlink" :> "http://www.w3.org/1999/xlink" @@ "viewBox" :> (ToString(x) \o " " \o ToString(y) \o " " \o ToString(w) \o " " \o ToString(h))) @@ attrs, <<children>>, "")
 SVGSerialize(elem, file, number) == file \o ToString(number) \o ".svg"
 ====`;
 

@@ -157,7 +157,10 @@ export function toJson(m: Machine, value: Value): unknown {
 export function fromJson(m: Machine, data: unknown): Value {
   if (typeof data === "boolean" || typeof data === "string") return typeof data === "string" ? m.u.string(data) : data;
   if (typeof data === "number")
-    return Number.isSafeInteger(data) ? data + 0 : fail(`the JSON number ${data} is not an integer`);
+    // TLC drops the fraction of a number.
+    return Math.abs(data) <= Number.MAX_SAFE_INTEGER
+      ? Math.trunc(data) + 0
+      : fail(`the JSON number ${data} is too large`);
   if (Array.isArray(data)) return m.u.tuple(data.map((item) => fromJson(m, item)));
   if (typeof data !== "object" || data === null) return fail("JSON null has no TLA+ value");
   return m.u.fcnOf(Object.entries(data).map(([name, item]) => [m.u.string(name), fromJson(m, item)] as const));

@@ -22,10 +22,14 @@ function write(files: Files): string {
 }
 
 /** The verdict and the number of states, or the message of the refusal. */
-function outcome(files: Files, spec = "Trip"): string {
+function outcome(files: Files, spec = "Trip", config?: string): string {
   const folder = write(files);
   try {
-    const model = findModel({ spec: path.join(folder, spec), library: [] });
+    const model = findModel({
+      spec: path.join(folder, spec),
+      config: config && path.join(folder, config),
+      library: [],
+    });
     const { verdict, distinct } = checkSpecification({
       ...model,
       load: moduleLoader(model),
@@ -67,6 +71,29 @@ test.each<[string, (text: string) => string | Buffer]>([
 test.each(["Trip", "Trip.TLA"])("extensions may be in any letter case: %s", (spec) => {
   const { "Trip.tla": trip, "Stops.tla": stops, "Trip.cfg": config, ...rest } = CLEAN;
   expect(outcome({ "Trip.TLA": trip, "Stops.Tla": stops, "Trip.CFG": config, ...rest }, spec)).toBe("held 4");
+});
+
+const COUNTER = moduleOf("Trip", "EXTENDS Naturals\nCONSTANT N\nVARIABLE n\nSpec == n = 0 /\\ [][n' = (n + 1) % N]_n");
+const section = (name: string, count: string): string =>
+  `---- CONFIG ${name} ----\nSPECIFICATION Spec\nCONSTANT N ${count}\n====\n`;
+
+test("the configuration may be a section of the module's file, and a .cfg file is preferred to it", () => {
+  const files = { "Trip.tla": `${COUNTER}${section("Other", "= 9")}${section("Trip", "= 3")}a remark` };
+  const both = { ...files, "Trip.cfg": "SPECIFICATION Spec CONSTANT N = 5" };
+  expect([outcome(files), outcome(both), outcome(both, "Trip", "Trip.tla")]).toEqual(["held 3", "held 5", "held 3"]);
+  expect(outcome({ "Trip.tla": utf16(files["Trip.tla"].replaceAll("\n", "\r\n")) })).toBe("held 3");
+});
+
+test("a wrong or missing section is refused, with the line of the file", () => {
+  expect(outcome({ "Trip.tla": COUNTER + section("Trip", ": 3") })).toMatch(/^line 9, column 12 of .*Trip/);
+  expect(outcome({ "Trip.tla": COUNTER }, "Trip", "Trip.tla")).toBe(
+    '--config: Trip.tla has no line "---- CONFIG Trip ----".',
+  );
+});
+
+test("a JSON number loses its fraction, as in TLC", () => {
+  const trip = moduleOf("Trip", 'EXTENDS Integers, Json\nASSUME JsonDeserialize("a.json") = <<1, -2, 0>>');
+  expect(outcome({ "Trip.tla": trip, "Trip.cfg": "", "a.json": "[1.9, -2.5, -0.5]" })).toBe("held 0");
 });
 
 const isCaseSensitive = !fs.existsSync(path.join(write({ probe: "" }), "PROBE"));

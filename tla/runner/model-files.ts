@@ -46,22 +46,44 @@ export function findModule(
  * unreadable.
  */
 export function findModel(args: ModelArguments): ModelFiles {
-  const { spec, specFile, stem } = findModule(args.spec);
-  const configFile = args.config ?? findWithExtension(stem, ".cfg") ?? `${stem}.cfg`;
-  if (args.config === undefined && !fs.existsSync(configFile))
+  const { spec, specFile, stem, text } = findModule(args.spec);
+  const adjacentFile = findWithExtension(stem, ".cfg");
+  if (args.config === undefined && adjacentFile === undefined && configSection(text, spec) === undefined)
     throw new UsageError(
-      `${specFile} needs a configuration, and there is no ${configFile}. Write one (SPECIFICATION, INVARIANT, CONSTANTS …), ` +
+      `${specFile} needs a configuration, and there is no ${stem}.cfg. Write one (SPECIFICATION, INVARIANT, CONSTANTS …), ` +
         "or name it with --config.",
     );
+  const configFile = args.config ?? adjacentFile ?? specFile;
   for (const folder of args.library)
     if (!fs.existsSync(folder)) throw new UsageError(`--library: there is no folder ${JSON.stringify(folder)}.`);
   return {
     specFile,
     configFile,
     spec,
-    config: readSource(configFile, CONFIG_BYTES_MAX),
+    config: readConfig(configFile),
     folders: [path.dirname(specFile), ...args.library],
   };
+}
+
+/** Reads a configuration file, or the configuration inside a module's file. Throws UsageError. */
+function readConfig(file: string): string {
+  if (extensionOf(file) !== ".tla") return readSource(file, CONFIG_BYTES_MAX);
+  const { spec, text } = findModule(file);
+  const section = configSection(text, spec);
+  if (section === undefined) throw new UsageError(`--config: ${file} has no line "---- CONFIG ${spec} ----".`);
+  return section;
+}
+
+/**
+ * Returns the lines between `---- CONFIG name ----` and the next `====`, or undefined if there is no such header. Empty
+ * lines replace everything above them, so that errors have the line numbers of the file.
+ */
+function configSection(text: string, name: string): string | undefined {
+  const lines = text.split("\n");
+  const header = lines.findIndex((line) => /^\s*-{4,}\s*CONFIG\s+(\w+)\s*-{4,}\s*$/.exec(line)?.[1] === name);
+  if (header < 0) return undefined;
+  const end = lines.findIndex((line, i) => i > header && /^\s*={4}/.test(line));
+  return "\n".repeat(header + 1) + lines.slice(header + 1, end < 0 ? undefined : end).join("\n");
 }
 
 /**
