@@ -50,7 +50,6 @@ export const seats = workload({
     cancel: (seats, ticket) => seats.delete(ticket),
     isFree: (seats, seat) => ![...seats.values()].includes(seat),
   },
-  edition: "0.11",
 });
 `;
 

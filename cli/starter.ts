@@ -51,7 +51,6 @@ export const registerScenario = keyValue({
   server: async (host) => protocol.serve(host, await openRegisters(host)),
   participant: (host) => protocol.client(host, "n1"),
   faults: { also: { servers: ["kill", "power-loss"] } },
-  edition: "0.11", // the defaults that this release recommends, such as concurrent calls of one client
   hasActions: false, // true if a program returns \`actions\` for Seedbed to call
   hasState: false, // true if replicas return a \`state\` for Seedbed to compare
   aimsFaults: true,

@@ -149,7 +149,7 @@ export type Job = {
 export type Application = {
   readonly name: string;
   readonly title?: string;
-  /** Accepted and ignored. */
+  /** @internal This field is accepted and has no effect: every test has the same defaults. */
   readonly edition?: "0.11";
   readonly hosts: { readonly [name: string]: ServerHost | ProgramHost };
   /**

@@ -74,7 +74,6 @@ export function draftOf(looked: ProbeResult, options: DraftOptions): Draft {
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
       ...(looked.jobs?.length ? { jobs: looked.jobs } : {}),
       ...(coverage.reached.size > 0 && hasSharedData(looked.hosts) ? { spareReplica: true } : {}),
-      edition: "0.11",
       longOutages: true,
       aimsFaults: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),

@@ -2,7 +2,6 @@
 import { replicas } from "seedbed/workloads";
 
 export const board = replicas({
-  edition: "0.11",
   server: { file: "./server.js", env: { ADDRESS: "0.0.0.0", DATA_FOLDER: "/data" } },
   participant: "./participant.js",
   guarantee: "durable",

@@ -4,5 +4,4 @@ import { keyValue } from "seedbed/workloads";
 export const toy = keyValue({
   servers: { db: redisServer },
   participant: go("./key-value"),
-  edition: "0.11",
 });

@@ -4,6 +4,5 @@ import { lock } from "seedbed/workloads";
 export const toy = lock({
   servers: { db: redisServer },
   participant: go("./lock"),
-  edition: "0.11",
   overlapUs: 200_000, // how long a holder may need to notice that its lease has ended
 });

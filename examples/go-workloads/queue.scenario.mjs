@@ -4,5 +4,4 @@ import { queue } from "seedbed/workloads";
 export const toy = queue({
   servers: { db: redisServer },
   participant: go("./queue"),
-  edition: "0.11",
 });

@@ -8,5 +8,4 @@ export const quorum = keyValue({
   participant: "./client.mjs",
   participants: 2,
   faults: { servers: ["partition", "kill", "power-loss"], participants: [] },
-  edition: "0.11",
 });

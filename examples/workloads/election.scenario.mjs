@@ -2,7 +2,6 @@ import { election } from "seedbed/workloads";
 
 export const toy = election({
   participant: "./election.participant.mjs",
-  edition: "0.11",
   hasActions: true,
   hasState: true,
   survivesMinorityDown: true, // in some runs, one participant stays down after healing

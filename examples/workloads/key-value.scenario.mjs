@@ -3,7 +3,6 @@ import { keyValue } from "seedbed/workloads";
 export const toy = keyValue({
   server: "./key-value.server.mjs",
   participant: "./key-value.participant.mjs",
-  edition: "0.11",
   hasActions: true,
   guarantee: "linearizable",
   hasCas: true,

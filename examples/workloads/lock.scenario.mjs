@@ -3,7 +3,6 @@ import { lock } from "seedbed/workloads";
 export const toy = lock({
   server: "./lock.server.mjs",
   participant: "./lock.participant.mjs",
-  edition: "0.11",
   hasActions: true,
   overlapUs: 300_000, // a holder renews every 200 ms, and then learns of a loss
   keptUs: 2_000_000, // without faults, the renewals keep the lock

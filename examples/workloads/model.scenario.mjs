@@ -29,6 +29,5 @@ export const toy = workload({
   writes: { book: (random) => [random.below(4)], cancel: (_, { earlier }) => [earlier("book")] },
   reads: { isFree: (random) => [random.below(4)] },
   model,
-  edition: "0.11",
   // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
 });

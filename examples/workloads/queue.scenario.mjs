@@ -3,7 +3,6 @@ import { queue } from "seedbed/workloads";
 export const toy = queue({
   server: "./queue.server.mjs",
   participant: "./queue.participant.mjs",
-  edition: "0.11",
   hasActions: true,
   guarantee: "at-least-once",
   hasHangingJobs: true, // a worker gives a job up after 3 s, and the server delivers it again

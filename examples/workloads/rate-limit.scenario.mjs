@@ -3,7 +3,6 @@ import { rateLimit } from "seedbed/workloads";
 export const toy = rateLimit({
   server: "./rate-limit.server.mjs",
   participant: "./rate-limit.participant.mjs",
-  edition: "0.11",
   hasActions: true,
   limit: 5,
   windowUs: 1_000_000,

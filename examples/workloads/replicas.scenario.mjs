@@ -3,7 +3,6 @@ import { replicas } from "seedbed/workloads";
 export const toy = replicas({
   server: "./replicas.server.mjs",
   participant: "./replicas.participant.mjs",
-  edition: "0.11",
   hasActions: true,
   hasState: true,
   guarantee: "convergent", // "durable" if an acknowledged edit survives a crash of its participant
