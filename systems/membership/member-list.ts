@@ -2,8 +2,7 @@
  * The member list, and the calls that change it: leaving, forgetting and setting tags.
  *
  * A node has left if its record has the maximum clock of its epoch (gm/record.ts). No other record of that boot can
- * replace it, but the next boot does, with its higher epoch. Nodes of version 0.9.0 spread such a record without
- * knowing its meaning.
+ * replace it, but the next boot does, with its higher epoch.
  */
 import type { Host } from "../../sim/host.ts";
 import { demand, demandLike, shown } from "../kit/demands.ts";

@@ -3,8 +3,8 @@
  * received it. Without this exchange, each new node would keep a dead name for another day, and pass it on to the next
  * new node.
  *
- * Ages have their own message type, which nodes of version 0.9.0 drop. A receiver keeps the greater age, so the message
- * may be lost, delayed or duplicated.
+ * Ages have their own message type. A receiver keeps the greater age, so the message may be lost, delayed or
+ * duplicated.
  */
 import type { GmMessage } from "./message.ts";
 import type { SyncParts } from "./sync.ts";

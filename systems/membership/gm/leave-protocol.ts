@@ -2,9 +2,8 @@
  * The leave protocol: hands a leaving node's final record to a node that stays, which then spreads it like any other
  * record.
  *
- * The confirmation uses ordinary synchronization messages, so that nodes of version 0.9.0 can give it too. The peer is
- * asked for its record of the leaving node, and for its own record. The latter shows whether the peer is leaving as
- * well, in which case it might not spread anything.
+ * The confirmation uses ordinary synchronization messages. The peer is asked for its record of the leaving node, and
+ * for its own record. The latter shows whether the peer is leaving as well, in which case it might not spread anything.
  */
 import type { MemberRecord } from "../membership.ts";
 import { compareVersions, hasLeft } from "./record.ts";

@@ -12,7 +12,7 @@ export type Summary = { readonly count: number; readonly high: number; readonly 
 /** How long ago any node first received this version of a record, as far as the sender knows. */
 export type RecordAge = RecordVersion & { readonly ageUs: number };
 
-/** A message of global membership. Nodes of version 0.9.0 know only `TableMessage`, and drop "ages" and "tags". */
+/** A message of global membership. */
 export type GmMessage =
   | TableMessage
   | { readonly type: "ages"; readonly ages: readonly RecordAge[] }

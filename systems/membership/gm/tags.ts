@@ -1,6 +1,6 @@
 /**
- * The tags of all members. They form a second table of records, with its own flooding and synchronization, whose
- * messages nodes of version 0.9.0 drop. A record holds the tags as JSON in place of the list of neighbours.
+ * The tags of all members. They form a second table of records, with its own flooding and synchronization. A record
+ * holds the tags as JSON in place of the list of neighbours.
  *
  * Tags belong to one epoch of their member. They are kept exactly as long as a member record of that epoch, so they end
  * with a restart and expire with the name. In a cluster without tags, nothing here sets a timer or sends a message.
@@ -94,7 +94,6 @@ export class TagTable {
 
   #startSync(): Sync {
     const { host, gm, routes } = this.#parts;
-    // Synchronize with any reachable node, because all neighbours may run version 0.9.0, which has no tags.
     const neighbours = (): string[] => routes.reachableNodes().filter((node) => node !== gm.self);
     this.#sync ??= new Sync({ host, options: this.#options, table: this.#table, neighbours, send: this.#send });
     return this.#sync;

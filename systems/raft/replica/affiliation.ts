@@ -6,7 +6,7 @@
 import type { Host } from "../../../sim/host.ts";
 import type { LimitedLog } from "../../kit/limited-log.ts";
 import { isQuorum } from "../configuration.ts";
-import { type GroupId, isRelated, textOfGroup } from "../group-id.ts";
+import { FROM_UPGRADE, type GroupId, isRelated, textOfGroup } from "../group-id.ts";
 import type { NodeId } from "../message.ts";
 import type { RaftNode } from "../node.ts";
 import type { Founding } from "./founding.ts";
@@ -64,6 +64,11 @@ export class Affiliation {
     this.#member = member;
   }
 
+  /** True if the group was founded by release 0.10.0 or earlier. */
+  get isUpgraded(): boolean {
+    return (this.group?.origin ?? FROM_UPGRADE) === FROM_UPGRADE;
+  }
+
   /** Returns true if a message with this identity may come from this replica's group. */
   admits(group: GroupId | null): boolean {
     return this.founding === null && (this.isFree || isRelated(this.group, group));
@@ -99,7 +104,7 @@ export class Affiliation {
     const { node, machine, group } = this.#member;
     const seat = machine.roster.seats.find((each) => each.id === id);
     if (node === null || this.founding !== null || (seat !== undefined && seat.name !== name)) return "none";
-    const sighting = machine.record.founders[id - 1];
+    const sighting = machine.record.founders[id - 1] ?? (this.isUpgraded && seat !== undefined ? "fixed" : undefined);
     if (group.port.hasEverHeard(id) || (sighting ?? "unseen") !== "unseen") return "used";
     if (sighting === "unseen" || (seat !== undefined && machine.roster.version === 0)) return "free";
     return machine.roster.version > 0 ? "used" : "none";

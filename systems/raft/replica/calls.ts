@@ -13,12 +13,11 @@ import type { RaftNode } from "../node.ts";
 import { commandBytesMax } from "../options.ts";
 import { type CallOptions, checkCallOptions, NO_OPTIONS, type SubmitOptions } from "./call-options.ts";
 import type { Settings } from "./options.ts";
-import { resultOf } from "./outcome.ts";
 
 /**
  * Why a call of a replica failed. After "indeterminate", the command or membership change may or may not take effect.
- * After any other code, it certainly does not. "refused" applies only to membership changes and to client ids in a
- * group that is not yet upgraded, and means that retrying will not help.
+ * After any other code, it certainly does not. "refused" applies only to membership changes, and means that retrying
+ * will not help.
  */
 export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate" | "refused";
 
@@ -62,10 +61,7 @@ export type MemberView = {
   readonly problem: string | null;
   /** False until the member has the initial state that its group has agreed on. Commands and reads wait for that. */
   readonly isReady: boolean;
-  /**
-   * True if the group may still have members of release 0.10.0, so that no entry in a newer format may be written to
-   * its log.
-   */
+  /** True if the group was stored by release 0.10.0 or earlier, and has not yet got its identity. */
   readonly isLegacy: boolean;
 };
 
@@ -79,7 +75,7 @@ type Call = {
   /** The encoded command, or null for a read. */
   readonly data: Uint8Array | null;
   readonly query: (() => unknown) | null;
-  /** True if the command has a client id, which release 0.10.0 would ignore. */
+  /** True if the command has a client id. It waits until the group has an identity, and can store sessions. */
   readonly hasClient: boolean;
   readonly deadlineUs: number;
   /** The timer of a call with its own timeout, or null. Other deadlines are checked once per heartbeat interval. */
@@ -111,7 +107,6 @@ const CALLS_MAX = 4_096;
  */
 const CALLS_PER_BOOT = 0x1_0000_0000;
 const NO_LEADER = "No leader has answered in time.";
-const NO_CLIENT_IDS = "Client ids are refused until every member of the group runs a release after 0.10.0.";
 export const ABORTED = "The call was aborted.";
 const USAGES = Symbol.for("seedbed.raft.usages");
 
@@ -218,7 +213,6 @@ export class Calls {
       const { node, problem } = this.#member;
       if (problem !== null) return refuse("unavailable", problem);
       const hasClient = query === null && options.client !== undefined;
-      if (hasClient && this.#member.isLegacy) return refuse("refused", NO_CLIENT_IDS);
       if (this.#calls.size >= CALLS_MAX) return refuse("unavailable", `${CALLS_MAX} calls are waiting at this member.`);
       const number = firstIdOfBoot(host.boot.incarnation, CALLS_PER_BOOT) + this.usage.calls++;
       const data = dataOf(number);
@@ -260,12 +254,8 @@ export class Calls {
     const { data, query } = call;
     if (data !== null && node.appliedTerm > call.term) call.term = 0;
     const { term, leader } = node;
-    if (leader === 0 || !this.#member.isReady) return;
-    if (call.hasClient && this.#member.isLegacy) {
-      // The call began before this member knew its group. That group has turned out to run release 0.10.0, which does
-      // not support client ids.
-      this.finish(number, () => resultOf({ error: new ReplicaError("refused", NO_CLIENT_IDS) }));
-    } else if (data === null) {
+    if (leader === 0 || !this.#member.isReady || (call.hasClient && this.#member.isLegacy)) return;
+    if (data === null) {
       if (call.term !== 0) return;
       call.term = term;
       this.usage.reads += 1;

@@ -21,9 +21,9 @@ export type Situation = {
   readonly founders: readonly Sighting[];
   /**
    * The hosts' replies to status queries that were sent after this version of the roster was applied, by host name.
-   * "old" means that the host runs release 0.9.0, and "foreign" that its disk belongs to another group.
+   * "foreign" means that the host's disk belongs to another group.
    */
-  readonly reports: ReadonlyMap<string, Report | "old" | "foreign">;
+  readonly reports: ReadonlyMap<string, Report | "foreign">;
   /** The group's version of the state machine. */
   readonly version: number;
   /**
@@ -51,7 +51,7 @@ export function decide(request: Request, situation: Situation): Decision {
   const seats = presentSeats(roster, configuration);
   const decision = (request.kind === "remove" ? decideRemoval : decideAdmission)(request, situation, seats);
   return decision.kind === "propose" && roster.version === 0
-    ? (checkUpgraded(request, situation) ?? decision)
+    ? (checkChangeable(request, situation) ?? decision)
     : decision;
 }
 
@@ -64,7 +64,7 @@ function decideRemoval({ name }: Request, situation: Situation, seats: readonly 
   if (others.every(({ isLeaving }) => isLeaving)) return refuse(`${name} is the last voter. Add another member first.`);
   const silent = others.filter((seat) => {
     const report = reports.get(seat.name);
-    return report === "foreign" || (report !== "old" && report?.id !== seat.id);
+    return report === "foreign" || report?.id !== seat.id;
   });
   if (!isQuorum(configurationOf(others.map(({ id }) => id)), (id) => !silent.some((seat) => seat.id === id)))
     return wait(`The group would have no quorum without ${name}, because ${namesOf(silent)} did not respond.`);
@@ -84,7 +84,6 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
   const howToJoin = "Start it with an empty folder and the option join.";
   if (report === "foreign")
     return refuse(`${name} has the disk of another group, which no call erases. Move that folder away. ${howToJoin}`);
-  if (report === "old") return refuse(`${name} runs an earlier version. ${howToJoin}`);
   // Wait if there is no report yet, or if it has an id that is newer than this member's roster, which may be about to
   // catch up.
   const silence =
@@ -113,17 +112,17 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
 }
 
 /**
- * Checks that all members are upgraded before the first membership change, which writes formats that release 0.9.0
- * cannot read. Every member must reply, except the host that the call names and initial members that a leader has
- * already seen running with `canChange`. Returns null if the change may proceed.
+ * Checks that all members have `canChange` before the first membership change, because a member without it may lack
+ * PreVote or CheckQuorum. Every member must reply, except the host that the call names and initial members that a
+ * leader has already seen running with `canChange`. Returns null if the change may proceed.
  */
-function checkUpgraded({ name }: Request, { roster, founders, reports, isSurveyOver }: Situation): Decision | null {
-  const rule = "Before the first change, every member must run this version with canChange";
+function checkChangeable({ name }: Request, { roster, founders, reports, isSurveyOver }: Situation): Decision | null {
+  const rule = "Before the first change, every member must run with canChange";
   const unfit = roster.seats.filter((seat) => {
     const report = reports.get(seat.name);
-    return report === "old" || (report !== "foreign" && report?.canChange === false && seat.name !== name);
+    return report !== "foreign" && report?.canChange === false && seat.name !== name;
   });
-  if (unfit.length > 0) return refuse(`${rule}. Upgrade and restart ${namesOf(unfit)}.`);
+  if (unfit.length > 0) return refuse(`${rule}. Add it, and restart ${namesOf(unfit)}.`);
   // In a group of two, both members are needed to commit, so the named member must be up and must report.
   const mayBeDown = isSurveyOver && roster.seats.length > 2;
   const isExcused = (seat: Seat): boolean =>

@@ -16,7 +16,6 @@ import { textOf, versionEntry } from "./versions.ts";
 type Owner = {
   readonly machine: Pick<Machine<unknown, unknown>, "versions" | "tryMigration">;
   readonly log: LimitedLog;
-  readonly isLegacy: boolean;
 };
 
 /** Time before a migration that threw is tried again. A command may have repaired the state by then. */
@@ -32,7 +31,6 @@ export class Deploys {
   #trial: { readonly to: number; readonly retryUs: number | null } = { to: 0, retryUs: null };
   #proposal = { to: 0, term: 0 };
   #loggedVersion = 0;
-  #hasWarned = false;
 
   constructor(host: Host, owner: Owner) {
     this.#host = host;
@@ -72,20 +70,11 @@ export class Deploys {
     }
   }
 
-  /**
-   * Logs each change of the state machine's version. Also warns once if the code declares a version while the group
-   * still uses the format of release 0.10.0, which has no versions. Call it after each input of the Raft node.
-   */
-  follow(node: RaftNode): void {
+  /** Logs each change of the state machine's version. Call it after each input of the Raft node. */
+  follow(): void {
     const { log, machine } = this.#owner;
-    const { declared, current } = machine.versions;
+    const { current } = machine.versions;
     if (current > this.#loggedVersion) log.write("version", "info", `The group is at version ${current}.`);
     this.#loggedVersion = current;
-    if (declared === 0 || this.#hasWarned || !this.#owner.isLegacy) return;
-    // A member that is still replaying its log may be about to find that the group has left the old format.
-    if (node.leader === 0 || node.appliedTerm !== node.term) return;
-    this.#hasWarned = true;
-    const rule = "until every member, including learners, runs Seedbed 0.11.0 or later";
-    log.write("version", "warn", `Version ${declared} is refused, and the group stays at version 0, ${rule}.`);
   }
 }

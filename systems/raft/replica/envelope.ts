@@ -1,6 +1,6 @@
 /**
  * The formats in which the library keeps its own replicated state beside the user's, in log entries and in snapshots.
- * That state is divided into named parts. Release 0.10.0 can read neither format.
+ * That state is divided into named parts.
  *
  * An entry is the format's version, the name of a part, and bytes for that part. A snapshot is `MAGIC`, the format's
  * version, the list of parts, and the user's bytes. Version 1 of both formats holds only a roster (machine.ts).

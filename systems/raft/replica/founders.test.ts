@@ -1,16 +1,13 @@
 /** Which lists of members a folder accepts. */
 import { expect, test } from "vitest";
-import { type Hosts, startInOldFormat, THREE, withHosts } from "./hosts.fixture.ts";
+import { type Hosts, sampleOf, THREE, withHosts } from "./hosts.fixture.ts";
 
 const WRONG = [[["n1"]], [["n1", "n2"]], [[...THREE, "n4"]], [["n2", "n1", "n3"]], [["n1", "n3", "n2"]]];
 
-/** Founds a group with a total of 100 on n1 and n3. A folder of 0.9.0 lacks only the file `founders` of 0.10.0. */
-async function foundOld(hosts: Hosts): Promise<void> {
-  await hosts.start(["n1", "n3"], { members: THREE, start: startInOldFormat }, true);
-  await hosts.add("n3", 100);
-  await hosts.add("n1", 0);
-  for (const name of ["n1", "n3"])
-    await hosts.on(name, (_, { disk }) => disk.unlink("/raft/founders").then(() => disk.syncDir("/raft")));
+/** Gives the hosts the folders of a group of 0.9.0, which lack the file `founders`, and leaves them stopped. */
+async function copyOld(hosts: Hosts, kind: string): Promise<void> {
+  const start = sampleOf(`91c5f7f9/group-${kind}`, "/raft");
+  await hosts.start(THREE, { start } as never, true);
 }
 
 async function expectRefusal(hosts: Hosts, members: string[]): Promise<void> {
@@ -33,19 +30,19 @@ test.each(WRONG)("a member of n1 n2 n3 refuses %j, and changes nothing", (member
 );
 
 test.each([
-  ...WRONG.slice(0, 4).map(([members]) => [members!, 1] as const),
-  ...[0, 1, 3].map((i) => [WRONG[i]![0]!, 10_000] as const),
-])("a folder of 0.9.0 refuses %j with a snapshot after %i entries", (members, snapshotThresholdEntries) =>
-  withHosts({ raft: { snapshotThresholdEntries } }, async (hosts) => {
-    await foundOld(hosts);
+  ...WRONG.slice(0, 4).map(([members]) => [members!, "snapshots"] as const),
+  ...[0, 1, 3].map((i) => [WRONG[i]![0]!, "log"] as const),
+])("a folder of 0.9.0 refuses %j by its %s", (members, kind) =>
+  withHosts({}, async (hosts) => {
+    await copyOld(hosts, kind);
+    await hosts.start(["n3"], { members: THREE });
     await expectRefusal(hosts, members);
   }),
 );
 
 test("a folder of 0.9.0 records only a list that has worked", () =>
   withHosts({}, async (hosts) => {
-    await foundOld(hosts);
-    for (const name of THREE) hosts.control.kill(name);
+    await copyOld(hosts, "log");
     await hosts.start(["n1"], { members: [...THREE, "n4", "n5"] });
     await hosts.start(THREE, { members: THREE });
     expect(await hosts.add("n1", 0)).toBe(100);

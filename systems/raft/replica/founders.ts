@@ -5,7 +5,7 @@
  * snapshot it takes its voters from that list. With another list it would count another quorum, and split the group.
  * The file `founders` therefore records the list, before the member id is written. That file's list is empty for a
  * member that joined later. Version 2 of the file also has the group's identity, or the founder's Paxos ballot until
- * the identity is agreed. Release 0.10.0 reads only version 1, and so stays out of a group that has an identity.
+ * the identity is agreed.
  *
  * A host may get a new name in its old position, unless the group has `canChange`, whose calls identify members by
  * name.
@@ -166,12 +166,7 @@ function isSameGroup(members: readonly string[], founders: readonly string[], { 
 
 export async function recordFounders(host: DiskHost, folder: string, file: FoundersFile): Promise<void> {
   await makeFolder(host, folder);
-  const isOld = file.group === null && file.ballot === null;
-  await replaceFile(
-    host,
-    { folder, name: FILE_NAME },
-    isOld ? seal(OLD_FOUNDERS, file.founders) : seal(FOUNDERS, file),
-  );
+  await replaceFile(host, { folder, name: FILE_NAME }, seal(FOUNDERS, file));
 }
 
 async function readFounders(host: DiskHost, folder: string): Promise<FoundersFile | null> {

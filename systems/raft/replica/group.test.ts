@@ -1,8 +1,7 @@
 /** Adding, removing and replacing members. The scenario `kv` does so under faults. */
 import { describe, expect, test } from "vitest";
 import { inProgram } from "../../kit/program.fixture.ts";
-import { REPLICA_DEFAULTS, startReplica } from "../index.ts";
-import { startRaftNode } from "../node.ts";
+import { startReplica } from "../index.ts";
 import { COUNTER, type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
 
 const JOIN = { join: THREE };
@@ -186,22 +185,6 @@ describe.each<[string, Options]>([
     }),
   );
 });
-
-test("a member with the transport of 0.9.0 prevents the first change, unless it is down and being removed", () =>
-  withHosts({ canChange: true }, async (hosts) => {
-    const names = ["n1", "n2", "old"];
-    const members = names.map((name, i) => ({ id: i + 1, address: { host: name, port: COUNTER.port } }));
-    const stateMachine = { apply: () => expect.fail("an entry"), snapshot: () => [], restore: () => {} };
-    const init = { id: 3, members, options: REPLICA_DEFAULTS, directory: "/raft", stateMachine };
-    hosts.control.addHost({ name: "old", program: async (host) => void (await startRaftNode(host, init)) });
-    hosts.control.boot("old", true);
-    await hosts.start(["n1", "n2"], { members: names }, true);
-    await hosts.start(["n4"], JOIN);
-    expect(await hosts.on("n1", (it) => it.addMember("n4"))).toMatchObject(failure("refused", "restart old"));
-    expect(await hosts.on("n2", (it) => it.removeMember("old"))).toMatchObject(failure("refused", "restart old"));
-    hosts.control.kill("old");
-    expect(await hosts.on("n2", (it) => it.removeMember("old"))).toBe(undefined);
-  }));
 
 test("a state whose bytes begin like a snapshot with a roster is restored as it is", () =>
   inProgram(async (host) => {

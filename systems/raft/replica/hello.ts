@@ -1,6 +1,6 @@
 /**
  * Defines the hello message, in which a host says which Raft group it belongs to. It is the only message that passes
- * between different groups. Release 0.10.0 ignores it.
+ * between different groups.
  */
 import { U16, U32, U48 } from "../../kit/fixed-shapes.ts";
 import { type Fields, FLAG, nullable, oneOf, type Shape, struct, TEXT, UINT } from "../../kit/shape.ts";

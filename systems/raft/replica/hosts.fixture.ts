@@ -1,10 +1,11 @@
 /** Hosts n1 to n5 that run a replicated counter with the options that a test gives them at each start. */
+import * as fs from "node:fs";
+import * as path from "node:path";
 import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
+import { makeFolder, replaceFile } from "../../kit/files.ts";
 import { type JoinOptions, type Replica, type ReplicaOptions, startReplica } from "../index.ts";
-import { openStorage } from "../storage.ts";
-import { recordFounders } from "./founders.ts";
 
 type State = { total: number };
 export type Counter = Replica<State, number, number>;
@@ -20,18 +21,35 @@ export const COUNTER = {
   apply: (state: State, amount: number): number => (state.total += amount),
 };
 
+const SAMPLES = path.join(import.meta.dirname, "../../../tests/compatibility/fixtures");
+
 /**
- * Starts a founder with a new folder in the format of release 0.10.0. Its group stays in that format until all members
- * are up at the same time.
+ * Reads a sample of a stopped group (tests/compatibility/fixtures/README.md). Returns a function that copies a host's
+ * folder from it to that host's disk.
  */
-export const startInOldFormat: typeof startReplica = async (host, options) => {
-  const { members } = options as { members: readonly string[] };
-  await recordFounders(host, "/raft", { founders: members, group: null, ballot: null });
-  const nodeId = members.indexOf(host.name) + 1;
-  const { storage } = await openStorage({ host, directory: "/raft", nodeId, segmentBytes: 1, isClusterFirst: true });
-  await storage.close();
-  return startReplica(host, options);
-};
+export function sampleOf(sample: string, folder: string): (host: Host) => Promise<void> {
+  const root = path.join(SAMPLES, sample);
+  const files = fs.readdirSync(root).flatMap((owner) =>
+    fs
+      .readdirSync(path.join(root, owner, folder))
+      .sort()
+      .map((name) => ({ owner, name, bytes: new Uint8Array(fs.readFileSync(path.join(root, owner, folder, name))) })),
+  );
+  return async (host) => {
+    await makeFolder(host, folder);
+    for (const { owner, name, bytes } of files)
+      if (owner === host.name) await replaceFile(host, { folder, name }, bytes);
+  };
+}
+
+/** Returns a `start` for an empty disk, which it first fills with a sample of a group whose total is 100. */
+export function fromSample(sample: string): typeof startReplica {
+  const copy = sampleOf(sample, "/raft");
+  return async (host, options) => {
+    await copy(host);
+    return startReplica(host, options);
+  };
+}
 
 export class Hosts {
   readonly control: Control;

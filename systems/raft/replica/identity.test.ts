@@ -1,10 +1,10 @@
 /** The identity and first state of a group, backups and restores. The scenario `kv` tests them under faults. */
 import { describe, expect, test, vi } from "vitest";
 import { backUpFolder, type ReplicaBackup, startReplica } from "../index.ts";
-import { COUNTER, type Hosts, type Options, startInOldFormat, THREE, withHosts } from "./hosts.fixture.ts";
+import { COUNTER, fromSample, type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
 
 const GROUP = { members: THREE, canChange: true };
-const OLD_GROUP = { ...GROUP, start: startInOldFormat };
+const OLD_GROUP = { ...GROUP, start: fromSample("59b3b328/group-log") };
 const failure = (code: string, text: string): object => ({ code, message: expect.stringContaining(text) });
 const startingAt = (total: number): Options => ({ initial: () => ({ total }) });
 const read = (hosts: Hosts, name: string): Promise<unknown> => hosts.on(name, (it) => it.read(({ total }) => total));
@@ -14,8 +14,8 @@ const backUp = async (hosts: Hosts, name: string): Promise<Uint8Array> =>
 
 /** Leaves n3 as the stopped survivor of a group with a total of 100. */
 async function loseQuorum(hosts: Hosts, isOld: boolean = false): Promise<void> {
-  await hosts.start(isOld ? ["n1", "n3"] : THREE, isOld ? OLD_GROUP : GROUP, true);
-  await hosts.add("n3", 100);
+  await hosts.start(isOld ? ["n3"] : THREE, isOld ? OLD_GROUP : GROUP, true);
+  if (!isOld) await hosts.add("n3", 100);
   hosts.control.kill("n3");
   for (const name of ["n1", "n2"]) hosts.loseDisk(name);
 }
@@ -82,17 +82,27 @@ describe.each<[string, Options]>([
       for (const name of [...THREE, "n4"]) expect(await read(hosts, name)).toBe(total);
     }));
 
-  test("a group of 0.10.0 gets an identity once all members are up, and then ignores `initial`", () =>
+  test.each(["91c5f7f9/group-log", "91c5f7f9/group-snapshots", "59b3b328/group-log", "59b3b328/group-snapshots"])(
+    "two of three stopped members of %s start with every write, and then ignore `initial`",
+    (sample) =>
+      withHosts(common, async (hosts) => {
+        const old = { ...GROUP, start: fromSample(sample) };
+        await hosts.start(["n2", "n3"], old, false, 0.2);
+        expect(await hosts.on("n2", (it) => it.submit(1, { client: "a", sequence: 1 }))).toBe(101);
+        await hosts.start(["n1"], old);
+        expect(THREE.map((name) => groupOf(hosts, name))).toEqual(Array(3).fill(expect.stringMatching(/^\w{20}$/)));
+        await hosts.start(["n4"], { join: THREE, ...startingAt(-1) });
+        await hosts.on("n1", (it) => it.addMember("n4"));
+        await hosts.start(THREE, { ...GROUP, ...startingAt(-2) });
+        for (const name of [...THREE, "n4"]) expect(await read(hosts, name)).toBe(101);
+      }),
+  );
+
+  test("an upgraded group does not take a new disk for a founder that it has not seen since", () =>
     withHosts(common, async (hosts) => {
-      await hosts.start(["n1", "n2"], { ...OLD_GROUP, ...startingAt(500) }, true);
-      expect([await hosts.add("n1", 1), groupOf(hosts, "n1")]).toEqual([501, null]);
-      await hosts.start(["n3"], { ...GROUP, ...startingAt(500) }, true);
-      await hosts.wait(1);
-      expect(THREE.map((name) => groupOf(hosts, name))).toEqual(Array(3).fill(expect.stringMatching(/^\w{20}$/)));
-      await hosts.start(["n4"], { join: THREE });
-      await hosts.on("n1", (it) => it.addMember("n4"));
-      await hosts.start(THREE, GROUP);
-      for (const name of [...THREE, "n4"]) expect(await read(hosts, name)).toBe(501);
+      await hosts.start(["n2", "n3"], OLD_GROUP);
+      await hosts.start(["n1"], GROUP, true, 3);
+      expect(hosts.roleOf("n1")).toBe("waiting");
     }));
 
   test("a group is restored from a stopped survivor, which stays out", () =>
@@ -122,7 +132,7 @@ test.each([500, 0])("an upgrade reports members that started from 500 and %i onl
     const messages: string[] = [];
     const start: typeof startReplica = (host, options) => {
       vi.spyOn(host, "log").mockImplementation((message) => void messages.push(message));
-      return startInOldFormat(host, options);
+      return OLD_GROUP.start(host, options);
     };
     await hosts.start(["n1", "n2"], { ...GROUP, start, ...startingAt(500) }, true);
     await hosts.start(["n3"], { ...GROUP, start, ...startingAt(total) }, true);
@@ -224,7 +234,7 @@ test("a damaged or unreadable backup is refused before anything is written", () 
 test("three of five founders can remove the other two, once a leader has seen all with canChange", () =>
   withHosts({}, async (hosts) => {
     const members = [...THREE, "n4", "n5"];
-    await hosts.start(members, { members, canChange: true }, true);
+    await hosts.start(members, { members, canChange: true }, true, 3);
     for (const name of ["n4", "n5"]) hosts.loseDisk(name);
     await hosts.start(THREE, { members, canChange: true });
     for (const name of ["n4", "n5"]) expect(await hosts.on("n1", (it) => it.removeMember(name))).toBe(undefined);

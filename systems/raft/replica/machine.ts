@@ -2,10 +2,9 @@
  * The state machine of a replica. It contains the user's state and the roster, which is the group's intended
  * membership.
  *
- * A command entry is JSON. It may have a client id only once the group is upgraded from release 0.10.0. A roster entry
- * begins with its format's version byte instead, on which a member of release 0.9.0 stops before it calls `apply`.
- * Until the upgrade, a snapshot has only the user's bytes, preceded by `MAGIC` and the roster if the membership has
- * ever changed. envelope.ts has the later formats.
+ * A command entry is JSON. A roster entry begins with its format's version byte instead. envelope.ts has the formats of
+ * the other entries and of snapshots. A snapshot of release 0.10.0 or earlier has only the user's bytes, preceded by
+ * `MAGIC` and the roster if the membership had ever changed.
  */
 import type { Host } from "../../../sim/host.ts";
 import { ByteReader, concatenate } from "../../kit/bytes.ts";
@@ -208,10 +207,7 @@ export class Machine<State, Command> implements StateMachine {
 
   snapshot(): readonly Uint8Array[] {
     try {
-      const bytes = this.encodeState();
-      if (this.isCurrent || this.record.pieces.length > 0) return wrap(this.#allParts(), bytes);
-      const isPlain = this.roster.version === 0 && !hasMagic(bytes);
-      return isPlain ? [bytes] : [MAGIC, encode(STORED_ROSTER, this.roster), bytes];
+      return wrap(this.#allParts(), this.encodeState());
     } catch (error) {
       throw new UnstorableStateError(String(error));
     }

@@ -183,7 +183,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.group.follow(node);
     this.affiliation.follow(node);
     this.polls.follow(node);
-    this.deploys.follow(node);
+    this.deploys.follow();
     this.divergence.follow();
   }
 
@@ -214,7 +214,7 @@ export class Member<State, Command> implements GroupMember, Requester {
    * so that later boots load the state from that snapshot and no longer depend on `initial`.
    */
   async #completeUpgrade(node: RaftNode, group: GroupId): Promise<void> {
-    this.#host.log(`All members are upgraded, and the group has the identity ${textOfGroup(group)}.`);
+    this.#host.log(`The group has got the identity ${textOfGroup(group)}.`);
     node.compactFirstEntry();
     if (this.isRecorded) await this.#record(group);
   }

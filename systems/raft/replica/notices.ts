@@ -33,7 +33,7 @@ export type ReplicaStatus = {
   readonly divergence: string | null;
   /**
    * The identity of this member's group, which is the same on all its members. It is null while the member is founding
-   * a group or has an empty disk, and in a group of release 0.10.0 until all members are upgraded.
+   * a group or has an empty disk, and in a group of release 0.10.0 until that has elected a leader.
    */
   readonly group: string | null;
 };

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { inProgram } from "../../kit/program.fixture.ts";
 import { startReplica } from "../index.ts";
-import { COUNTER, type Counter, startInOldFormat, THREE, withHosts } from "./hosts.fixture.ts";
+import { COUNTER, type Counter, THREE, withHosts } from "./hosts.fixture.ts";
 import { Sessions } from "./sessions.ts";
 import { loadOutcome, storeOutcome } from "./stored-outcome.ts";
 
@@ -46,16 +46,6 @@ test("the first call of a new group may have a client id, and a repeat causes no
       { client: "c", sequence: 0.5 },
     ])
       await expect(counter.submit(1, options)).rejects.toThrow(RangeError);
-  }));
-
-test("a group in the format of 0.10.0 refuses client ids until it is upgraded", () =>
-  withHosts({ members: THREE }, async (hosts) => {
-    await hosts.start(["n1", "n2"], { start: startInOldFormat }, true);
-    expect(await hosts.on("n1", submit(5, 1))).toMatchObject({ code: "refused" });
-    expect(await hosts.add("n1", 1)).toBe(1);
-    await hosts.start(["n3"], { start: startInOldFormat }, true);
-    await hosts.wait(2);
-    expect([await hosts.on("n1", submit(5, 1)), await hosts.on("n3", submit(5, 1))]).toEqual([6, 6]);
   }));
 
 test("a client keeps its latest records, and an older repeat is indeterminate", () => {
