@@ -93,13 +93,14 @@ test("a run waits for an answer that comes long after its last operation, and th
 });
 
 test("the wait for a call that never returns is bounded in time and in events", async () => {
-  const idle = await run(TOYS["read"]!({ delayUs: 1_000 * SECOND }), INPUT);
-  expect([idle.verdict, idle.virtualUs < 130 * SECOND]).toEqual(["held", true]);
   const { participant } = alone((reply) => store(reply, "read"), { delayUs: 1_000 * SECOND });
+  const common = { hasCas: true, participants: 1, mayWait: ["read"] };
+  const idle = await run(keyValue({ ...common, participant }), INPUT);
+  expect([idle.verdict, idle.virtualUs < 130 * SECOND]).toEqual(["held", true]);
   const busy = (host: Host) => {
     const tick = (): void => void host.timers.after(2_000, tick);
     return [tick(), participant(host)][1]!;
   };
-  const result = await run(keyValue({ hasCas: true, participant: busy, participants: 1 }), INPUT);
+  const result = await run(keyValue({ ...common, participant: busy }), INPUT);
   expect([result.verdict, result.virtualUs < 40 * SECOND]).toEqual(["held", true]);
 });

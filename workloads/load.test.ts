@@ -17,12 +17,12 @@ import { sweep } from "../tests/sweep.ts";
 import { queue, uniqueIds } from "./index.ts";
 
 /** A queue in one participant's memory. Enqueuing costs `steps` events, and the worker takes four jobs a second. */
-function local({ steps = 1, lost = "" } = {}) {
+function local({ steps = 1, lost = -1 } = {}) {
   const participant = (host) => {
     const jobs = [];
     const enqueue = async (job) => {
       for (let i = 0; i < steps; i++) await host.timers.sleep(1);
-      if (job !== lost) jobs.push(job);
+      if (Number(job.slice(1)) !== lost) jobs.push(job);
     };
     const work = async (handle) => {
       for (; ; await host.timers.sleep(250_000)) if (jobs.length > 0) await handle(jobs.shift());
@@ -45,11 +45,11 @@ test("the seed draws from a few operations to hundreds, unless they are costly",
 });
 
 test("a backlog may outlast the deadline while it moves, and a job that is lost in it still fails", async () => {
-  const input = { seed: "1", settings: { loadFactor: 16, hasFaults: false } };
+  const input = { seed: "1", settings: { loadFactor: 16, runSize: 100, chaosUs: 5e6, hasFaults: false } };
   const held = await run(local(), input);
   expect(held.verdict).toBe("held");
   expect(held.virtualUs).toBeGreaterThan(held.input.settings.chaosUs + 10e6);
-  expect((await run(local({ lost: "j9" }), input)).verdict).toBe("failed");
+  expect((await run(local({ lost: 9 }), input)).verdict).toBe("failed");
 });
 
 test("the copies of a storm come late, and stop before they flood a protocol that answers each message", async () => {

@@ -84,7 +84,7 @@ test("a failure names its half-open connection, and silent connections are then 
   const isUntested = (...lines: object[]): boolean => {
     const never = new TestedSum();
     for (const line of lines) never.add(line as never);
-    return never.report().never!.leftOut!.includes(SILENT);
+    return never.report().never?.leftOut?.includes(SILENT) === true;
   };
   expect([isUntested(held), isUntested(held, withoutTcp), isUntested(withoutTcp, held)]).toEqual([true, true, true]);
   expect([isUntested(held, failed), isUntested(withoutTcp)]).toEqual([false, false]);

@@ -25,7 +25,7 @@ const both = (a, b) => compose({ name: "both", title: "both", parts: { a, b }, n
 
 async function resultOf(scenario, { action } = {}) {
   const faults = action ? [{ kind: "action", name: action, hosts: ["n1"], atUs: 1_000_000, forUs: 1 }] : [];
-  const input = { seed: "1", settings: { chaosUs: 2_000_000, ...settings }, plan: { format: 1, faults } };
+  const input = { seed: "1", settings: { chaosUs: 2_000_000 }, plan: { format: 1, faults } };
   const { result } = await execute(scenario, input);
   const said = result.properties.find(({ verdict }) => verdict === "invalid")?.name ?? result.verdict;
   return { ...result, said };
@@ -48,7 +48,7 @@ test("each part has its own actions, and a name without a prefix calls all", asy
   const composed = both(acting("a", 2), compose({ name: "inner", title: "inner", parts, network: parts.c.network }));
   const calledBy = async (action) => {
     called = [];
-    await resultOf(composed, { action, ...settings });
+    await resultOf(composed, { action });
     return called;
   };
   const { hosts } = (await learnTiming(composed)).faults.profile;

@@ -117,7 +117,7 @@ test.each<[RegExp, (host: Host) => unknown]>([
   [/^held/, ({ name }) => (name === "n1" ? null : 1)],
   [/^states-converge: .*k is true on n1, but false on n3/s, ({ name }) => new Map([["k", name !== "n3"]])],
   [/returns nothing on any replica/, () => undefined],
-  [/n1 cannot be read: state\(\) threw Error: no/, () => Promise.reject(new Error("no"))],
+  [/^calls-succeed: state\(\) of n\d .*Error: no/, () => Promise.reject(new Error("no"))],
   [/n1 cannot be read: .* does not answer/, () => new Promise(() => {})],
 ])("the states of participants or servers give %s", async (expected, stateOf) => {
   const replica = (host: Host) => ({ ...ids(host), state: () => stateOf(host) });

@@ -23,7 +23,7 @@ function slow(host: Host) {
 test("final reads wait for a replica in backoff, up to the deadline", async () => {
   expect(await problemsOf(replicas({ participant: slow, participants: 1 }))).toBe("");
   expect(await problemsOf(replicas({ participant: slow, participants: 1, withinUs: 5_000_000 }))).toMatch(
-    /^replicas-converge: It recovered after 1\d s.*\nAt the deadline: "e\d+" is on no replica, but n1 acknowledged/,
+    /^replicas-converge: It recovered after 1\d s.*\nAt the deadline: "\w+" is on no replica, but n1 acknowledged/,
   );
 });
 
@@ -36,7 +36,7 @@ test("a crash loses acknowledged edits only if they are claimed to be durable", 
 
 test("a difference in state is shown by its path", async () => {
   const participant = (host: Host) => ({
-    edit: () => new Promise(() => {}),
+    edit: () => "refused",
     read: () => [],
     state: () => ({ a: [1, host.name] }),
   });

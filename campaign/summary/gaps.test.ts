@@ -154,7 +154,7 @@ test.each([
   ["a power loss that no run drew", times(20, mayLosePower), /with a power loss \(run more seeds/],
   ["transactions that throw if they write", [onlyReading], /^unknown\nno write succeeded.*missing is not a function/],
   ["the same with declared writes", [{ ...onlyReading, floors: { writes: ["txn"] } }], /^unknown\nno write succeeded/],
-  ["a participant's function that always throws", times(8, unremovable), /^unknown\nno "remove\(\)".*TypeError/],
+  ["a participant's function that always throws", times(8, unremovable), /^failed$/],
   ["a ready workload's empty reads", times(8, forgetful), /^unknown\n.*Check what the participant's/],
   ["one thin run in ten", [...times(9, {}), thin], /^held\n.*in 1 run, enough-operations.*seed "9"/],
   ["more thin runs", [...times(9, {}), thin, thin], /^unknown\n.*finalOperations/],

@@ -34,7 +34,9 @@ test("the failures of a design rule have one example for all scenarios", () => {
 test("a known entry of a deleted rule gets a note, and does not make the campaign unknown", () => {
   const line = { scenario: "a", seed: "1", corpusId: "abc", verdict: "held", properties: [], entry: { known: "gone" } };
   const reportOf = (kind) =>
-    corpusReport([line], undefined, [{ corpusId: "abc", kept: { scenario: "a", kinds: [kind] } }]);
+    corpusReport([line], undefined, [
+      { corpusId: "abc", kept: { tool: "0.7.0", scenario: "a", kinds: [kind], input: OF_0_10 } },
+    ]);
   const corpus = reportOf("membership-protocol: membership-entropy");
   expect(outdatedKnown(corpus)).toEqual([]);
   expect(corpusConcerns({ corpus }, String)).toEqual([expect.stringContaining("design rule that has been deleted")]);
@@ -76,7 +78,7 @@ test("a known entry of a shared kind is outdated if it violated a correctness pr
   const line = { scenario: "a", corpusId: "abc", verdict: "held", properties: [], entry: { known: "gone" } };
   const reportOf = (input) =>
     corpusReport([line], undefined, [
-      { corpusId: "abc", kept: { scenario: "a", kinds: [SHARED], input, digest: "1" } },
+      { corpusId: "abc", kept: { tool: "0.7.0", scenario: "a", kinds: [SHARED], input, digest: "1" } },
     ]);
   expect(outdatedKnown(reportOf(OF_0_9))).toHaveLength(1);
   const corpus = reportOf(WITH_RULES);

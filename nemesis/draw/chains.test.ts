@@ -2,10 +2,11 @@ import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { generatePlan } from "./generate.ts";
 import { KNOWN_KINDS } from "../kinds/registry.ts";
+import { SERVER_NEEDS } from "../kinds/servers.ts";
 import { parsePlan } from "../parse-plan.ts";
 
 const OPTIONS = {
-  kinds: KNOWN_KINDS.filter((kind) => kind !== "upgrade"),
+  kinds: KNOWN_KINDS.filter((kind) => kind !== "upgrade" && !(kind in SERVER_NEEDS)),
   nodes: ["n1", "n2", "n3"],
   clients: ["c1", "c2"],
   groups: [],

@@ -46,7 +46,7 @@ test.each([
   ["a function that may wait", echo(never, { mayWait: ["call"] }), "held"],
   ["an error of a function that may wait", echo(BROKEN, { mayWait: ["call"] }), "failed"],
   ["a thrown value that is no error", echo(throwing(undefined)), "failed"],
-  ["an aborted transaction", echo(throwing(Object.assign(new Error("x"), { code: "40001" }))), "held"],
+  ["a conflict with nothing", echo(throwing(Object.assign(new Error("x"), { code: "40001" }))), "failed"],
   ["a timeout", echo(TIMEOUT, STRESS), "failed", { hasBursts: false, isOpenLoop: false }],
   ["a timeout under bursts that has not waited", echo(TIMEOUT, STRESS), "failed", { hasBursts: true }],
   ["another error under bursts", echo(BROKEN, STRESS), "failed", { hasBursts: true }],
@@ -62,7 +62,7 @@ test("errors are excused until every participant has had a success, and a slow c
     return { call: () => (host.clock.monotonicUs() < readyUs ? BROKEN() : call()) };
   };
   const { verdict, tested } = await outcomeOf(echo(never, { participant, participants: 2 }));
-  expect([verdict, tested.errors[0].error]).toEqual(["held", "Error: broken"]);
+  expect([verdict, tested.errorsWithExcuse[0].error]).toEqual(["held", "Error: broken"]);
 });
 
 test("a follower that refuses everything does not excuse the errors of its leader", async () => {
@@ -70,10 +70,8 @@ test("a follower that refuses everything does not excuse the errors of its leade
   expect((await outcomeOf(echo(never, { participant, participants: 2 }))).verdict).toBe("failed");
 });
 
-test("after a fault, a call that never returns is only named", async () => {
-  const open = [{ f: "call", error: expect.stringMatching(/^call\(7\) of n1/), times: expect.any(Number) }];
-  const faulty = await outcomeOf(echo(never), [PAUSE]);
-  expect(faulty).toMatchObject({ verdict: "held", tested: { openCallsWithFaults: open } });
+test("a call that never returns fails a run with a fault too", async () => {
+  expect((await outcomeOf(echo(never), [PAUSE])).kinds).toEqual(["calls-return: call() never returned"]);
 });
 
 test("the calls of other workloads count too, also outside operations and in a composition", async () => {
@@ -102,7 +100,7 @@ test("the calls of other workloads count too, also outside operations and in a c
   );
 });
 
-test("a lock may be denied by an error, and a transaction aborted by one", async () => {
+test("a lock may be denied by an error, but a transaction needs a competitor to be aborted by one", async () => {
   const common = { ...QUICK, participants: 1 };
   const mutex = () => {
     let isTaken = false;
@@ -116,7 +114,7 @@ test("a lock may be denied by an error, and a transaction aborted by one", async
   };
   const verdictOf = async (sometimes) =>
     (await outcomeOf(transactions({ ...common, participant: database(sometimes) }))).verdict;
-  expect([await verdictOf(throwing(new Error("conflict"))), await verdictOf(BROKEN)]).toEqual(["held", "failed"]);
+  expect([await verdictOf(throwing(new Error("conflict"))), await verdictOf(BROKEN)]).toEqual(["failed", "failed"]);
 });
 
 test("a function keeps its `this`, and a query that runs when it is awaited runs once", async () => {
@@ -176,7 +174,7 @@ test("a deadlock in a write that is not the first fails", async () => {
   expect(await kindsOf(true, { mayWait: ["transfer"] })).toEqual([]);
 });
 
-test("so does one in cas, where an error is a response", async () => {
+test("so does a cas that hangs or keeps throwing", async () => {
   const store = (broken) => (host) => {
     const [values, bootUs] = [new Map(), host.clock.monotonicUs()];
     const cas = (key, from, to) => values.get(key) === from && Boolean(values.set(key, to));
@@ -190,7 +188,10 @@ test("so does one in cas, where an error is a response", async () => {
     const definition = { ...QUICK, hasCas: true, participants: 1, participant: store(broken) };
     return (await outcomeOf(keyValue(definition), [PAUSE], { hasBulk: false })).kinds;
   };
-  expect([await kindsOf(never), await kindsOf(BROKEN)]).toEqual([["writes-answer: cas() no longer responds"], []]);
+  expect([await kindsOf(never), await kindsOf(BROKEN)]).toEqual([
+    ["calls-return: cas() never returned"],
+    ["writes-answer: cas() keeps throwing"],
+  ]);
 });
 
 test("a write that waits only because of a fault fails", async () => {
@@ -213,7 +214,7 @@ test("a write that waits only because of a fault fails", async () => {
   const input = { seed: "1", plan, workload, settings: { chaosUs: 5 * SECOND } };
   const invalidIn = async (scenario) =>
     (await execute(scenario, input)).result.properties.flatMap((it) => (it.verdict === "invalid" ? it.name : []));
-  expect(await invalidIn(queue())).toEqual(["writes-answer"]);
+  expect(await invalidIn(queue())).toEqual(["calls-return"]);
 });
 
 test("stress is the default, and some of the first runs have concurrency but no fault", () => {

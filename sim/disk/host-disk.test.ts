@@ -46,7 +46,7 @@ describe("the disk of a host", () => {
   it("tells of a write that fails in its own event, and does not sync after it", async () => {
     const rig = new DiskRig();
     const points: string[] = [];
-    rig.world.onPoint = (_on, name) => void points.push(name);
+    rig.world.hooks.onPoint = (_on, name) => void points.push(name);
     await rig.run(async (disk) => {
       const file = await disk.open("/f", { create: true });
       await file.writeAndSync(-1, bytesOf("x")).catch(() => file.close());
@@ -64,7 +64,7 @@ describe("the disk of a host", () => {
   it("puts the sync of a writeAndSync behind what was submitted during its write", async () => {
     const rig = new DiskRig();
     const points: string[] = [];
-    rig.world.onPoint = (_on, name) => void (name.endsWith("-done") && points.push(name));
+    rig.world.hooks.onPoint = (_on, name) => void (name.endsWith("-done") && points.push(name));
     await rig.run(async (disk) => {
       const file = await disk.open("/f", { create: true });
       await Promise.all([file.writeAndSync(0, bytesOf("x")), file.size()]);
@@ -129,7 +129,7 @@ describe("the disk of a host", () => {
     const resumedUs = await rig.run(async (disk) => {
       const incarnation = rig.incarnation!;
       const parked: Parameters<typeof world.requeue>[0][] = [];
-      world.onPaused = (event) => void parked.push(event);
+      world.hooks.onPaused = (event) => void parked.push(event);
       incarnation.isPaused = true;
       world.schedule(world.nowUs + 1_000_000, () => {
         incarnation.isPaused = false;
@@ -184,9 +184,9 @@ describe("the disk of a host", () => {
       ["append-done", "x"],
     ] as const) {
       const rig = new DiskRig();
-      rig.world.onPoint = (on, name) => {
+      rig.world.hooks.onPoint = (on, name) => {
         if (on !== "disk" || name !== point) return;
-        rig.world.onPoint = null;
+        rig.world.hooks.onPoint = null;
         rig.crash("kill");
         rig.world.pause();
       };
@@ -203,9 +203,9 @@ describe("the disk of a host", () => {
 
   it("does not make the directory before which a trigger killed the host", async () => {
     const rig = new DiskRig();
-    rig.world.onPoint = (on) => {
+    rig.world.hooks.onPoint = (on) => {
       if (on !== "disk") return;
-      rig.world.onPoint = null;
+      rig.world.hooks.onPoint = null;
       rig.crash("kill");
       rig.world.pause();
     };

@@ -69,7 +69,7 @@ test("the end of the program in the middle of a call is no error of it: the call
       answer = systemCallsOf(host.disk).block({ name: "mkdir", path: "/x", work: (files) => files.mkdir("/x") });
     },
     async (started) => {
-      started.world.onPoint = (_on, name) => void (name === "mkdir" && started.kill("n1"));
+      started.world.hooks.onPoint = (_on, name) => void (name === "mkdir" && started.kill("n1"));
       await started.run(1_000);
     },
   );

@@ -149,7 +149,7 @@ describe("datagrams", () => {
     for (const act of [acts.cut, acts.crash]) {
       const { net, got, socket } = await pair({ net: { link: SLOW } });
       let seen = 0;
-      net.world.onPoint = (on, name) => {
+      net.world.hooks.onPoint = (on, name) => {
         if (on === "message" && name === "note" && ++seen === 3) act(net);
       };
       net.on("n1", () => {

@@ -685,7 +685,7 @@ describe("recovery of many small writes", () => {
   /** How many segments are sent again at each instant, meanwhile and for a second after. */
   async function resent({ net }: Pair, meanwhile?: () => Promise<void>): Promise<readonly number[]> {
     const counts = new Map<number, number>();
-    net.world.onPoint = (_on, name) => {
+    net.world.hooks.onPoint = (_on, name) => {
       if (name === "net.retransmit") counts.set(net.world.nowUs, (counts.get(net.world.nowUs) ?? 0) + 1);
     };
     await meanwhile?.();

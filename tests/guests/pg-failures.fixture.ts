@@ -14,9 +14,9 @@ const INSERT = "INSERT INTO t VALUES ('new')";
 type Step = { readonly sql: string; readonly before?: (control: Control) => void };
 
 function killAtNextSync(control: Control): void {
-  control.world.onPoint = (on, name) => {
+  control.world.hooks.onPoint = (on, name) => {
     if (on !== "disk" || name !== "sync") return;
-    control.world.onPoint = null;
+    control.world.hooks.onPoint = null;
     control.kill("n1");
   };
 }

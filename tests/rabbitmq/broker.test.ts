@@ -111,6 +111,8 @@ test("a consumer that does not read leaves the messages in their queue", () =>
 test("a power loss keeps the confirmed persistent message, and loses a transient and an unconfirmed one", () =>
   withQueue(async (s, control) => {
     await s.send("a", publishing("confirmed", PERSISTENT) + publishing("transient"), "two");
+    // A classic queue syncs a confirmed message only after a while.
+    await s.wire.sleep(31_000);
     await s.call("b1", "basic.qos");
     s.clients.b.write(publishing("unconfirmed", PERSISTENT));
     await s.wire.sleep(0);

@@ -187,7 +187,6 @@ test.each([
   [{ reads: { add: () => [] } }, "both writes and reads"],
   [{ reads: { start: () => [] } }, "reserved"],
   [{ reads: { size: () => [] } }, "size(state, …) is missing"],
-  [{ model: undefined }, "nothing would be checked"],
   [{ model: { ...model, initial: [] } }, "initial must be a function"],
 ])("a definition is refused: %#", (change, message) => {
   expect(() => list(change)).toThrow(message);

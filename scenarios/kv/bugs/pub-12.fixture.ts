@@ -68,7 +68,7 @@ async function readAfterPowerLoss(root: string, seed: string): Promise<string | 
     // The power fails as the batch with the next write is about to be synced. Whoever was answered before has been told
     // too much; whoever is right has heard nothing yet, asks again after the restart, and is answered then.
     let losses = 0;
-    control.world.onPoint = (on, name, incarnation) => {
+    control.world.hooks.onPoint = (on, name, incarnation) => {
       if (on !== "disk" || name !== "sync" || incarnation?.hostName !== "n1" || losses > 0) return;
       losses += 1;
       control.powerLoss("n1");

@@ -59,7 +59,7 @@ function withBoots<T>(script: (boot: Boot) => Promise<T>): Promise<T> {
       const results: Awaited<ReturnType<typeof run>>[] = [];
       let operations = 0;
       program = async (host) => void results.push(await run(host));
-      control.world.onPoint = (on, name) => {
+      control.world.hooks.onPoint = (on, name) => {
         if (on === "disk" && /(sync|rename|unlink)(?!.*done)/.test(name) && operations++ === crashAt)
           control.after(0, () => control[crash]("solo"));
       };
