@@ -49,6 +49,14 @@ export function noteRefusal(what: string, instead: string): void {
 }
 
 /**
+ * Records that an ordinary error, such as ENOENT, stems from a feature that is not simulated. If the program cannot do
+ * without that feature, the run is unknown, as after a GuestError.
+ */
+export function markAsRefusal(error: Error, what: string, instead: string): void {
+  refusals.set(error, refusals.get(new GuestError(what, instead, instead, true))!);
+}
+
+/**
  * Returns a function that throws a GuestError when called or constructed. It has the prototype of `real`, so that
  * programs can still subclass it.
  */

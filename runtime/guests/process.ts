@@ -11,8 +11,8 @@ import { originOf } from "./call-site.ts";
 import type { WatchedHost } from "./children/types.ts";
 import { GuestExit, isCalledByOwnCode, noteUncaught, refusing } from "./errors.ts";
 import { folderOf } from "./files/folder.ts";
-import { canonical } from "./files/paths.ts";
 import { finishFileCalls } from "./files/thread-pool.ts";
+import type { Internal } from "./internals.ts";
 import { processOverrides } from "./machine.ts";
 import { INIT_PID, isIgnoredByDefault } from "./machines/process.ts";
 import { withoutColumns } from "./modules/stacks.ts";
@@ -47,9 +47,9 @@ export type GuestProcess = NodeJS.Process;
 
 /**
  * Creates a boot's `process`. `filename` becomes `argv[1]`. Members not set here are inherited from the guarded real
- * `process`.
+ * `process`. `files` returns the boot's `fs` binding.
  */
-export function makeProcess(boot: Boot, filename: string): GuestProcess {
+export function makeProcess(boot: Boot, filename: string, files: () => Internal): GuestProcess {
   const { host, options, process: self } = boot;
   const guest: GuestProcess = Object.create(process);
   // In a child, listeners get `process` as `this`, as Node's code for the IPC channel needs.
@@ -99,8 +99,20 @@ export function makeProcess(boot: Boot, filename: string): GuestProcess {
     stderr: output(boot, "stderr", 2),
     cwd: () => cwd,
     chdir: (folder: string) => {
-      cwd = canonical(folder, boot.directory.path);
+      try {
+        cwd = files()["realDirectory"](folder);
+      } catch (error) {
+        const { code, syscall } = error as NodeJS.ErrnoException;
+        throw syscall === undefined ? error : boot.systemError(code!, "chdir", cwd, folder);
+      }
+      // The reference is to an inode, so first apply the pending file calls, which may create or replace that inode.
+      self?.machine.settle();
       boot.directory = folderOf(host, cwd);
+    },
+    umask: (mask?: number | string) => {
+      const before = boot.umask;
+      if (mask !== undefined) boot.umask = (typeof mask === "string" ? Number.parseInt(mask, 8) : mask) & 0o777;
+      return before;
     },
     exit,
     reallyExit: exit,

@@ -3,7 +3,7 @@
  * files, to an older state.
  */
 import { createFileData, type FileData, type Space, stableBytes, writeBytes } from "./file-data.ts";
-import { createDirectory, type DirectoryNode, eachFile } from "./names.ts";
+import { createDirectory, type DirectoryNode, eachFile, type Node } from "./names.ts";
 
 /**
  * Returns a fully synced copy of a file's durable bytes. Damaged sectors are copied with the contents that a read would
@@ -29,9 +29,10 @@ function copyStable(data: FileData, space: Space): FileData {
 export function copyImage(directory: DirectoryNode, space: Space): DirectoryNode {
   const copy = createDirectory();
   for (const [name, node] of directory.stable) {
-    const inside = node.isDirectory
+    const inside: Node = node.isDirectory
       ? copyImage(node, space)
       : { isDirectory: false as const, data: copyStable(node.data, space), openCount: 0, isLinked: true };
+    if (node.times !== undefined) inside.times = node.times;
     copy.stable.set(name, inside);
     copy.entries.set(name, inside);
   }

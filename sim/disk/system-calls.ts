@@ -10,12 +10,13 @@ import { latencyLength } from "./attached-disk.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
 import type { SyncScope } from "./flush.ts";
-import { diskError, type Node } from "./names.ts";
+import { descend, linkAt, type Stamp, type SymbolicLink, stamped, withChanges } from "./metadata.ts";
+import { type DirectoryNode, diskError, type NameTree, type Node } from "./names.ts";
 import type { Operation, OperationName } from "./service-queue.ts";
 
 /**
- * The timestamps of a file, in milliseconds since 1970 on the host's clock. The caller that changes a file must set
- * them, because the disk has no clock.
+ * The timestamps of a file, in milliseconds since 1970 on the host's clock, and its other metadata. The caller that
+ * changes a file must set them, because the disk has no clock.
  */
 export type FileTimes = {
   accessedMs: number;
@@ -32,6 +33,12 @@ export type FileTimes = {
   inode?: number;
   /** True for the file of a Unix socket. */
   isSocket?: boolean;
+  /** The text that a symbolic link points to. Absent for any other file. */
+  linkTarget?: string;
+  /** The permission bits. */
+  mode?: number;
+  uid?: number;
+  gid?: number;
 };
 
 export type FileStatus = {
@@ -125,6 +132,10 @@ export type SystemFiles = {
    * Sets the given timestamps of a file or directory. They need no sync, and survive any crash that the file survives.
    */
   touch(of: string | OpenFile | OpenDirectory, times: Partial<FileTimes>): void;
+  /** Updates a timestamp, if Linux would do so at this event. Does nothing if the path is missing. */
+  stamp(of: string | OpenFile | OpenDirectory, event: Stamp, nowMs: number): void;
+  /** Returns the first component of a path that is a symbolic link, or null. No other operation follows links. */
+  firstLink(path: string): SymbolicLink | null;
 };
 
 const SYSTEM_CALLS = Symbol("system calls");
@@ -195,8 +206,23 @@ export function systemFiles(effects: DiskEffects, system: FileSystem, operation:
     touch: (of, times) => {
       if (typeof of !== "string" && "isOpen" in of && !of.isOpen) throw diskError("EBADF", "touch", of.path);
       const node = nodeOf(of);
-      node.times = { accessedMs: 0, modifiedMs: 0, changedMs: 0, bornMs: 0, ...node.times, ...times };
+      node.times = withChanges(node.times, times);
       system.recorder?.record({ verb: "touch", path: typeof of === "string" ? of : of.path, node, times: node.times });
     },
+    stamp: (of, event, nowMs) => {
+      const found = typeof of === "string" ? descendFrom(names, of) : { entry: of.node, path: of };
+      const times = found?.path === of && stamped(found.entry, event, nowMs);
+      if (times) found.entry.times = times;
+    },
+    firstLink: (path) => firstLinkIn(names, path),
   };
+}
+
+/** Returns the first component of a path that is a symbolic link, or null. This is not a disk operation. */
+export function firstLinkIn(names: NameTree, path: string): SymbolicLink | null {
+  return linkAt(descendFrom(names, path));
+}
+
+function descendFrom({ root }: NameTree, path: string): { readonly entry: Node; readonly path: string } | null {
+  return descend<Node>(root, path, (directory, name) => (directory as DirectoryNode).entries.get(name));
 }

@@ -55,7 +55,7 @@ export function launch(
   const { stdin: _stdin, machine: { pid: _pid, ...described } = {}, ...inherited } = boot.options;
   const { viewOfChild = (host: Host) => host } = boot.host as WatchedHost;
   const child = self.spawn(startChild, kind);
-  const options = { ...inherited, machine: described, isScript: true, ...optionsOf(child) };
+  const options = { ...inherited, machine: described, umask: boot.umask, isScript: true, ...optionsOf(child) };
   starts.set(child, (host) => start(viewOfChild(host), options));
   child.onEnd(() => starts.delete(child));
   if (!kind.isThread) noteMessage(child);

@@ -8,7 +8,7 @@ import * as path from "node:path";
 import { readCache } from "../../../sim/disk/file-data.ts";
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import type { Node } from "../../../sim/disk/names.ts";
-import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
+import { firstLinkIn, systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { runAs } from "../../guards/guards.ts";
 import type { Boot } from "../boot.ts";
 import { type FileHash, type Fingerprint, hashOf } from "../project/fingerprint.ts";
@@ -17,6 +17,7 @@ import type { GuestProgram } from "../project/program.ts";
 import { isWithin, type Project, realOrNull } from "../project/project.ts";
 import { isInPackages } from "../../files/paths.ts";
 import { touch } from "../project/touched.ts";
+import { resolveLinks } from "./links.ts";
 import { parentOf } from "./paths.ts";
 import { noteRead } from "../../loader/read-files.mjs";
 import { forgettable } from "../../user-code/reload.ts";
@@ -118,6 +119,12 @@ export class Assets {
     const node = this.#nodeAt(file);
     if (node === undefined || node.isDirectory) return undefined;
     return Buffer.from(readCache(node.data, 0, node.data.size)).toString();
+  }
+
+  /** Replaces the symbolic links that the guest has made in an absolute path. It bypasses disk operations too. */
+  resolve(file: string): string {
+    const onDisk = { firstLink: (each: string) => firstLinkIn(this.#disk.names, each) };
+    return resolveLinks(this.#process?.machine.timeline ?? onDisk, file, true);
   }
 
   /** Creates a path's installed parent directories on the simulated disk, so that the guest can create the path. */

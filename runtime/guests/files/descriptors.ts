@@ -22,6 +22,7 @@ export type Descriptor = {
 const FIRST = 3;
 
 export const STDIN_PATH = "/dev/stdin";
+export const NULL_PATH = "/dev/null";
 /** The alignment that O_DIRECT requires: the logical block size of most devices. */
 export const DIRECT_BYTES = 512;
 
@@ -65,9 +66,9 @@ export class Descriptors {
     return isSynchronous && is !== undefined && "file" in is ? { file: is.file, isDataOnly } : null;
   }
 
-  /** Throws a DiskError with EBADF unless the number is an open descriptor or a standard stream. */
-  require(number: number): void {
-    if (number >= FIRST) this.get(number);
+  /** Like `get`, but returns null for a standard stream. */
+  find(number: number): Descriptor | null {
+    return number < FIRST ? null : this.get(number);
   }
 
   close(number: number): Descriptor {

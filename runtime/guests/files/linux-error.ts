@@ -10,7 +10,7 @@ const PATH_BYTES_MAX = 4095;
  * `linuxCode`.
  */
 export class LinuxError extends DiskError {
-  readonly linuxCode: "ENAMETOOLONG" | "ENOTSUP" | "EBUSY" | "EPERM";
+  readonly linuxCode: "ENAMETOOLONG" | "ENOTSUP" | "EBUSY" | "EPERM" | "EACCES" | "ELOOP";
 
   constructor(linuxCode: LinuxError["linuxCode"], message: string) {
     super("EINVAL", message);

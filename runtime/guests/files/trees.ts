@@ -2,10 +2,15 @@
  * Implements rmSync and cpSync, which newer versions of Node run natively on whole trees. They are built from the
  * binding's blocking calls, so that each step is an operation of the simulated disk.
  */
+import * as posix from "node:path/posix";
 import type { Internal } from "../internals.ts";
 
 const TYPE = 0o170000;
 const FOLDER = 0o040000;
+const LINK = 0o120000;
+
+/** The options of `cpSync`: `force`, `dereference`, `errorOnExist` and `verbatimSymlinks`. */
+type CopyOptions = readonly [isForced: boolean, follows: boolean, mustBeNew: boolean, isVerbatim: boolean];
 
 export function treeCalls(binding: Internal): Internal {
   const modeOf = (path: string): number | null => {
@@ -31,12 +36,19 @@ export function treeCalls(binding: Internal): Internal {
     if (modeOf(to) !== null) binding["unlink"](to);
     binding["copyFile"](from, to, 0);
   };
-  const copyFolder = (from: string, to: string, isForced: boolean, mustBeNew: boolean): void => {
-    if (modeOf(to) === null) binding["mkdir"](to, 0o777, true);
+  const copyLink = (from: string, to: string, isVerbatim: boolean): void => {
+    const target: string = binding["readlink"](from);
+    if (modeOf(to) !== null) binding["unlink"](to);
+    binding["symlink"](isVerbatim ? target : posix.resolve(binding["realpath"](posix.dirname(from)), target), to, 0);
+  };
+  const copyFolder = (from: string, to: string, ...options: CopyOptions): void => {
+    const [isForced, follows, mustBeNew, isVerbatim] = options;
+    if (modeOf(to) === null) binding["mkdir"](to, modeOf(from), true);
     for (const name of namesIn(from)) {
-      const source = `${from}/${name}`;
+      const source: string = follows ? binding["realpath"](`${from}/${name}`) : `${from}/${name}`;
       const target = `${to}/${name}`;
-      if (isFolder(source)) copyFolder(source, target, isForced, mustBeNew);
+      if (isFolder(source)) copyFolder(source, target, ...options);
+      else if (((modeOf(source) ?? 0) & TYPE) === LINK) copyLink(source, target, isVerbatim);
       else if (modeOf(target) === null || isForced) copyFile(source, target);
       else if (mustBeNew) throw copyError("ERR_FS_CP_EEXIST", `Target already exists: ${target}`);
     }
@@ -53,8 +65,7 @@ export function treeCalls(binding: Internal): Internal {
       if (parent !== "" && modeOf(parent) === null) binding["mkdir"](parent, 0o777, true);
     },
     cpSyncOverrideFile: copyFile,
-    cpSyncCopyDir: (from: string, to: string, isForced: boolean, _follows: boolean, mustBeNew: boolean) =>
-      copyFolder(from, to, isForced, mustBeNew),
+    cpSyncCopyDir: copyFolder,
   };
 }
 

@@ -11,6 +11,7 @@ import type { Boot } from "../boot.ts";
 import type { Internal } from "../internals.ts";
 import type { FileWatch } from "../machines/file-events.ts";
 import type { Assets } from "./assets.ts";
+import { putOnDisk } from "./metadata.ts";
 import { canonical } from "./paths.ts";
 
 /** The number of fields in the result of `stat`, and the indexes of the time of access, which libuv does not compare. */
@@ -44,17 +45,17 @@ export function eventWatcher(boot: Boot, assets: Assets): object {
       _isRecursive: boolean,
       encoding: BufferEncoding | "buffer",
     ): number {
-      const path = canonical(given, boot.directory.path);
+      const named = canonical(given, boot.directory.path);
       machine.startTimeline();
       // A watch is attached to an inode, so first apply the pending file calls, which may create or replace that inode.
       machine.settle();
-      if (assets.status(path)?.isDirectory) assets.copyParents(`${path}/.`);
-      else assets.copy(path);
+      const path = assets.resolve(named);
+      putOnDisk({ assets }, path);
       const report: FileWatch["report"] = (event, name) =>
         this.onchange?.(0, event, encoding === "buffer" ? Buffer.from(name) : Buffer.from(name).toString(encoding));
       try {
         const node = systemCallsOf(boot.host.disk).fileSystem.names.node("watch", path);
-        this.#watch = { owner: self, node, name: path.slice(path.lastIndexOf("/") + 1), report };
+        this.#watch = { owner: self, node, name: named.slice(named.lastIndexOf("/") + 1), report };
       } catch (error) {
         if (error instanceof DiskError) return boot.errno(error.code);
         throw error;

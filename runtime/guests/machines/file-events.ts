@@ -70,9 +70,9 @@ export class FileEvents {
       },
       touch: (of, times) => {
         disk.touch(of, times);
-        // Report only `utimes`, the one call that sets the access time but not the birth time. The other calls that
-        // change timestamps are reported above.
-        const isAsked = times.accessedMs !== undefined && times.bornMs === undefined;
+        // Report only `utimes`, `chmod` and `chown`. The other calls that change metadata are reported above.
+        const isAsked =
+          (times.accessedMs ?? times.mode ?? times.uid ?? times.gid) !== undefined && !("bornMs" in times);
         if (isAsked) this.#changed(typeof of === "string" ? names.node("stat", of) : of.node);
       },
     };

@@ -35,6 +35,7 @@ export type Target = (step: Pick<Step, "verb" | "args" | "opened">) => unknown;
 const VERBS: readonly Verb[] = [
   ...(["open", "openDirectory", "close", "read", "list", "status", "sync", "syncDir"] as const),
   ...(["write", "truncate", "touch", "rename", "link", "unlink", "mkdir", "rmdir"] as const),
+  ...(["stamp", "firstLink"] as const),
 ];
 
 /** Thrown if a file call cannot be answered by an overlay of the disk. The call is then made on the disk itself. */
@@ -89,7 +90,7 @@ export function record(target: Target, steps: Step[], verb: Verb, args: readonly
     if (error instanceof DiskError) step.code = error.code;
     throw error;
   }
-  if (verb === "read" || verb === "list") step.seen.set("", result);
+  if (verb === "read" || verb === "list" || verb === "firstLink") step.seen.set("", result);
   if (verb !== "status") return step.opened ?? result;
   // Note which fields the caller reads, so that a test for existence does not depend on the file's size or times.
   return new Proxy(result as object, {
@@ -116,11 +117,17 @@ export function firstDifference(steps: readonly Step[], target: Target): Step | 
   });
 }
 
+/** Returns the operations of a system call without those that only resolve its path or accompany another operation. */
+export function mainSteps(steps: readonly Step[]): readonly Step[] {
+  return steps.filter(({ verb }) => verb !== "firstLink" && verb !== "stamp");
+}
+
 /**
  * Returns a phrase for the trace about a file call that neither reads nor changes data, such as "finds no file /lock".
  * Such calls decide races between processes. Returns null for other calls.
  */
-export function findingOf(path: string, steps: readonly Step[]): string | null {
+export function findingOf(path: string, all: readonly Step[]): string | null {
+  const steps = mainSteps(all);
   const last = steps.at(-1);
   if (last === undefined) return null;
   const { verb, args, code, seen } = last;

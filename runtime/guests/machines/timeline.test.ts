@@ -21,7 +21,9 @@ function randomCalls(host) {
       ...["rename", "link"].map((verb) => (files) => files[verb](path, to)),
       ...["unlink", "mkdir", "rmdir", "list", "openDirectory"].map((verb) => (files) => files[verb](path)),
       (files) => ({ ...files.status(path) }),
-      (files) => files.touch(path, { modifiedMs: offset }),
+      (files) => files.touch(path, { modifiedMs: offset, ...(exclusive && { linkTarget: to }) }),
+      (files) => files.stamp(path, create ? "read" : "unlink", offset),
+      (files) => files.firstLink(path),
     ];
     const onFiles = [
       (files) => files.write(file, offset, bytes),

@@ -9,6 +9,7 @@
  * every run is one serial history of system calls.
  */
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
+import type { SymbolicLink } from "../../../sim/disk/metadata.ts";
 import type { Operation } from "../../../sim/disk/service-queue.ts";
 import type { CallScheduler, SystemCall, SystemFiles } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
@@ -19,6 +20,7 @@ import {
   filesOver,
   findingOf,
   firstDifference,
+  mainSteps,
   NEEDS_DISK,
   record,
   type Step,
@@ -145,6 +147,11 @@ export class Timeline implements CallScheduler {
     }
   }
 
+  /** Returns the first symbolic link that a path will have after all waiting calls, or null. */
+  firstLink(path: string): SymbolicLink | null {
+    return this.#viewAfterAll()({ verb: "firstLink", args: [path] }) as SymbolicLink | null;
+  }
+
   #viewAfterAll(): Target {
     if (this.#last === null || this.#waiting.length === 0 || this.#lastCalls > WAITING_MAX) {
       this.#last = this.#viewAfter(this.#waiting.length);
@@ -187,7 +194,7 @@ export class Timeline implements CallScheduler {
       }
       this.#last = view;
       this.#lastCalls++;
-      onPlaced(operation, steps, index === waiting.length);
+      onPlaced(operation, mainSteps(steps), index === waiting.length);
       const perform: Entry["perform"] = (all) => {
         const finding = files.recorder && findingOf(operation.path, all);
         if (finding) files.recorder?.found(operation.path, finding);

@@ -4,6 +4,7 @@
  */
 import { readCache } from "../../../sim/disk/file-data.ts";
 import type { OpenDirectory, OpenFile } from "../../../sim/disk/file-system.ts";
+import { descend, linkAt, type Stamp, type SymbolicLink, stamped, withChanges } from "../../../sim/disk/metadata.ts";
 import { diskError, type FileNode, type Node } from "../../../sim/disk/names.ts";
 import { compareCodePoints, splitPath } from "../../../sim/disk/paths.ts";
 import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
@@ -155,7 +156,16 @@ export class View implements ViewFiles {
 
   touch(of: string | Handle, times: Partial<FileTimes>): void {
     const layer = this.#at(of);
-    layer.times = { accessedMs: 0, modifiedMs: 0, changedMs: 0, bornMs: 0, ...layer.times, ...times };
+    layer.times = withChanges(layer.times, times);
+  }
+
+  stamp(of: string | Handle, event: Stamp, nowMs: number): void {
+    const found = typeof of === "string" ? this.#descend(of) : { entry: this.#at(of), path: of };
+    if (found?.path === of) found.entry.times = stamped(found.entry, event, nowMs) ?? found.entry.times;
+  }
+
+  firstLink(path: string): SymbolicLink | null {
+    return linkAt(this.#descend(path));
   }
 
   // These three calls change nothing that a running program can see.
@@ -173,6 +183,10 @@ export class View implements ViewFiles {
   #child({ real, entries }: Layer, name: string): Layer | null {
     const node = entries.has(name) || !real?.isDirectory ? entries.get(name) : real.entries.get(name);
     return node ? this.#layerOf(node) : null;
+  }
+
+  #descend(path: string): { readonly entry: Layer; readonly path: string } | null {
+    return descend(this.#root, path, (directory, name) => this.#child(directory, name));
   }
 
   /** Resolves a path to its parent directory and its last component. The root is its own parent. */

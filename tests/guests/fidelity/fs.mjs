@@ -2,11 +2,14 @@
 import fs from "node:fs";
 import { calledBack, cross, each, outcomeOf } from "./kit.mjs";
 
+process.umask(0o022);
+
 const form = (find) => new Proxy({}, { get: (_, name) => async (...args) => find(name)(...args) });
 const BLOCKING = form((name) => fs[`${name}Sync`]);
 const CALLBACKS = form((name) => async (...args) => (await calledBack((done) => fs[name](...args, done)))[0]);
 
 function treeAt(path) {
+  if (fs.lstatSync(path).isSymbolicLink()) return `-> ${fs.readlinkSync(path)}`;
   if (fs.statSync(path).isFile()) return fs.readFileSync(path, "utf8");
   return Object.fromEntries(fs.readdirSync(path).sort().map((name) => [name, treeAt(`${path}/${name}`)]));
 }
@@ -17,7 +20,7 @@ async function observe(run, forms = [BLOCKING, CALLBACKS, fs.promises]) {
     fs.rmSync("t", { recursive: true, force: true });
     for (const folder of ["t", "t/empty", "t/full"]) fs.mkdirSync(folder);
     for (const file of ["t/file", "t/full/inner"]) fs.writeFileSync(file, file);
-    outcomes.push(JSON.stringify([await outcomeOf(() => run(api)), treeAt("t")]).replaceAll(`${process.cwd()}/`, ""));
+    outcomes.push(JSON.stringify([await outcomeOf(() => run(api)), treeAt("t")]).replaceAll(`${process.cwd()}/`, "").replaceAll(process.cwd(), "."));
   }
   return outcomes;
 }
@@ -111,6 +114,110 @@ const OTHERS = {
   symlink: (api) => api.symlink("file", "t/new"),
 };
 
+// Each is the target of the link t/link, and the path on which a call is made.
+const LINKS = {
+  "a link to a file": ["file", "t/link"],
+  "a link to a folder": ["full", "t/link"],
+  "a dangling link": ["new", "t/link"],
+  "a link to itself": ["link", "t/link"],
+  "a file behind a link": ["./empty/../full/", "t/link/inner"],
+  "a new name behind a link": ["full", "t/link/new"],
+};
+
+const ON_LINKS = {
+  ...ON_PATHS,
+  lstat: (api, path) => api.lstat(path).then((status) => [status.mode, status.size]),
+  lutimes: (api, path) => api.lutimes(path, 1, 2.5).then(() => fs.lstatSync(path).mtimeMs),
+  "exclusive writeFile": (api, path) => api.writeFile(path, "new", { flag: "wx" }),
+  "readFile with O_NOFOLLOW": (api, path) => api.readFile(path, { flag: fs.constants.O_NOFOLLOW }).then(String),
+  "link from": (api, path) => api.link(path, "t/target"),
+  "symlink at": (api, path) => api.symlink("empty", path),
+};
+// The versions of Node report different errors for a dangling link here.
+delete ON_LINKS["mkdir recursive"];
+
+const modeOf = (path) => fs.statSync(path).mode.toString(8);
+const withUmask = (mask, run) => async (api) => {
+  const before = process.umask(mask);
+  return [process.umask(), await run(api).finally(() => process.umask(before))];
+};
+const inFolder = (path) => () => {
+  const before = process.cwd();
+  process.chdir(path);
+  return [process.cwd(), fs.readdirSync("."), process.chdir(before)];
+};
+
+const METADATA = {
+  "the mode of a text file": (api) => api.writeFile("t/new", "", { mode: 0o600 }).then(() => modeOf("t/new")),
+  "the mode of a binary file": (api) => api.writeFile("t/new", Buffer.alloc(1), { mode: 0o777 }).then(() => modeOf("t/new")),
+  "the mode of an overwritten file": (api) => api.writeFile("t/file", "", { mode: 0o600 }).then(() => modeOf("t/file")),
+  "the modes of folders": (api) => api.mkdir("t/a/b", { recursive: true, mode: 0o770 }).then(() => ["t/a", "t/a/b"].map(modeOf)),
+  "the mode of mkdtemp": (api) => api.mkdtemp("t/x").then((path) => [modeOf(path), fs.rmdirSync(path)]),
+  "the mode of a copy": async (api) => (await api.chmod("t/file", 0o707), await api.copyFile("t/file", "t/new"), modeOf("t/new")),
+  umask: withUmask("077", (api) => api.writeFile("t/new", "").then(() => modeOf("t/new"))),
+  "access to execute": async (api) => [await outcomeOf(() => api.access("t/file", 1)), await api.chmod("t/file", 0o700), await api.access("t/file", 1)],
+  "chown without a change": (api) => api.chown("t/file", -1, -1).then(() => fs.statSync("t/file").uid === process.getuid()),
+  "the parent of a link's target": async (api) => (await api.symlink("../full", "t/empty/link"), api.readFile("t/empty/link/../file", "utf8")),
+  "an absolute link": async (api) => (await api.symlink(`${process.cwd()}/t/file`, "t/link"), api.readFile("t/link", "utf8")),
+  "mkdir recursive behind a link": async (api) => (await api.symlink("full", "t/link"), void (await api.mkdir("t/link/a/b", { recursive: true }))),
+  "cp of a link": async (api) => (await api.symlink("inner", "t/full/link"), api.cp("t/full", "t/copy", { recursive: true })),
+  "the type of a link": async (api) => (await api.symlink("x", "t/empty/link"), (await api.readdir("t/empty", { withFileTypes: true }))[0].isSymbolicLink()),
+  "/dev/null": async (api) => [await api.writeFile("/dev/null", "x"), await api.readFile("/dev/null", "utf8"), modeOf("/dev/null")],
+  "chdir to a link": async (api) => (await api.symlink("full", "t/link"), inFolder("t/link")()),
+  "chdir to a file": inFolder("t/file"),
+  "chdir to a missing folder": inFolder("t/no"),
+};
+
+// Each call is made on t/file, which is also open as `fd`.
+const TIMED = {
+  stat: (api) => api.stat("t/file"),
+  open: async (api) => api.close(await api.open("t/file", "r+")),
+  readFile: (api) => api.readFile("t/file"),
+  readdir: (api) => api.readdir("t"),
+  appendFile: (api) => api.appendFile("t/file", "x"),
+  writeFile: (api) => api.writeFile("t/file", ""),
+  truncate: (api) => api.truncate("t/file", 1),
+  utimes: (api) => api.utimes("t/file", 1, 2),
+  chmod: (api) => api.chmod("t/file", 0o600),
+  chown: (api) => api.chown("t/file", process.getuid(), process.getgid()),
+  link: (api) => api.link("t/file", "t/new"),
+  symlink: (api) => api.symlink("file", "t/new"),
+  mkdir: (api) => api.mkdir("t/new"),
+  rmdir: (api) => api.rmdir("t/empty"),
+  unlink: (api) => api.unlink("t/file"),
+  "rename from": (api) => api.rename("t/file", "t/full/new"),
+  "rename to": (api) => api.rename("t/full/inner", "t/file"),
+  "rename to itself": (api) => api.rename("t/file", "t/file"),
+  "a failed rename": (api) => outcomeOf(() => api.rename("t/no", "t/file")),
+  "copyFile from": (api) => api.copyFile("t/file", "t/full/new"),
+  "copyFile to": (api) => api.copyFile("t/full/inner", "t/file"),
+  read: (api, fd) => api.read(fd, Buffer.alloc(1), 0, 1, 0),
+  write: (api, fd) => api.write(fd, "x"),
+  "an empty write": (api, fd) => api.write(fd, ""),
+  ftruncate: (api, fd) => api.ftruncate(fd, 6),
+  fsync: (api, fd) => api.fsync(fd),
+  futimes: (api, fd) => api.futimes(fd, 1, 2),
+  fchmod: (api, fd) => api.fchmod(fd, 0o600),
+  fchown: (api, fd) => api.fchown(fd, process.getuid(), process.getgid()),
+};
+
+/** Returns which times of the file and of its folder the call changes, when it is made for the first and second time. */
+const changedTimes = (run) =>
+  observe(async (api) => {
+    const fd = fs.openSync("t/file", "r+");
+    const changes = [];
+    for (const _ of [1, 2]) {
+      const before = [fs.fstatSync(fd), fs.statSync("t")];
+      // Linux's clock for files advances every 10 ms at the latest.
+      await new Promise((resolve) => setTimeout(resolve, 15));
+      await outcomeOf(() => run(api, fd));
+      for (const [i, after] of [fs.fstatSync(fd), fs.statSync("t")].entries())
+        changes.push(["atime", "mtime", "ctime", "birthtime"].filter((name) => after[`${name}Ms`] !== before[i][`${name}Ms`]).join());
+    }
+    fs.closeSync(fd);
+    return changes;
+  }, [BLOCKING]);
+
 const withDescriptor = (path, flag, use) =>
   observe(async (api) => {
     const fd = await api.open(path, flag);
@@ -125,4 +232,7 @@ export const fsCases = {
   ...cross(ON_READ_ONLY, { "a file": "t/file", "a folder": "t/full" }, (use, path) => withDescriptor(path, "r", (api, fd) => use(api, fd, path))),
   ...each(ON_DESCRIPTORS, (use) => withDescriptor("t/file", "r+", use)),
   ...each(OTHERS, observe),
+  ...cross(ON_LINKS, LINKS, (run, [target, path]) => observe((api) => api.symlink(target, "t/link").then(() => run(api, path)))),
+  ...each(METADATA, observe),
+  ...cross({ "the times after": null }, TIMED, (_, run) => changedTimes(run)),
 };
