@@ -6,5 +6,5 @@ const card = crdtRecord({ text: fugueText });
 const record = crdtRecord({ cards: movableList(card) });
 
 export function createBoard() {
-  return new CrdtDocument(record, { format: 2 });
+  return new CrdtDocument(record);
 }

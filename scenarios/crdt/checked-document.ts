@@ -76,13 +76,13 @@ export class CheckedDocument {
     const { document, value: before } = this;
     const version = document.version();
     const options = { random, focus, isCapital: this.name === "second" };
-    const model = new EditorCalls(options, document.format);
+    const model = new EditorCalls(options);
     let expected = before[field];
     const edit = (editors: Untyped): void => {
       expected = model.edit(editors[field], expected, [field]);
     };
     const fail = (editors: Untyped): never => {
-      new EditorCalls(options, document.format).edit(editors[field], expected, [field]);
+      new EditorCalls(options).edit(editors[field], expected, [field]);
       throw new RangeError("This update throws on purpose.");
     };
     const isFailing = random.chance(50_000);

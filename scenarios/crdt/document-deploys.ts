@@ -1,5 +1,5 @@
 /**
- * Tests schema changes with an extra document, in binary format 2, on each node of the scenario `crdt-document`. Each
+ * Tests schema changes with an extra document on each node of the scenario `crdt-document`. Each
  * node is upgraded and rolled back at random among three versions of the document's record type. It sometimes makes
  * more offline edits than the document's log of recent updates can hold.
  */
@@ -86,7 +86,7 @@ export class DeployedDevice {
   #deploy(): Notes {
     const random = this.#options.streamOf(`deploy ${++this.#deploys}`);
     const { logBytesMax } = this.#options;
-    return new crdt.CrdtDocument(random.pick(RECORDS) as typeof ALL_FIELDS, { format: 2, logBytesMax, random });
+    return new crdt.CrdtDocument(random.pick(RECORDS) as typeof ALL_FIELDS, { logBytesMax, random });
   }
 
   #subscribe(): void {

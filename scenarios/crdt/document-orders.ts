@@ -77,16 +77,18 @@ function checkOrders(events: readonly Change[], create: Create): Violation[] {
       order = `in ${name} order`;
       const receiver = create();
       const peer = create();
-      const arrived = new Set<string>();
-      for (const { bytes, news } of all) {
-        receiver.receive(bytes);
-        for (const each of news) arrived.add(each);
+      let waiting: Change[] = [];
+      for (const event of all) {
+        receiver.receive(event.bytes);
         const shown = new Set(namesIn(receiver));
+        const isShown = (name: string): boolean => shown.has(name);
         for (const { news, past } of updates) {
           const lacking = past.find((each) => !shown.has(each));
           if (shown.has(news[0]!) && lacking) throw new Error(`shows ${news} without ${lacking}, which its writer had`);
-          if (!shown.has(news[0]!) && !lacking && arrived.has(news[0]!)) throw new Error(`still holds back ${news}`);
         }
+        // An event may be a partial state, which waits for everything that its document had before it.
+        waiting = [...waiting, event].filter(({ news }) => !news.every(isShown));
+        for (const { news, past } of waiting) if (past.every(isShown)) throw new Error(`still holds back ${news}`);
         // Occasionally check `changesSince` too, because arrival order also affects the log from which a document
         // serves its peers.
         if (!random.chance(100_000)) continue;

@@ -87,12 +87,10 @@ export class EditorCalls {
   /** Describes the first result that differed from the model's, or is null. */
   flaw: string | null = null;
   readonly #random: HostRandom;
-  readonly #format: 1 | 2;
   readonly #options: EditOptions;
 
-  constructor(options: EditOptions, format: 1 | 2) {
+  constructor(options: EditOptions) {
     this.#random = options.random;
-    this.#format = format;
     this.#options = options;
   }
 
@@ -195,8 +193,7 @@ export class EditorCalls {
         ? before.map((each) => (each === entry ? { id: name, value } : each))
         : [...others, { key: name, value }].sort((a, b) => compareText(a.key!, b.key!));
     const action = random.below(12);
-    if (action === 0 && this.#format === 1) this.expect(editor, path, "erase", [name], "throws TypeError");
-    else if (action < 4) {
+    if (action < 4) {
       const isBack = this.#remove(editor, path, action === 0 ? "erase" : "delete", name);
       if (!isBack) return others;
       return withValue(action === 0 ? emptied(entry!.value) : entry!.value);

@@ -17,11 +17,10 @@ export function diverge({ own, peer }: Pair, target: Target): void {
 }
 
 /**
- * Checks that synchronization in binary format 2 is incremental. For a peer that lacks one edit, the changes that it is
+ * Checks that synchronization is incremental. For a peer that lacks one edit, the changes that it is
  * sent and the event that it emits must be much smaller than the whole saved document.
  */
 export function catchUp({ own, peer }: Pair, target: Target): void {
-  if (own.document.format === 1 || peer.document.format === 1) return;
   own.update({ ...target, field: "score" }, undefined, 1);
   const [saved, changes] = [own.document.save(), own.document.changesSince(peer.document.version())];
   const count = peer.unsent.length;
@@ -60,7 +59,6 @@ export function editInListener({ own }: Pair): void {
  * `save` or `changesSince`, and no event, may contain the secret.
  */
 export function eraseSecret({ own, peer, exchange }: Pair, { random }: Target): void {
-  if (own.document.format === 1) return;
   const [secret, version] = [`secret ${random.uint32()}`, own.document.version()];
   const card = update(peer, "cards.push()", null, ({ cards }) => cards.push());
   const path = random.pick([["notes"], ["labels"], ["labels", "a"], ["cards"], ["cards", card, "parts"]]) as string[];

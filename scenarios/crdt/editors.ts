@@ -30,14 +30,12 @@ const FIELDS = [...Object.keys(recordOf(() => 0).fields), ..."title labels notes
 
 export const crdtEditors: Scenario = documentScenario("crdt-editors", { start });
 
-async function start(host: Host, { nodes, logBytesMax, choiceSeed, streamOf }: NodeOptions): Promise<DocumentNode> {
+async function start(host: Host, { nodes, logBytesMax, streamOf }: NodeOptions): Promise<DocumentNode> {
   const create = (random: Random): Document => {
-    // Depending on the run, the documents use binary format 1, a mix that migrates to format 2, or only format 2. Their
-    // last-writer-wins clocks are random, and so jump back and forth.
-    const format = random.chance([0, 200_000, 1_000_000, 1_000_000][choiceSeed % 4]!) ? 2 : 1;
+    // The last-writer-wins clocks are random, and so jump back and forth.
     return new crdt.CrdtDocument(
       recordOf(() => random.below(1000)),
-      { format, logBytesMax, random },
+      { logBytesMax, random },
     );
   };
   const document = create(streamOf("main"));
@@ -97,12 +95,12 @@ function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): v
   const receive = (what: string, bytes: Uint8Array | ArrayBuffer, expected: unknown): void =>
     to.expect(PROPERTY, `the outcome of receive(${what})`, to.receive(what, bytes), expected);
   const [source, events] = [from.document, from.unsent.splice(0)];
-  const way = random.below(source.format === 2 ? 12 : 11);
+  const way = random.below(12);
   if (way === 0) {
     const bytes = source.changesSince(to.document.version());
     bytes[random.below(bytes.length)]! ^= 1;
     receive("damaged changes", bytes, "throws DecodeError");
-    const other = new crdt.CrdtDocument(crdt.crdtRecord(random.pick(INCOMPATIBLE)), { format: 2, random });
+    const other = new crdt.CrdtDocument(crdt.crdtRecord(random.pick(INCOMPATIBLE)), { random });
     receive(`a save of the fields [${Object.keys(other.fields)}]`, other.save(), "throws incompatible-record");
   }
   if (way < 5) receive("changesSince", source.changesSince(to.document.version()).slice().buffer, true);

@@ -29,11 +29,11 @@ const SETS_AND_MAPS = ["tags", "labels", "counts", "groups"];
  */
 export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
   const { field, random } = target;
-  const { format, fields } = own.document as Untyped;
+  const { fields } = own.document as Untyped;
   const [origins, stepsMax] = [random.pick([undefined, [USER], [null, USER]]), random.pick([1, 2, 3, 100])];
   const history = new UndoHistory(own.document, { ...(origins && { origins }), stepsMax });
   const stacks: Record<Method, Step[]> = { undo: [], redo: [] };
-  const hasCursors = format === 2 && LISTS.includes(field);
+  const hasCursors = LISTS.includes(field);
   const now = (): Step => ({
     value: own.value[field],
     cursors: Array.from({ length: hasCursors ? fields[field].length : 0 }, (_, i) => fields[field].cursorAt(i)),
@@ -41,30 +41,17 @@ export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
   const push = (stack: Step[], step: Step): unknown => stack.push(step) > stepsMax && stack.shift();
   let isOpen = false;
 
-  /**
-   * Makes a random edit, and records it on the model's undo stack. Returns false if the model cannot predict the undo
-   * of that edit.
-   */
-  const edit = (): boolean => {
+  /** Makes a random edit, and records it on the model's undo stack. */
+  const edit = (): void => {
     const step = now();
     const calls = own.update(target, USER, 3);
-    if (calls === null) return true;
+    if (calls === null) return;
     stacks.redo = [];
     if (!isOpen) push(stacks.undo, step);
     isOpen = true;
     for (const { path, method, args } of calls)
       if (method === "erase")
         for (const each of stacks.undo) each.value = without(each.value, [...path.slice(1), args[0] as string]);
-    const isOfRegister = ({ path }: Call): boolean => ["colour", "owner"].includes(path.at(-1)!);
-    if (format === 2 || !calls.some(isOfRegister) || (field !== "cards" && step.value !== undefined)) return true;
-    // Binary format 1 cannot unset a register outside a map. So an undo leaves the register's first write in place, and
-    // reverts the rest of the step.
-    const rest = (value: unknown): string => JSON.stringify(value, (key, inner) => (key === "colour" ? null : inner));
-    const earlier = rest(stacks.undo.at(-1)!.value);
-    if (field !== "cards") own.expect(PROPERTY, "the outcome of undo", call(own, history, "undo"), "throws TypeError");
-    else if (earlier !== rest(own.value.cards))
-      own.expect(PROPERTY, "the undo's result", [call(own, history, "undo"), rest(own.value.cards)], [true, earlier]);
-    return false;
   };
 
   /**
@@ -94,7 +81,8 @@ export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
 
   for (let count = 0; count < 14; count++) {
     const action = random.below(12);
-    if (action < 6 ? !edit() : action < 11 && !revert(action < 9 ? "undo" : "redo")) break;
+    if (action < 6) edit();
+    else if (action < 11 && !revert(action < 9 ? "undo" : "redo")) break;
     if (action === 11) {
       (origins === undefined ? peer : own).update(
         { ...target, field: field === "score" ? "tags" : "score" },
@@ -125,7 +113,6 @@ export function undoAlone({ own, peer, exchange }: Pair, target: Target): void {
 export function undoTogether({ own, peer, exchange }: Pair, target: Target): void {
   const { field, random } = target;
   const before = own.value;
-  const isFormat2 = own.document.format === 2 && peer.document.format === 2;
   const isInTurn = random.chance(300_000);
   const seed = random.uint32();
   const editAs = (user: CheckedDocument): Edit => {
@@ -144,7 +131,7 @@ export function undoTogether({ own, peer, exchange }: Pair, target: Target): voi
   if (isRemoval && !isInTurn && !second.calls.some(({ method }) => method === "erase"))
     own.expect("document-sync", "the merged value", merged, without(merged, [...last!.path, last!.args[0] as string]));
   const isErasing = [...first.calls, ...second.calls].some(({ method }) => method === "erase");
-  const isPredictable = isFormat2 && !isErasing && !IRREVERSIBLE.includes(field);
+  const isPredictable = !isErasing && !IRREVERSIBLE.includes(field);
   undoOwn(own, first.history);
   const isRedone = isPredictable && random.chance(300_000);
   if (isRedone) {

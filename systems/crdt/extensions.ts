@@ -1,15 +1,15 @@
 /**
- * The markers that extend the encodings of states and operations for documents in format 2, which erase data and record
+ * The markers that extend the encodings of states and operations for documents, which erase data and record
  * what an undo has restored.
  *
  * A marker is the bytes 0x80 0x00 and a positive number. Those two bytes are not a valid LEB128 number or kind byte, so
- * a marker can precede either. Data that uses no extension has no marker, and thus the same bytes in both formats. Only
- * an `ExtendedReader` accepts markers, so standalone types and documents in format 1 refuse them.
+ * a marker can precede either. Data that uses no extension has no marker, and thus the bytes of the standalone type. Only
+ * an `ExtendedReader` accepts markers, so standalone types refuse them.
  */
 import { recognizeCopies } from "../../sim/copies.ts";
 import { ByteReader, type ByteWriter } from "../kit/bytes.ts";
 
-/** A reader that accepts the markers of format 2. */
+/** A reader that accepts the markers of documents. */
 export class ExtendedReader extends ByteReader {
   static {
     recognizeCopies(ExtendedReader, "ExtendedReader");

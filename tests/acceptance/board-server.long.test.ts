@@ -48,7 +48,7 @@ test("the server refuses bad names, messages, records and origins, and leaves a 
     });
   };
   const messagesOf = (type, edit): Uint8Array[] => {
-    const document = new CrdtDocument(crdtRecord({ value: type }), { format: 2 });
+    const document = new CrdtDocument(crdtRecord({ value: type }));
     document.update(({ value }) => edit(value));
     return [encode(VERSION, document.version()), encode(CHANGES, document.save())];
   };

@@ -166,7 +166,7 @@ for (const [a, b] of [copies, copies.toReversed()]) {
     title: b.fugueText,
     cards: b.movableList(a.crdtRecord({ text: a.fugueText, tags: b.orSet(a.textCodec) })),
   });
-  const document = new a.CrdtDocument(record, { format: 2 });
+  const document = new a.CrdtDocument(record);
   const history = new b.UndoHistory(document);
   const store = new b.SnapshotStore(document);
   document.fields.title.push("a");

@@ -147,7 +147,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     project.write({
       "erasing.mjs": `import * as crdt from "seedbed/crdt";
         const card = crdt.crdtRecord({ text: crdt.fugueText, due: crdt.mvRegister(crdt.textCodec) });
-        const document = new crdt.CrdtDocument(crdt.crdtRecord({ cards: crdt.movableList(card) }), { format: 2 });
+        const document = new crdt.CrdtDocument(crdt.crdtRecord({ cards: crdt.movableList(card) }));
         const { cards } = document.fields;
         const [kept, erased] = [cards.push(), cards.push()];
         const history = new crdt.UndoHistory(document);

@@ -1,8 +1,6 @@
 /** Rolling upgrades of the core's libraries: an earlier release and today's code run in one simulated cluster. */
 import * as fs from "node:fs";
 import { afterAll, expect, test } from "vitest";
-import { canonical, drawHistory, sync } from "../../systems/crdt/document/histories.fixture.ts";
-import * as crdt from "../../systems/crdt/index.ts";
 import { SECOND, withCluster } from "../../systems/membership/cluster.fixture.ts";
 import { startMembership } from "../../systems/membership/node.ts";
 import { THREE, withHosts } from "../../systems/raft/replica/hosts.fixture.ts";
@@ -73,61 +71,3 @@ test("nodes of 0.11.0 and of today exchange tags and a leave", () => {
     }
   });
 });
-
-/** Returns a record with nested fields of every kind that an undo can revert, built with a release's own types. */
-function documentFieldsOf(library: typeof crdt) {
-  const { crdtMap, crdtRecord, crdtTable, fugueText, integerCodec, movableList, textCodec } = library;
-  return {
-    text: fugueText,
-    cards: movableList(crdtRecord({ text: library.rgaText, due: library.mvRegister(integerCodec) })),
-    notes: crdtTable(textCodec, fugueText),
-    sets: crdtMap(textCodec, library.orSet(textCodec).store),
-    counts: crdtMap(textCodec, library.counter.store),
-    flag: library.enableWinsFlag,
-  };
-}
-
-test("documents without the option format exchange all their bytes with 0.10.0, and later move to format 2", async () => {
-  const released = await librariesOf("59b3b328", folder)("crdt");
-  let undone = 0;
-  for (let seed = 0; seed < 60; seed++) {
-    const { random, type, create, edit } = drawHistory(seed, documentFieldsOf(crdt));
-    const oldType = drawHistory(seed, documentFieldsOf(released)).type;
-    const oldRecord = released.crdtRecord(oldType.fields);
-    const logBytesMax = random.pick([0, 200, 65_536]);
-    const old = new released.CrdtDocument(oldRecord, { logBytesMax, random });
-    const [a, b] = [create(logBytesMax), create(logBytesMax)];
-    const follower = new released.CrdtDocument(oldRecord, { random });
-    const stored = [];
-    a.subscribe(({ changes }) => follower.receive(changes));
-    old.subscribe(({ changes }) => stored.push(changes));
-    const histories = [a, b].map((document) => new crdt.UndoHistory(document));
-    for (let step = 0; step < 60; step++) {
-      const action = random.below(6);
-      if (action < 3) [a, b, old][action].update(edit);
-      else if (action === 3) sync(...random.shuffle([a, b, old]));
-      else undone += Number(tryUndo(random.pick(histories)));
-      for (const history of histories) history.endStep();
-    }
-    for (const other of [b, old, b]) sync(a, other);
-    const upgraded = new crdt.CrdtDocument(type, { format: 2, random });
-    for (const bytes of stored) upgraded.receive(bytes);
-    const loaded = [released.CrdtDocument.load(oldRecord, b.save()), crdt.CrdtDocument.load(type, upgraded.save())];
-    loaded.push(crdt.CrdtDocument.load(type, crdt.CrdtDocument.load(type, old.save(), { format: 2 }).save()));
-    for (const document of [b, old, follower, ...loaded])
-      expect(canonical(document.read()), `seed ${seed}`).toEqual(canonical(a.read()));
-    expect([a.format, b.format]).toEqual([1, 1]);
-    expect(() => old.receive(upgraded.save())).toThrow("the document has format 2");
-  }
-  expect(undone).toBeGreaterThan(100);
-});
-
-/** Format 1 cannot undo the first write of a register. */
-function tryUndo(history: crdt.UndoHistory): boolean {
-  try {
-    return history.undo();
-  } catch (error) {
-    expect(error.message).toContain("cannot be undone");
-    return false;
-  }
-}

@@ -11,34 +11,9 @@ test.each(Object.keys(WIRE_SAMPLES))("the encoding of %s is the released one", (
   expect(encoded.map((bytes) => Buffer.from(bytes).toString("hex")).join("\n")).toMatchSnapshot();
 });
 
-test("the encodings of a CRDT document are the released ones", () => {
-  const type = crdtRecord({ list: fugueList(jsonValueCodec), count: pnCounter });
-  const [a, b] = [1, 2].map((n) => new CrdtDocument(type, { random: { uint32: () => n } }));
-  a.fields.list.push([{ b: [1.5, null], a: "é\ud800" }]);
-  b.receive(a.save());
-  b.fields.count.add(-2);
-  const encoded = [b.version(), b.changesSince(new CrdtDocument(type).version()), b.save()];
-  for (const bytes of encoded.slice(1)) expect(CrdtDocument.load(type, bytes).read()).toEqual(b.read());
-  expect(encoded.map((bytes) => Buffer.from(bytes).toString("hex")).join("\n")).toMatchSnapshot();
-});
-
-test("the encodings of tables and movable lists are the released ones", () => {
-  const type = crdtRecord({ columns: crdtTable(textCodec, movableList(pnCounter)) });
-  const document = new CrdtDocument(type, { random: { uint32: () => 1 } });
-  document.update(({ columns }) => {
-    const cards = columns.add("todo");
-    const [first, second] = [cards.push(), cards.push()];
-    cards.get(first).add(2);
-    cards.move(first, 1);
-    cards.delete(second);
-  });
-  expect(CrdtDocument.load(type, document.save()).read()).toEqual({ columns: { todo: [2] } });
-  expect(Buffer.from(document.save()).toString("hex")).toMatchSnapshot();
-});
-
 test("the encodings of a CRDT document in format 2 are the released ones", () => {
   const type = crdtRecord({ columns: crdtTable(textCodec, movableList(pnCounter)), list: fugueList(jsonValueCodec) });
-  const [a, b] = [1, 2].map((n) => new CrdtDocument(type, { format: 2, logBytesMax: 0, random: { uint32: () => n } }));
+  const [a, b] = [1, 2].map((n) => new CrdtDocument(type, { logBytesMax: 0, random: { uint32: () => n } }));
   const encoded = [];
   b.subscribe(({ changes, isLocal }) => isLocal && encoded.push(changes));
   a.fields.list.push([1, 2]);

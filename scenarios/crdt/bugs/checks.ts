@@ -34,7 +34,7 @@ export const EDITOR_CHECKS: Bug["checks"] = [
 ];
 
 /**
- * The checks that may detect a catalogued bug in how CRDT documents synchronize in version 2 of their binary format.
+ * The checks that may detect a catalogued bug in how CRDT documents synchronize across changes of their record.
  */
 export const DEPLOY_CHECKS: Bug["checks"] = [
   "document-deploys",

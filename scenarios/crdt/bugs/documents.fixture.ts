@@ -14,7 +14,7 @@ function witness(breaks: string, expected: unknown, script: (board) => unknown):
       notes: crdt.crdtTable(textCodec, fugueText),
       labels: crdtMap(textCodec, crdtMap(textCodec, crdt.mvRegister(crdt.integerCodec).store).store),
     });
-    const a = new crdt.CrdtDocument(type, { format: 2, random: { uint32: () => 1 } });
+    const a = new crdt.CrdtDocument(type, { random: { uint32: () => 1 } });
     a.update(({ title, cards, labels }) => {
       title.push("abcde");
       for (const text of "xyz") cards.get(cards.push()).push(text);

@@ -1,4 +1,4 @@
-/** Documents in format 2 send a peer only what it lacks, however long it was away. */
+/** Documents send a peer only what it lacks, however long it was away. */
 import { expect, test } from "vitest";
 import type { Random } from "../../../sim/random.ts";
 import { sweep } from "../../../tests/sweep.ts";
@@ -26,7 +26,7 @@ test("partial states, in any order, give the state that the updates give", () =>
     const updates: Uint8Array[] = [];
     const messages: Uint8Array[] = [];
     const start = (saved?: Uint8Array) => {
-      const document = new CrdtDocument(type, { format: 2, logBytesMax: random.pick([0, 0, 300]), random });
+      const document = new CrdtDocument(type, { logBytesMax: random.pick([0, 0, 300]), random });
       if (saved !== undefined) document.receive(saved);
       const follower = CrdtDocument.open(document.save(), { random });
       document.subscribe(({ changes, isLocal }) => {
@@ -111,7 +111,7 @@ const KINDS = {
 
 test.each(Object.entries(KINDS))("a catch-up and its event have only the missing edits: %s", (_, kind) => {
   const [type, fill, edit, bytesPerEdit] = kind;
-  const [writer, away] = pair({ it: type }, ({ it }) => fill(it), { format: 2 });
+  const [writer, away] = pair({ it: type }, ({ it }) => fill(it));
   repeat(200, (i) => edit(writer.fields.it, i));
   // The server has restarted, so it has no log of the edits.
   const server = CrdtDocument.open(writer.save());
@@ -125,7 +125,7 @@ test.each(Object.entries(KINDS))("a catch-up and its event have only the missing
 });
 
 test("a catch-up is proportional to the absence, wherever the peer stopped", () => {
-  const [writer] = pair({ text: fugueText }, ({ text }) => text.push(LARGE), { format: 2, logBytesMax: 0 });
+  const [writer] = pair({ text: fugueText }, ({ text }) => text.push(LARGE), { logBytesMax: 0 });
   const versions = Array.from({ length: 3000 }, () => [writer.version(), writer.fields.text.push("y")][0]);
   for (let missing = 1; missing <= 3000; missing += 37)
     expect(writer.changesSince(versions[3000 - missing]).length).toBeLessThan(120 + 1.5 * missing);
@@ -133,25 +133,16 @@ test("a catch-up is proportional to the absence, wherever the peer stopped", () 
 
 test("a catch-up does not name the actors of the past", () => {
   const type = crdtRecord({ text: fugueText });
-  let document = new CrdtDocument(type, { format: 2 });
+  let document = new CrdtDocument(type);
   repeat(50, () => (document = CrdtDocument.load(type, document.save())).fields.text.push("x"));
   const away = CrdtDocument.load(type, document.save());
   repeat(100, () => document.fields.text.push("y"));
   expect(document.changesSince(away.version()).length).toBeLessThan(200);
 });
 
-test("a peer that lacks updates from a save of format 1 gets them", () => {
-  const [old, away] = pair({ text: fugueText }, ({ text }) => text.push("a"), { logBytesMax: 0 });
-  old.fields.text.push("b");
-  const upgraded = CrdtDocument.load(crdtRecord({ text: fugueText }), old.save(), { format: 2, logBytesMax: 0 });
-  upgraded.fields.text.push("c");
-  send(CrdtDocument.open(upgraded.save()), away);
-  expect([away.read().text, away.format]).toEqual(["abc", 2]);
-});
-
 test("erased content leaves saves and changes, also after a late edit, on a server without the record", () => {
   const fields = { cards: crdt.movableList(fugueText) };
-  const [a, b] = pair(fields, () => {}, { format: 2 });
+  const [a, b] = pair(fields, () => {});
   const server = CrdtDocument.open();
   const versions = [server.version()];
   for (const device of [a, b])

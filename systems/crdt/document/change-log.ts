@@ -6,8 +6,8 @@ import type { Clock } from "../causal/clock.ts";
 import type { Encoded } from "./format.ts";
 
 export class ChangeLog {
-  // Invariant: holds distinct committed updates in causal order. It can have gaps, because merged snapshots and
-  // oversized updates are not logged in full.
+  // Invariant: holds distinct committed updates in causal order. It can have gaps, because oversized updates are not
+  // logged.
   #changes: Encoded[] = [];
   /** The number of evicted updates at the start of `#changes`. They are removed in batches, because a shift is slow. */
   #evicted = 0;
@@ -16,10 +16,6 @@ export class ChangeLog {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
-  }
-
-  get changes(): readonly Encoded[] {
-    return this.#changes.slice(this.#evicted);
   }
 
   clear(): void {
@@ -37,23 +33,6 @@ export class ChangeLog {
       this.#changes = this.#changes.slice(this.#evicted);
       this.#evicted = 0;
     }
-  }
-
-  /**
-   * Adds `news`, the updates that came with a snapshot whose version vector is `theirs`. None of them may be in the log
-   * already.
-   */
-  merge(news: readonly Encoded[], theirs: Clock): void {
-    const ours = this.changes;
-    const isKnown = ({ actor, sequence }: Encoded): boolean => theirs.has(actor, sequence);
-    this.clear();
-    // Put the updates that the sender lacks last. Otherwise the sender's updates could evict them just before it asks
-    // for them.
-    const ordered = ours.filter(isKnown).concat(
-      news,
-      ours.filter((change) => !isKnown(change)),
-    );
-    for (const change of ordered) this.add(change);
   }
 
   /**

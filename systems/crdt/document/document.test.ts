@@ -125,7 +125,7 @@ test("listeners get all events in order, although one edits and throws", () => {
   expect(seen).toEqual(["text false", "list true"]);
 });
 
-test("a keystroke among 10,000 items takes 60 bytes and no whole state, also when saved and relayed", () => {
+test("a keystroke among 10,000 items takes under 150 bytes and no whole state, also when saved and relayed", () => {
   const first = create();
   first.update(({ text, list }) => [text.push("title"), list.push(Array(10_000).fill("an item"))]);
   const [writer, relay] = [CrdtDocument.load(TYPE, first.save()), CrdtDocument.load(TYPE, first.save())];
@@ -135,7 +135,7 @@ test("a keystroke among 10,000 items takes 60 bytes and no whole state, also whe
   for (const each of [loaded, relay]) each.receive(first.save());
   const spies = (["merge", "writeState", "read"] as const).map((name) => vi.spyOn(TYPE.fields.list, name));
   relay.receive(loaded.changesSince(relay.version()));
-  expect(relay.changesSince(first.version()).length).toBeLessThanOrEqual(60);
+  expect(relay.changesSince(first.version()).length).toBeLessThan(150);
   expect(relay.fields.text.read()).toBe("tixtle");
   for (const spy of spies) expect(spy).not.toHaveBeenCalled();
 });

@@ -16,7 +16,7 @@ import { withAnyClock } from "./any-clock.ts";
 import { ChangeLog } from "./change-log.ts";
 import { erasureRoleOf } from "./erasure.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
-import type { Change, Delta, EarlyDelta, Message, Received, Save } from "./format.ts";
+import type { Change, Delta, EarlyDelta, Message, Received } from "./format.ts";
 import {
   changeOf,
   completed,
@@ -25,6 +25,7 @@ import {
   encodeChanges,
   encodeDelta,
   encodeVersion,
+  FORMAT,
 } from "./format.ts";
 import { History } from "./history.ts";
 import { attachInternals, type Recorder } from "./internals.ts";
@@ -38,14 +39,13 @@ import { States, type Watcher } from "./states.ts";
 
 export type DocumentOptions = {
   /**
-   * The format of the bytes that the document writes. In format 2, different versions of a record work together,
-   * and a peer receives only what it lacks. Releases up to 0.10.0 read only format 1. A document that has received
-   * format 2 writes it from then on, whatever this option says. Default: 1.
+   * The format of the bytes that the document writes, which is always 2, so you can leave this out. Stored bytes of
+   * format 1 still load.
    */
-  readonly format?: 1 | 2;
+  readonly format?: 2;
   /**
-   * Maximum total size in bytes of the recent updates that the document keeps. In format 1, saves include them, and a
-   * peer that is further behind receives the whole document. Default: 65,536.
+   * Maximum total size in bytes of the recent updates that the document keeps in memory for its peers. A peer that is
+   * further behind receives a partial state. Default: 65,536.
    */
   readonly logBytesMax?: number;
   /**
@@ -54,11 +54,11 @@ export type DocumentOptions = {
    */
   readonly random?: { uint32(): number };
   /**
-   * Earlier versions of the record. They are needed only if a save of format 1 fails to load after you added fields. A
-   * document recognizes an earlier record by itself if the new fields are the last ones of the outermost record.
-   * Otherwise it can recognize any added fields if it has up to 14 fields in total, 4 added fields if it has up to 25,
-   * and 3 if it has up to 46. Nested fields count. With `format: 2` or in `open`, an earlier record may also have fields
-   * that the document's own record lacks. Default: none.
+   * Earlier versions of the record, for bytes of format 1, which do not describe their record. They are needed after
+   * you have removed a field, and in `open`. If you have only added fields, a document recognizes the earlier record by
+   * itself if the new fields are the last ones of the outermost record. Otherwise it can recognize any added fields if
+   * it has up to 14 fields in total, 4 added fields if it has up to 25, and 3 if it has up to 46. Nested fields count.
+   * Default: none.
    */
   readonly earlier?: readonly CrdtType<unknown, unknown>[];
   /**
@@ -111,6 +111,9 @@ const EARLY_COUNT_MAX = 1_000;
  */
 const FEW_BYTES = 256;
 const NO_RECORD = crdtRecord({});
+const ONLY_FORMAT_2 =
+  "Documents write only format 2, and still load stored bytes of format 1. Bring all devices to Seedbed 0.11.0 or " +
+  "later, because earlier releases cannot read format 2, and then remove this option.";
 const ASYNC_UPDATE = "An update cannot be an async function or return a promise. Await first, and then update.";
 
 /**
@@ -122,7 +125,7 @@ const ASYNC_UPDATE = "An update cannot be an async function or return a promise.
  * import { CrdtDocument, crdtRecord, fugueText } from "seedbed/crdt";
  *
  * const note = crdtRecord({ title: fugueText });
- * const laptop = new CrdtDocument(note, { format: 2 });
+ * const laptop = new CrdtDocument(note);
  * laptop.fields.title.push("Shopping");
  * const phone = CrdtDocument.load(note, laptop.save());
  *
@@ -156,15 +159,15 @@ export class CrdtDocument<F extends RecordFields> {
    * @throws {CrdtError} With the code "out-of-range" if `logBytesMax` is not an integer from 0.
    */
   constructor(type: RecordType<F>, options: DocumentOptions = {}) {
-    const { format = 1, logBytesMax = 65_536, random, earlier = [], codecs = [], ...rest } = options;
+    const { format = FORMAT, logBytesMax = 65_536, random, earlier = [], codecs = [], ...rest } = options;
     if (type?.fields === undefined) throw new TypeError("A document needs the result of crdtRecord({ … }).");
     for (const name of Object.keys(rest))
       throw new TypeError(`"${name}" is no option: use format, logBytesMax, random, earlier or codecs.`);
-    if (format !== 1 && format !== 2) throw new TypeError(`The option "format" is ${shown(format)}, expected 1 or 2.`);
+    if (format !== FORMAT) throw new TypeError(`The option "format" is ${shown(format)}. ${ONLY_FORMAT_2}`);
     assertWhole(logBytesMax, 0, "logBytesMax");
     this.#actor = randomActor(random);
     this.#type = withAnyClock(type) as RecordType;
-    this.#schema = Schema.of({ own: this.#type, earlier, codecs }, format);
+    this.#schema = Schema.of({ own: this.#type, earlier, codecs });
     this.#shape = this.#schema.shape as RecordShape;
     this.#log = new ChangeLog(logBytesMax);
     this.#states = new States(this.#schema.named);
@@ -173,7 +176,6 @@ export class CrdtDocument<F extends RecordFields> {
       committed: new Place(this.#shape, {
         actor: this.#actor,
         state: this.#states.committed.state,
-        format: () => this.format,
         emit: () => {},
       }),
       recorders: this.#recorders,
@@ -185,7 +187,7 @@ export class CrdtDocument<F extends RecordFields> {
 
   /**
    * Creates a document from the result of `save`, and throws the same errors as `receive`. The record may have more
-   * fields than the saved one, also in nested records. Those fields start empty. In format 2, it may also lack fields.
+   * fields than the saved one, also in nested records. Those fields start empty. It may also lack fields.
    */
   static load<F extends RecordFields>(
     type: RecordType<F>,
@@ -198,17 +200,16 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Creates a document without a record, for a server that stores and forwards documents. It has no editors, writes
-   * format 2, and learns the fields from the bytes that it receives. It is empty if `saved` is undefined.
+   * Creates a document without a record, for a server that stores and forwards documents. It has no editors, and
+   * learns the fields from the bytes that it receives. It is empty if `saved` is undefined.
    */
-  static open(saved?: Uint8Array | ArrayBuffer, options?: Omit<DocumentOptions, "format">): CrdtDocument<RecordFields> {
-    const all = { ...options, format: 2 } as const;
-    return saved === undefined ? new CrdtDocument(NO_RECORD, all) : CrdtDocument.load(NO_RECORD, saved, all);
+  static open(saved?: Uint8Array | ArrayBuffer, options?: DocumentOptions): CrdtDocument<RecordFields> {
+    return saved === undefined ? new CrdtDocument(NO_RECORD, options) : CrdtDocument.load(NO_RECORD, saved, options);
   }
 
-  /** The format in which the document writes now. See the option `format`. */
-  get format(): 1 | 2 {
-    return this.#schema.format;
+  /** The format of the bytes that the document writes. */
+  get format(): 2 {
+    return FORMAT;
   }
 
   /** Returns the values of all fields. To read only one, use its editor. */
@@ -244,8 +245,7 @@ export class CrdtDocument<F extends RecordFields> {
       if (isRefused?.()) throw new TypeError(ASYNC_UPDATE);
       this.#atomically(() => this.#edit(op));
     };
-    const format = (): 1 | 2 => this.format;
-    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden, format, emit });
+    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden, emit });
   }
 
   #atomically<R>(work: () => R, origin?: unknown): R {
@@ -289,22 +289,18 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Returns the changes that a peer with the given `version()` lacks, for that peer's `receive`. In format 1, returns a
-   * whole save if the log of recent updates no longer has them all.
+   * Returns the changes that a peer with the given `version()` lacks, for that peer's `receive`.
    *
    * @throws {DecodeError} Like `receive`, if the version is damaged or its record is incompatible.
    */
   changesSince(version: Uint8Array | ArrayBuffer): Uint8Array {
-    const [theirs, format] = decodeVersion(this.#schema, version);
-    if (format === 2) this.#adopt(this.#schema.inFormat2());
-    return this.#changesSince(theirs);
+    return this.#changesSince(decodeVersion(this.#schema, version));
   }
 
   #changesSince(theirs: Clock): Uint8Array {
     const { committed } = this.#states;
     const missing = this.#log.between(theirs, committed.version);
     const updates = missing === null ? null : encodeChanges(this.#schema, missing);
-    if (this.format === 1) return updates ?? this.save();
     if (updates !== null && (updates.length <= FEW_BYTES || missing!.length === 1)) return updates;
     const state = encodeDelta(this.#schema, this.#history.since(this.#schema.shape, committed, theirs));
     return updates !== null && updates.length <= state.length ? updates : state;
@@ -313,14 +309,13 @@ export class CrdtDocument<F extends RecordFields> {
   /** Returns the whole document, for `load` or `receive`. */
   save(): Uint8Array {
     const { committed } = this.#states;
-    if (this.format === 1) return encodeChanges(this.#schema, this.#log.changes, committed);
     return encodeDelta(this.#schema, this.#history.whole(committed));
   }
 
   /**
    * Applies changes or a save, in any order and any number of times. Returns false if some of the changes must wait for
-   * earlier ones. Waiting changes are not included in saves. The bytes may come from a record with fewer fields. In
-   * format 2, they may also have unknown fields, which the document keeps and forwards.
+   * earlier ones. Waiting changes are not included in saves. The bytes may come from a record with fewer fields. They
+   * may also have unknown fields, which the document keeps and forwards.
    *
    * @throws {DecodeError} If the bytes are damaged, or with the code "incompatible-record" if their record has a retyped
    * field or no field in common with this one. Nothing changes.
@@ -369,7 +364,6 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   #adopt(schema: Schema): void {
-    if (schema.format !== this.format) this.#log.clear();
     if (schema.union !== this.#schema.union) this.#states.widen(schema.named);
     this.#schema = schema;
   }
@@ -407,12 +401,12 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   #commit(change: Change, call: Call): void {
-    const { shape, format } = this.#schema;
+    const { shape } = this.#schema;
     const { committed } = this.#states;
     this.#states.commit(change, call.watchers);
     this.#history.record(shape, committed, change);
     let touchesErased = false;
-    for (const op of format === 2 ? change.ops : []) {
+    for (const op of change.ops) {
       const role = erasureRoleOf(shape, committed.state, op);
       touchesErased ||= role !== "neither";
       call.onlyErases &&= role === "erases";
@@ -425,10 +419,10 @@ export class CrdtDocument<F extends RecordFields> {
     call.applied.push(change);
   }
 
-  #merge(theirs: Save | Delta, call: Call): void {
+  #merge(theirs: Delta, call: Call): void {
     const { committed } = this.#states;
     const before = committed.version.copy();
-    const isPartial = "base" in theirs && !theirs.base.isEmpty;
+    const isPartial = !theirs.base.isEmpty;
     this.#states.merge(theirs, isPartial, (old, merged) => {
       call.before ??= withoutChanges(before, call.applied);
       for (const [field, shape] of this.#shape.fields) {
@@ -444,12 +438,8 @@ export class CrdtDocument<F extends RecordFields> {
       }
     });
     this.#history.merge(this.#schema.shape, committed.state, theirs, before);
-    // Keep the log of recent updates only in format 1, or if this document was empty. In format 2, either side's log
-    // may hold content that the other side has erased.
-    if ("log" in theirs && (this.format === 1 || before.isEmpty)) {
-      const news = theirs.log.filter(({ actor, sequence }) => !before.has(actor, sequence));
-      this.#log.merge(news, theirs.version);
-    } else this.#log.clear();
+    // The log may hold content that the other side has erased.
+    this.#log.clear();
   }
 
   #notify({ origin, isLocal, applied, touchesErased, onlyErases, before, merged, patches }: Call): void {

@@ -18,7 +18,7 @@ import { copyIn, integerCodec, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
 import type { AnyTable } from "./container.ts";
 import { type CursorSide, cursorAt, positionOf } from "./cursor.ts";
-import { demandErasable, erase } from "./erasure.ts";
+import { erase } from "./erasure.ts";
 import type { Place } from "./place.ts";
 import type {
   Content,
@@ -55,7 +55,7 @@ export type CursorListEditor<C> = ListEditor<C> & {
   cursorAt(position: number, side?: CursorSide): Uint8Array;
   /**
    * Returns the position of a cursor, or null if its element has not arrived yet. If the element was deleted, returns
-   * the position where it was. In format 2, the cursor follows an element that an undo has restored, and its position
+   * the position where it was. The cursor follows an element that an undo has restored, and its position
    * is null once the list has been erased. Throws DecodeError for damaged bytes, and CrdtError "foreign-context" for a
    * cursor of another field.
    */
@@ -78,7 +78,7 @@ export type MapEditor<K, E> = {
   delete(key: K): void;
   /**
    * Like `delete`, but no user can undo it, and the value also leaves the log of recent updates. It accepts a deleted
-   * key. Throws TypeError unless the document has format 2.
+   * key.
    */
   erase(key: K): void;
   /** Whether the key is present. */
@@ -99,7 +99,7 @@ export type TableEditor<K, E> = {
   delete(key: K): void;
   /**
    * Drops the value of a present or deleted key for good, with all concurrent edits of it. No user can undo that, and
-   * `add` starts the key empty again. Throws TypeError unless the document has format 2.
+   * `add` starts the key empty again.
    */
   erase(key: K): void;
   /** Whether the key is present. */
@@ -130,7 +130,7 @@ export type MovableListEditor<E> = {
   restore(id: string): void;
   /**
    * Drops a present or deleted item for good, with all concurrent edits of it. No user can undo that or restore the
-   * item. Throws TypeError unless the document has format 2.
+   * item.
    */
   erase(id: string): void;
   /** Whether the item is present. */
@@ -249,10 +249,7 @@ function mapEditor(shape: MapShape, place: Place): MapEditor<unknown, object> {
     at: (key) => editorOf(place.at(key)),
     has,
     delete: (key) => (has(key) ? place.emit(shape.type.remove(place.get(), key)) : undefined),
-    erase: (key) => {
-      demandErasable(place);
-      erase(place, key);
-    },
+    erase: (key) => erase(place, key),
     read: () => plainOf(shape, place.get()) as Entries<object>,
   };
 }
@@ -273,7 +270,6 @@ function tableEditor(shape: TableShape, place: Place): TableEditor<unknown, obje
     get,
     delete: (key) => (has(key) ? place.emit(type.remove(place.get(), place.actor, key)) : undefined),
     erase: (key) => {
-      demandErasable(place);
       const entry = place.get<AnyTable>().get(codec.keyOf(key));
       if (entry !== undefined && !entry.presence.seen.isEmpty) erase(place, key);
     },
@@ -307,7 +303,6 @@ function movableEditor(shape: MovableShape, place: Place): MovableListEditor<obj
     },
     restore: (id) => (list().has(id) ? undefined : place.emit(type.restore(list(), place.actor, id))),
     erase: (id) => {
-      demandErasable(place);
       if (list().slotOf(id) !== undefined) erase(place, id);
       else if (!list().isErased(id)) refuseId(list(), id);
     },

@@ -5,7 +5,6 @@ import * as crdt from "../index.ts";
 import { canonical, follow, pair, sync } from "./histories.fixture.ts";
 
 const { CrdtDocument, crdtMap, crdtRecord, crdtTable, fugueText, movableList, textCodec, UndoHistory } = crdt;
-const FORMAT_2 = { format: 2 };
 const holds = (bytes: Uint8Array, text: string): boolean => Buffer.from(bytes).includes(text);
 
 /** `target` is the item `id`, or one generation of a key in it. `past` has the events that the event's device knew. */
@@ -64,7 +63,7 @@ test("erasing agrees with a plain model, however changes and saves are delivered
   let erasedCount = 0;
   for (let seed = 0; seed < sweep(12, 2_000); seed++) {
     const random = new Random(String(seed), "erasure");
-    const create = (logBytesMax = 65_536) => new CrdtDocument(type, { format: 2, logBytesMax, random });
+    const create = (logBytesMax = 65_536) => new CrdtDocument(type, { logBytesMax, random });
     const updates: { bytes: Uint8Array; known: Known }[] = [];
     const devices = [0, 300, 65_536].map((logBytesMax) => {
       const document = create(logBytesMax);
@@ -130,8 +129,8 @@ test.each(CONTAINERS)("no undo or redo brings back what $name has erased", ({ ty
   for (const deliver of ["changesSince", "save"]) {
     let key = "";
     const fill = ({ box }) => at(box, (key = create(box))).set("first secret");
-    const [a, b] = pair({ box: type, title: fugueText }, fill, FORMAT_2);
-    const empty = new CrdtDocument(crdtRecord({ box: type, title: fugueText }), { format: 2 });
+    const [a, b] = pair({ box: type, title: fugueText }, fill);
+    const empty = new CrdtDocument(crdtRecord({ box: type, title: fugueText }));
     const histories = [a, b].map((document) => new UndoHistory(document));
     for (const [i, { fields }] of [a, b].entries()) {
       histories[i]!.endStep(fields.title.push("typed"));
@@ -152,16 +151,8 @@ test.each(CONTAINERS)("no undo or redo brings back what $name has erased", ({ ty
   }
 });
 
-test.each(CONTAINERS)("erasing in $name needs format 2, and is refused before any change", ({ type, create, at }) => {
-  let key = "";
-  const [document] = pair({ box: type }, ({ box }) => at(box, (key = create(box))).set("kept"));
-  const saved = document.save();
-  expect(() => document.fields.box.erase(key)).toThrow("{ format: 2 }");
-  expect(document.save()).toEqual(saved);
-});
-
 test("an erased key starts empty, and a concurrent erasure of the old value spares the new one", () => {
-  const [a, b] = pair({ notes: crdtTable(textCodec, fugueText) }, ({ notes }) => notes.add("k").push("old"), FORMAT_2);
+  const [a, b] = pair({ notes: crdtTable(textCodec, fugueText) }, ({ notes }) => notes.add("k").push("old"));
   const history = new UndoHistory(a);
   const old = a.fields.notes.get("k").cursorAt(1);
   a.update(({ notes }) => [notes.get("k").delete(0), notes.erase("k"), notes.add("k").push("new")]);
@@ -174,7 +165,7 @@ test("an erased key starts empty, and a concurrent erasure of the old value spar
 });
 
 test.each(["changesSince", "save"])("each of two concurrent erasures in a map voids an undo, by %s", (deliver) => {
-  const [a, b] = pair({ map: crdtMap(textCodec, register.store) }, ({ map }) => map.at("k").set("old"), FORMAT_2);
+  const [a, b] = pair({ map: crdtMap(textCodec, register.store) }, ({ map }) => map.at("k").set("old"));
   const history = new UndoHistory(a);
   for (let round = 0; round < 3; round++) {
     a.fields.map.erase("k");
@@ -193,7 +184,7 @@ test.each(["changesSince", "save"])("each of two concurrent erasures in a map vo
 test("a save with an erased key loads after a field was added to the key's record", () => {
   const notes = (more = {}) => crdtTable(textCodec, crdtRecord({ meta: crdtRecord({ title: fugueText }), ...more }));
   const fill = ({ notes }) => ["erased", "kept"].map((key) => notes.add(key).meta.title.push(key));
-  const [old, peer] = pair({ notes: notes() }, fill, FORMAT_2);
+  const [old, peer] = pair({ notes: notes() }, fill);
   const newer = crdtRecord({ notes: notes({ likes: crdt.pnCounter }) });
   const behind = CrdtDocument.load(newer, old.save());
   old.fields.notes.get("erased").meta.title.push("!");
@@ -206,7 +197,7 @@ test("a save with an erased key loads after a field was added to the key's recor
 });
 
 test("an erased item can be erased or deleted again, but not read, moved or restored", () => {
-  const [{ fields }] = pair({ cards: movableList(fugueText) }, ({ cards }) => cards.push(), FORMAT_2);
+  const [{ fields }] = pair({ cards: movableList(fugueText) }, ({ cards }) => cards.push());
   const { cards } = fields;
   const id = cards.idAt(0);
   const editor = cards.get(id);
@@ -218,7 +209,7 @@ test("an erased item can be erased or deleted again, but not read, moved or rest
 });
 
 test("an erased item costs a few bytes, even if it has moved", () => {
-  const [document] = pair({ cards: movableList(fugueText) }, ({ cards }) => cards.push(), FORMAT_2);
+  const [document] = pair({ cards: movableList(fugueText) }, ({ cards }) => cards.push());
   const { cards } = document.fields;
   for (let i = 0; i < 200; i++) {
     const id = cards.push();
@@ -229,7 +220,7 @@ test("an erased item costs a few bytes, even if it has moved", () => {
   expect(document.save().length).toBeLessThan(200 * 12);
 });
 
-test("standalone types refuse the operations of format 2", () => {
+test("standalone types refuse the operations that only documents make", () => {
   const table = crdtTable(textCodec, fugueText);
   const bytes = crdt.encodeOp(table, { kind: "presence", key: "k", generation: 1, op: null as never });
   expect(() => crdt.decodeOp(table, bytes)).toThrow(crdt.DecodeError);
@@ -250,8 +241,8 @@ test.each(["a movable list", "a table"])("the keys and members inside what %s ha
       return [table.add(word).push("x"), map.at(word).set("x"), set.add(word)];
     };
     const fill = (all) => [(key = create(all.box)), write(all.box, "first secret")];
-    const [a, b] = pair({ box }, fill, { format: 2, logBytesMax });
-    const early = new CrdtDocument(crdtRecord({ box }), { format: 2 }).version();
+    const [a, b] = pair({ box }, fill, { logBytesMax });
+    const early = new CrdtDocument(crdtRecord({ box })).version();
     write(b.fields.box, "late secret");
     a.fields.box.erase(key);
     const [erasure, late] = [a.changesSince(b.version()), b.changesSince(a.version())];
@@ -268,7 +259,7 @@ test("no event has content that its document has erased", () => {
     notes: crdtTable(textCodec, fugueText),
     tags: crdtMap(textCodec, crdt.orSet(textCodec).store),
   };
-  const [a, b] = pair(fields, ({ cards }) => cards.push(), FORMAT_2);
+  const [a, b] = pair(fields, ({ cards }) => cards.push());
   const copy = CrdtDocument.load(crdtRecord(fields), a.save());
   const events: Uint8Array[] = [];
   a.subscribe(({ changes }) => events.push(changes));

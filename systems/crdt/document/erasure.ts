@@ -15,14 +15,6 @@ import type { Shape } from "./shape.ts";
 
 type ErasureRole = "erases" | "edits-erased" | "neither";
 
-/** Throws TypeError unless the document writes format 2. */
-export function demandErasable({ format }: Place): void {
-  if (format === 1)
-    throw new TypeError(
-      "erase needs a document with the option { format: 2 }. Release 0.10.0 and earlier ones cannot read that format.",
-    );
-}
-
 /** Erases a key or an item of `parent`, which is a table, a movable list or a map. */
 export function erase(parent: Place, key: unknown): void {
   if (parent.shape.kind === "map") {

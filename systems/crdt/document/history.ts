@@ -36,18 +36,14 @@ export class History {
   }
 
   /** Records a snapshot that has been merged into `state`. `before` is the document's version before the merge. */
-  merge(shape: Shape, state: RecordState, theirs: Snapshot | Delta, before: Clock): void {
-    const delta = "marks" in theirs ? theirs : null;
-    if (delta !== null && before.isEmpty) this.#marks = delta.marks;
-    else if (delta !== null) this.#marks.absorb(shape, state, delta.marks.since(before) ?? new Marks());
-    for (const dot of (delta?.unmarked ?? theirs.version).entries)
-      if (!before.has(dot.actor, dot.counter)) this.#unmarked.raiseTo(dot);
-    // If a snapshot of format 1 has a single causal head, that update depends on all other updates in the snapshot.
-    const head = delta === null && theirs.heads.size === 1 ? theirs.heads.entries[0] : undefined;
+  merge(shape: Shape, state: RecordState, theirs: Delta, before: Clock): void {
+    if (before.isEmpty) this.#marks = theirs.marks;
+    else this.#marks.absorb(shape, state, theirs.marks.since(before) ?? new Marks());
+    for (const dot of theirs.unmarked.entries) if (!before.has(dot.actor, dot.counter)) this.#unmarked.raiseTo(dot);
     for (const { actor, counter } of theirs.version.entries) {
       const have = before.get(actor);
       if (counter < have || (counter === have && this.#successors.has(actor))) continue;
-      const successor = delta?.successors.get(actor) ?? head;
+      const successor = theirs.successors.get(actor);
       if (successor === undefined || successor.actor === actor) this.#successors.delete(actor);
       else this.#successors.set(actor, successor);
     }

@@ -1,5 +1,5 @@
 /**
- * The encoding of records in format 2, which identifies a field by its name. Unlike an index, a name does not change
+ * The encoding of records in documents, which identifies a field by its name. Unlike an index, a name does not change
  * when fields are added, so the same bytes suit every version of a record.
  *
  * A state may leave out fields, whose values are then undefined. Such a state can only be encoded, or be merged into a

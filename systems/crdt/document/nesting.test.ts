@@ -196,10 +196,9 @@ test("a nested record gains fields, and reads the saves and changes of its earli
     reader.receive(writer.changesSince(version));
     const expected = { columns: { todo: [{ a: 2, tags: {}, text: "milk!" }] } };
     expect([copy, reader.read(), CrdtDocument.load(type, reader.save()).read()]).toEqual(Array(3).fill(expected));
-    expect(() => writer.receive(reader.save())).toThrow("upgrade this application");
   }
   const retyped = crdtRecord({ columns: crdtTable(crdt.integerCodec, old.fields.columns.inner) });
-  expect(() => new CrdtDocument(type, { earlier: [retyped] })).toThrow('"earlier" must list records');
+  expect(() => new CrdtDocument(type, { earlier: [retyped] })).toThrow('"earlier" lists an incompatible record');
 });
 
 test("a nested register accepts a timestamp from the future", () => {
@@ -223,12 +222,12 @@ test("types nest 100 levels deep, and bytes cannot nest deeper than their type",
   const version = a.version();
   editor.push([0]);
   const changes = a.changesSince(version);
-  // The only change follows a header of 10 bytes and its length, and ends with the JSON text "0".
+  // The only change follows a header of 6 bytes and its length, and ends with the JSON text "0".
   const change = new ByteWriter();
-  change.raw(changes.slice(12, -2));
+  change.raw(changes.slice(8, -2));
   change.text("[".repeat(100_000) + "]".repeat(100_000));
   const forged = new ByteWriter();
-  forged.raw(changes.slice(0, 10));
+  forged.raw(changes.slice(0, 6));
   forged.blob(change.finish());
   expect(() => b.receive(sealChecksum(forged.finish()))).toThrow("not canonical JSON");
   expect(b.version()).toEqual(version);

@@ -24,8 +24,6 @@ export type Root = {
    * such edits.
    */
   readonly editsHidden?: boolean;
-  /** Returns the format in which the document writes now. */
-  format(): 1 | 2;
   emit(op: RecordOp): void;
 };
 
@@ -45,11 +43,6 @@ export class Place implements Writer {
 
   get actor(): Actor {
     return this.#root.actor;
-  }
-
-  /** The format in which the document writes now. Operations that 0.10.0 cannot read need format 2. */
-  get format(): 1 | 2 {
-    return this.#root.format();
   }
 
   /** Returns the child place for a record's field, a map's or table's key, or a movable list's item id. */

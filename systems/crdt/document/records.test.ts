@@ -1,4 +1,4 @@
-/** Documents in format 2 whose records differ, and the decoding of that format. */
+/** Documents whose records differ, and the decoding of their bytes. */
 import { expect, test } from "vitest";
 import { sweep } from "../../../tests/sweep.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
@@ -8,7 +8,7 @@ import * as crdt from "../index.ts";
 import { drawHistory, FIELDS, follow, sync } from "./histories.fixture.ts";
 
 const { CrdtDocument, crdtRecord, fugueText, movableList, pnCounter, textCodec } = crdt;
-const open = (fields, options = {}) => new CrdtDocument(crdtRecord(fields), { format: 2, ...options });
+const open = (fields, options = {}) => new CrdtDocument(crdtRecord(fields), options);
 const OLD = { title: fugueText, cards: movableList(crdtRecord({ text: fugueText })) };
 const NEW = { ...OLD, likes: pnCounter, cards: movableList(crdtRecord({ text: fugueText, ["__proto__"]: pnCounter })) };
 
@@ -21,7 +21,7 @@ function errorOf(work: () => unknown) {
 }
 
 test("an old device shows its own fields, and keeps the others through a rollback", () => {
-  const [old, upgraded] = [open(OLD, { format: 1 }), open(NEW)];
+  const [old, upgraded] = [open(OLD), open(NEW)];
   const id = old.fields.cards.push();
   const [copy, stored, named] = [follow(old), [old.save()], []];
   upgraded.receive(stored[0]);
@@ -30,7 +30,7 @@ test("an old device shows its own fields, and keeps the others through a rollbac
   upgraded.fields.likes.add(2);
   upgraded.update(({ cards }) => [Reflect.get(cards.get(id), "__proto__").add(3), cards.get(id).text.push("a")]);
   expect([old.read(), copy]).toEqual([0, 1].map(() => ({ title: "", cards: [{ text: "a" }] })));
-  expect([old.format, named]).toEqual([2, [[], ["cards"]]]);
+  expect(named).toEqual([[], ["cards"]]);
 
   const rolledBack = open(OLD);
   for (const bytes of stored.toReversed()) rolledBack.receive(bytes);
@@ -53,13 +53,12 @@ test("a server without the record stores and forwards every type", () => {
   expect([a.read(), server.read()]).toEqual([b.read(), {}]);
 });
 
-test("a version of format 2 makes a document answer in that format, and damaged bytes do not", () => {
-  const document = open(OLD, { format: 1 });
-  const version = CrdtDocument.open().version();
-  expect(errorOf(() => document.receive(version))).toBeInstanceOf(crdt.DecodeError);
-  expect(document.format).toBe(1);
-  document.fields.title.push("a");
-  expect(CrdtDocument.load(crdtRecord({ title: fugueText }), document.changesSince(version)).read().title).toBe("a");
+test("the option format accepts only 2, and its error names the upgrade step", () => {
+  expect([open(OLD).format, open(OLD, { format: 2 }).save()[4]]).toEqual([2, 2]);
+  for (const format of [1, 3, "2"]) {
+    expect(errorOf(() => open(OLD, { format }))).toBeInstanceOf(TypeError);
+    expect(() => open(OLD, { format })).toThrow("Bring all devices to Seedbed 0.11.0");
+  }
 });
 
 test.each([
@@ -78,11 +77,8 @@ test.each([
   expect(document.save()).toEqual(saved);
 });
 
-test("an unknown record of format 1 is incompatible, and damage has no code", () => {
-  const saved = open(NEW, { format: 1 }).save();
-  expect(errorOf(() => open(OLD).receive(saved)).code).toBe("incompatible-record");
-  expect(errorOf(() => CrdtDocument.open(saved)).code).toBe("incompatible-record");
-  expect(errorOf(() => open(NEW).receive(saved.subarray(1)))).not.toHaveProperty("code");
+test("damage has no code", () => {
+  expect(errorOf(() => open(NEW).receive(open(NEW).save().subarray(1)))).not.toHaveProperty("code");
 });
 
 test("unknown fields may use a custom codec of the option codecs, or of a known field", () => {
@@ -109,17 +105,15 @@ test.each([100, 300, undefined])("a custom codec with the tag %s works in known 
   const codec = { ...crdt.integerCodec, name: "custom", tag };
   for (const list of [crdt.fugueList, crdt.rgaList, crdt.identifierList]) {
     const fields = { title: fugueText, rows: crdt.crdtTable(codec, movableList(crdtRecord({ cells: list(codec) }))) };
-    for (const format of [1, 2]) {
-      const writer = open(fields, { format });
-      writer.fields.title.push("a");
-      const row = writer.fields.rows.add(1);
-      row.get(row.push()).cells.insert(0, [70_000, 1]);
-      const options = { codecs: [codec], earlier: format === 1 ? [crdtRecord(fields)] : [] };
-      const [narrow, wide] = [open({ title: fugueText }, options), open({ ...fields, likes: pnCounter })];
-      for (const relay of [CrdtDocument.open(undefined, options), narrow, wide]) {
-        relay.receive(writer.save());
-        expect(CrdtDocument.load(crdtRecord(fields), relay.save()).read()).toEqual(writer.read());
-      }
+    const writer = open(fields);
+    writer.fields.title.push("a");
+    const row = writer.fields.rows.add(1);
+    row.get(row.push()).cells.insert(0, [70_000, 1]);
+    const options = { codecs: [codec] };
+    const [narrow, wide] = [open({ title: fugueText }, options), open({ ...fields, likes: pnCounter })];
+    for (const relay of [CrdtDocument.open(undefined, options), narrow, wide]) {
+      relay.receive(writer.save());
+      expect(CrdtDocument.load(crdtRecord(fields), relay.save()).read()).toEqual(writer.read());
     }
   }
 });
@@ -170,23 +164,8 @@ test("altered bytes with a valid checksum are refused, or leave a document that 
   expect(refused).toBeGreaterThan(20);
 }, 600_000);
 
-test("the option earlier lets a server, or a record without a field, read bytes of format 1", () => {
-  const [record, old, stored] = [crdtRecord(NEW), open(NEW, { format: 1 }), []];
-  old.subscribe(({ changes }) => stored.push(changes));
-  old.fields.likes.add(3);
-  old.fields.title.push("plan");
-  const options = { earlier: [record] };
-  for (const parts of [stored, [old.save()]]) {
-    for (const reader of [CrdtDocument.open(undefined, options), open({ title: fugueText, due: fugueText }, options)]) {
-      for (const bytes of parts) reader.receive(bytes);
-      expect(CrdtDocument.load(record, reader.save()).read()).toEqual(old.read());
-    }
-  }
-  expect(CrdtDocument.open(open(OLD, { format: 1 }).save(), options).format).toBe(2);
-  expect(errorOf(() => CrdtDocument.open(old.save()))).toMatchObject({
-    code: "incompatible-record",
-    message: expect.stringContaining('List that record in the option "earlier"'),
-  });
-  expect(() => open(OLD, { ...options, format: 1 })).toThrow(TypeError);
-  expect(() => open({ title: pnCounter }, options)).toThrow(/lists an incompatible record.*"title"/);
+test("the option earlier must list compatible records", () => {
+  for (const earlier of [crdtRecord(OLD), [null], [fugueText]])
+    expect(() => open(NEW, { earlier })).toThrow('"earlier" must list records');
+  expect(() => open({ title: pnCounter }, { earlier: [crdtRecord(NEW)] })).toThrow(/incompatible record.*"title"/);
 });

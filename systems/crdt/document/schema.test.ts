@@ -41,7 +41,7 @@ const at = (fields, path: string[]) => path.reduce((outer, name) => outer[name],
 test("devices that add fields at any time behave like twins that always had all, and lose no edit", () => {
   const steps = fc.array(fc.tuple(fc.nat(2), fc.nat(7), fc.nat(999)), { minLength: 50 });
   const first = fc.shuffledSubarray(FIELDS, { minLength: 1 });
-  const counts = { widened: 0, refused: 0 };
+  const counts = { widened: 0, narrowed: 0 };
   const property = fc.property(first, steps, fc.constantFrom(0, 100, 9999), (initial, script, logBytesMax) => {
     const sent = [];
     let actors = 0;
@@ -59,13 +59,12 @@ test("devices that add fields at any time behave like twins that always had all,
     const covers = (reader, writer) => writer.fields.every((field) => reader.fields.includes(field));
     const deliver = (device, message) => {
       const receive = (i: number) => device.pair[i].receive(message.bytes[i]);
-      if (covers(device, message)) expect(receive(0)).toBe(receive(1));
-      else expect(() => receive(0)).toThrow("upgrade this application");
-      if (!covers(device, message)) counts.refused += 1;
+      expect(receive(0)).toBe(receive(1));
+      if (!covers(device, message)) counts.narrowed += 1;
       else if (!covers(message, device)) counts.widened += 1;
     };
     const pull = (device, other) => {
-      const answer = (it, i) => (covers(other, device) ? it.changesSince(device.pair[i].version()) : it.save());
+      const answer = (it, i) => it.changesSince(device.pair[i].version());
       deliver(device, { fields: other.fields, bytes: other.pair.map(answer) });
     };
     const devices = [0, 1, 2].map(() => start(initial));
@@ -89,42 +88,5 @@ test("devices that add fields at any time behave like twins that always had all,
     }
   });
   fc.assert(property, { seed: 1, numRuns: sweep(6, 500) });
-  expect(Math.min(counts.widened, counts.refused)).toBeGreaterThan(20);
+  expect(Math.min(counts.widened, counts.narrowed)).toBeGreaterThan(20);
 }, 600_000);
-
-test("a removed, renamed or retyped field is refused, also in the option earlier", () => {
-  const old = crdtRecord({ a: fugueText, b: pnCounter });
-  for (const rest of [{}, { c: pnCounter }, { b: crdt.gCounter }, { b: crdtRecord({ b: pnCounter }) }]) {
-    const type = crdtRecord({ a: fugueText, ...rest });
-    expect(() => CrdtDocument.load(type, new CrdtDocument(old).save())).toThrow("cannot be removed, renamed");
-    for (const earlier of [[old], old, [null], [fugueText]])
-      expect(() => new CrdtDocument(type, { earlier })).toThrow('"earlier" must list records');
-  }
-});
-
-/**
- * Returns a function that loads a save from before the fields were added. Each of its arguments selects the fields that
- * one record of the option `earlier` lacks.
- */
-function afterAdding(count: number, isAdded: (index: number) => boolean) {
-  const fields = Array.from({ length: count }, (_, i) => [`field${i}`, pnCounter]);
-  const without = (isLeftOut) => crdtRecord(Object.fromEntries(fields.filter((_, i) => !isLeftOut(i))));
-  const [document, type] = [new CrdtDocument(without(isAdded)), without(() => false)];
-  for (const [i, field] of Object.values(document.fields).entries()) field.add(i + 1);
-  return (...listed: ((index: number) => boolean)[]) => {
-    const loaded = CrdtDocument.load(type, document.save(), { earlier: listed.map(without) });
-    expect(loaded.read()).toEqual({ ...new CrdtDocument(type).read(), ...document.read() });
-  };
-}
-
-test("the search finds earlier records up to its stated limits, and the option earlier all others", () => {
-  afterAdding(200, (i) => i >= 50)();
-  afterAdding(14, (i) => i !== 1)();
-  afterAdding(25, (i) => i >= 20 && i !== 21)();
-  afterAdding(46, (i) => i >= 42 && i !== 43)();
-  const load = afterAdding(20, (i) => i % 2 === 0);
-  expect(() => load()).toThrow('list its record in the option "earlier"');
-  load((i) => i % 2 === 0);
-  // The listed record is one that followed the saved one.
-  load((i) => i % 2 === 0 && i > 0);
-});

@@ -1,12 +1,11 @@
 /**
- * The record type and the binary format with which a document reads and writes. A schema is immutable: a document
- * replaces its schema when it learns new fields or changes its format.
+ * The record type with which a document reads and writes. A schema is immutable: a document replaces its schema when it
+ * learns new fields.
  */
 import type { CrdtType } from "../crdt.ts";
 import { isRecord, type RecordState, type RecordType } from "../types/record.ts";
 import { isContainer, tableOf } from "./container.ts";
 import { checksumOf, findEarlier, isPartOf } from "./earlier-records.ts";
-import type { Format } from "./format.ts";
 import { withNamedFields } from "./named-fields.ts";
 import { type Shape, shapeOf } from "./shape.ts";
 import { type Declared, signatureOf, unite } from "./signature.ts";
@@ -18,53 +17,39 @@ type Derived = Pick<Schema, "named" | "shape" | "signature" | "checksum">;
 const DERIVED = new WeakMap<RecordType, Derived>();
 
 export class Schema {
-  readonly format: Format;
   /** The record type that the application declared, without any fields learned from peers. */
   readonly own: RecordType;
-  /**
-   * The application's record type plus all fields that the document has learned from peers. In format 1, it has only
-   * the application's fields.
-   */
+  /** The application's record type plus all fields that the document has learned from peers. */
   readonly union: RecordType;
   /**
    * The document's record type, including learned fields, in the variant that encodes fields by name and can merge
    * partial states.
    */
   readonly named: RecordType;
-  /** The document's record type, including learned fields, in the variant that encodes in the current `format`. */
-  readonly encoding: RecordType;
   readonly shape: Shape;
   readonly signature: Uint8Array;
   readonly checksum: number;
   readonly #declared: Declared;
 
-  private constructor(declared: Declared, format: Format, union: RecordType) {
+  private constructor(declared: Declared, union: RecordType) {
     const { named, shape, signature, checksum } = derivedFrom(union);
     this.#declared = declared;
-    this.format = format;
     this.own = declared.own;
     this.union = union;
     this.named = named;
-    this.encoding = format === 2 ? named : union;
     this.shape = shape;
     this.signature = signature;
     this.checksum = checksum;
   }
 
-  /**
-   * Throws TypeError unless each of the `earlier` records can be turned into `own` by adding fields, or in format 2 by
-   * adding and removing them.
-   */
-  static of(declared: Declared, format: Format): Schema {
+  /** Throws TypeError unless each of the `earlier` records is compatible with `own`. */
+  static of(declared: Declared): Schema {
     const { own, earlier, codecs } = declared;
-    const fits = (each: AnyType): boolean => isPartOf(each, own) || (format === 2 && isRecord(each));
-    if (!Array.isArray(earlier) || !earlier.every(fits))
-      throw new TypeError(
-        `The option "earlier" must list records whose fields are all in ${own.name}. With "format: 2", they may have more.`,
-      );
+    if (!Array.isArray(earlier) || !earlier.every(isRecord))
+      throw new TypeError('The option "earlier" must list records, which are results of crdtRecord({ … }).');
     if (!Array.isArray(codecs) || !codecs.every((codec) => typeof codec?.keyOf === "function"))
       throw new TypeError('The option "codecs" must list codecs, such as textCodec.');
-    const schema = new Schema(declared, format, own);
+    const schema = new Schema(declared, own);
     try {
       for (const each of earlier) schema.including(each as RecordType);
     } catch (cause) {
@@ -73,19 +58,16 @@ export class Schema {
     return schema;
   }
 
-  /**
-   * Returns the schema after the document has received bytes of format 2, which may have a peer's `signature`. Throws
-   * DecodeError if the peer's record is incompatible.
-   */
-  inFormat2(signature?: Uint8Array): Schema {
-    const union = signature === undefined ? this.union : unite(this.union, signature, this.#declared);
-    return this.format === 2 && union === this.union ? this : new Schema(this.#declared, 2, union);
+  /** Returns the schema that also has the fields in a peer's `signature`. Throws DecodeError if they are incompatible. */
+  unitedWith(signature: Uint8Array): Schema {
+    const union = unite(this.union, signature, this.#declared);
+    return union === this.union ? this : new Schema(this.#declared, union);
   }
 
   /** Returns the schema after the document has received bytes of format 1 that were written with `record`. */
   including(record: RecordType): Schema {
-    if (this.format === 1 || record === this.union || isPartOf(record, this.union)) return this;
-    return this.inFormat2(signatureOf(record));
+    if (record === this.union || isPartOf(record, this.union)) return this;
+    return this.unitedWith(signatureOf(record));
   }
 
   /** Returns the record that has this checksum in format 1, or null if none is found. */

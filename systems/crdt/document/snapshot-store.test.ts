@@ -35,8 +35,7 @@ function eraseRandomly(editor, random) {
 test("a snapshot equals read(), whatever edits, erasures, undos, merges and listeners do, and never changes later", () => {
   for (let seed = 0; seed < sweep(28, 2_000); seed++) {
     const { random, type, edit } = drawHistory(seed);
-    const format = random.pick([1, 2, 2]);
-    const create = (logBytesMax = 0) => new crdt.CrdtDocument(type, { logBytesMax, random, format });
+    const create = (logBytesMax = 0) => new crdt.CrdtDocument(type, { logBytesMax, random });
     const sent = [create().save()];
     const taken: [unknown, string][] = [];
     const peers = [0, 65_536].map((logBytesMax) => {
@@ -59,7 +58,7 @@ test("a snapshot equals read(), whatever edits, erasures, undos, merges and list
       const { document, check, store, history } = random.pick(peers);
       const action = random.below(8);
       history.endStep();
-      if (action === 0 && format === 2) document.update((all) => eraseRandomly(all, random));
+      if (action === 0) document.update((all) => eraseRandomly(all, random));
       else if (action < 4) document.update(edit, { origin: "user" });
       else if (action === 4 && canUndo) history[random.pick(["undo", "undo", "redo"] as const)]();
       else if (action === 5) document.receive(random.pick(sent));
@@ -136,8 +135,8 @@ test("large changes arrive whole, and an observer cannot modify a snapshot", () 
 
 test("a snapshot omits the fields of a newer record, and stays the same when only those change", () => {
   const newerCard = crdtRecord({ ...card.fields, votes: crdt.pnCounter });
-  const newer = new crdt.CrdtDocument(crdtRecord({ tags: fugueText, cards: movableList(newerCard) }), { format: 2 });
-  const old = new crdt.CrdtDocument(crdtRecord(FIELDS), { format: 2 });
+  const newer = new crdt.CrdtDocument(crdtRecord({ tags: fugueText, cards: movableList(newerCard) }));
+  const old = new crdt.CrdtDocument(crdtRecord(FIELDS));
   const { snapshot } = new SnapshotStore(old);
   const id = newer.fields.cards.push();
   newer.fields.cards.get(id).text.push("milk");

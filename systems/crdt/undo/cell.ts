@@ -37,13 +37,11 @@ export type Cell = {
   /**
    * Sets the cell to `value`. With `isFallback`, the write loses to concurrent ordinary writes, if the cell's type
    * supports that. Returns true if the cell's visible value changes, ignoring whether an enclosing container is hidden.
-   * Returns null if the document's format cannot write that value.
    */
-  write(value: unknown, options: { readonly isFallback: boolean }): boolean | null;
+  write(value: unknown, options: { readonly isFallback: boolean }): boolean;
   /**
    * Replaces this user's live write by `value`, and keeps the concurrent writes of others. Returns false if no
-   * operation is needed, or if the document's format cannot express it. This method is absent if the cell holds only
-   * one write at a time.
+   * operation is needed. This method is absent if the cell holds only one write at a time.
    */
   replaceOwn?(value: unknown, options: { readonly isFallback: boolean }): boolean;
 };
@@ -79,7 +77,6 @@ function lwwCell(place: Place): Cell {
     write: (next) => {
       if (isEqual(value, next)) return false;
       if (next !== undefined) place.emit(write(place, next));
-      else if (place.format === 1) return null;
       else place.emit({ ...(write(place, value) as LwwOp<unknown>), value: undefined, isUnset: true });
       return true;
     },
@@ -104,13 +101,11 @@ function mvCell(place: Place): Cell {
       if (shape.isEqual(value, next)) return false;
       if (next !== undefined) write(next, isFallback);
       else if (isInMap) place.removeFromMap();
-      else if (place.format === 1) return null;
       else write(undefined, true);
       return true;
     },
     replaceOwn: (next, { isFallback }) => {
       if (next === undefined && isInMap) place.removeFromMap(ownClockOf(place));
-      else if (next === undefined && place.format === 1) return false;
       else write(next, isFallback || next === undefined, ownWriteOf(store, place));
       return true;
     },
@@ -159,9 +154,6 @@ function presenceCell(place: Place, key: string): Cell {
       return next !== value;
     },
     replaceOwn: (next, { isFallback }) => {
-      // Format 1 has no fallback writes, which lose to concurrent edits. An ordinary delete would hide a key that
-      // another user has added too, so write nothing.
-      if (!next && place.format === 1) return false;
       write(next, isFallback, ownWriteOf(store, place));
       return true;
     },

@@ -2,7 +2,7 @@
 import { Clock } from "../causal/clock.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
-import type { Content, CounterShape, ListShape, MapShape, RegisterShape } from "../document/shape.ts";
+import type { Content, CounterShape, ListShape, MapShape } from "../document/shape.ts";
 import { plainOf } from "../document/shape.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import type { DotRange } from "../lists/origin-run.ts";
@@ -16,10 +16,10 @@ import { isCreatedBy, liveParts, ownAdditions, partOf } from "./step.ts";
 /**
  * The result of reverting one entry of an undo step. True means that the undo had an effect: the value changed, or this
  * user's share of an edit that several users made was taken back. An `Obstacle` says why the entry's type cannot be
- * reverted. If it has `isPartial`, the rest of the step is still undone.
+ * reverted.
  */
 type Outcome = boolean | Obstacle;
-type Obstacle = { readonly obstacle: string; readonly isPartial?: boolean };
+type Obstacle = { readonly obstacle: string };
 /**
  * The context for reverting one entry of an undo step: its `place` in the document's draft, its key `part` in the step,
  * and the list that collects renamed dots.
@@ -30,8 +30,8 @@ type Site = {
   readonly part: string;
   readonly renamings: Renaming[];
   /**
-   * True if the reverting writes are fallback writes, which lose to concurrent ordinary writes. That holds for an undo
-   * in format 2. A redo repeats an edit, so its writes are ordinary.
+   * True if the reverting writes are fallback writes, which lose to concurrent ordinary writes. That holds for an undo.
+   * A redo repeats an edit, so its writes are ordinary.
    */
   readonly isFallback: boolean;
 };
@@ -49,7 +49,7 @@ export function revert(
 ): { readonly isEffective: boolean; readonly renamings: Renaming[] } {
   const renamings: Renaming[] = [];
   const obstacles: (Obstacle & { readonly place: Place })[] = [];
-  const isFallback = direction === "undo" && root.format === 2;
+  const isFallback = direction === "undo";
   let isEffective = false;
   // Revert the presence of map keys last, and inner keys before outer ones, because a key is removed only if its value
   // has become empty.
@@ -65,9 +65,7 @@ export function revert(
   }
   // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
   // normally hidden now, but a peer may have kept it visible.
-  const blocked = obstacles.find(
-    ({ place, isPartial }) => !(isPartial && isEffective) && place.isShown() && !isCreatedBy(step, place),
-  );
+  const blocked = obstacles.find(({ place }) => place.isShown() && !isCreatedBy(step, place));
   if (blocked === undefined) return { isEffective, renamings };
   throw new TypeError(
     `The edit of ${JSON.stringify(blocked.place.names())} cannot be undone, because ${blocked.obstacle}. ` +
@@ -97,7 +95,7 @@ function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }
       const start = range.counter - piece.counter;
       const last = { actor: range.actor, counter: range.counter + range.length - 1 };
       const op = list().prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
-      place.emit(place.format === 1 ? op : { ...op, isCopy: true });
+      place.emit({ ...op, isCopy: true });
       renamings.push({ part, range, counter: op.dot.counter });
     }
   }
@@ -117,32 +115,17 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   if (others.length === cell.writes.length) return isFallback && wasAlsoMadeByPeer(entry, cell, place);
   // If the undo only removed this user's write, the redo adds that write again as a concurrent value, and does not
   // supersede the other users' writes.
-  if (entry.aspect === "register" && own.has("") && entry.value !== undefined && place.format === 2 && !sharesWrite)
+  if (entry.aspect === "register" && own.has("") && entry.value !== undefined && !sharesWrite)
     others = cell.writes.filter((name) => name !== "" && (!own.has(name) || !name.endsWith(`@${place.actor}`)));
   const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
-  if (outcome === null) {
-    const obstacle = `the type ${(place.shape as RegisterShape).name} cannot be unset without the option { format: 2 }`;
-    return { obstacle, isPartial: true };
-  }
-  if (others.length === 0 || isReplaceable(entry, cell, place))
-    renamings.push({ part, from: entry.replaced, to: cellOf(target).writes.filter((name) => !others.includes(name)) });
+  renamings.push({ part, from: entry.replaced, to: cellOf(target).writes.filter((name) => !others.includes(name)) });
   return outcome;
 }
 
 /** Takes back this user's write of a cell that also holds concurrent writes of others. */
-function withdraw(entry: CellEntry, cell: Cell, site: Site): boolean | null {
-  if (!isReplaceable(entry, cell, site.place) || !cell.replaceOwn!(entry.value, site))
-    return cell.write(cell.valueWithout(entry.own), site);
+function withdraw(entry: CellEntry, cell: Cell, site: Site): boolean {
+  if (!cell.replaceOwn!(entry.value, site)) return cell.write(cell.valueWithout(entry.own), site);
   return !cell.isEqual(entry.written, entry.value);
-}
-
-/**
- * True if an undo can replace this user's write by the earlier value, without competing with other users' concurrent
- * values. That always holds in format 2, where an undo's writes lose to concurrent ones. In format 1, the other users
- * must have made the same edit, or undone it.
- */
-function isReplaceable({ own, value, written }: CellEntry, cell: Cell, { format }: Place): boolean {
-  return format === 2 || [value, written].some((each) => cell.isEqual(each, cell.valueWithout(own)));
 }
 
 /**
@@ -182,7 +165,7 @@ function revertCounter(entry: CounterEntry, { step, place, part, renamings, isFa
   if (removed.length > 0) {
     const latest = nameOf(ownAdditions(place).at(-1)!.dot);
     renamings.push({ part, from: removed.map(({ dot }) => nameOf(dot)), to: [latest] });
-  } else if (place.format === 2 && !entry.hadShare && shared.size === 0) withdrawAdditions(place);
+  } else if (!entry.hadShare && shared.size === 0) withdrawAdditions(place);
   return amount !== 0 || !before;
 }
 

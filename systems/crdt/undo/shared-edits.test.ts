@@ -6,7 +6,6 @@ import { canonical, follow, last, pair, sync } from "../document/histories.fixtu
 import * as crdt from "../index.ts";
 
 const { CrdtDocument, crdtMap, crdtRecord, crdtTable, fugueText, movableList, textCodec, UndoHistory } = crdt;
-const FORMAT_2 = { format: 2 };
 const register = crdt.mvRegister(crdt.integerCodec);
 const registers = crdtMap(textCodec, register.store);
 const sets = crdtMap(textCodec, crdt.orSet(textCodec).store);
@@ -27,9 +26,6 @@ const SAME_EDITS = [
   ["overwrite a map's key", registers, (it) => it.at("k").set(2), (it) => it.at("k").set(1)],
   ["write a nested new key", crdtMap(textCodec, registers.store), nothing, (it) => it.at("a").at("b").set(1)],
   ["add a member under a new key", sets, nothing, (it) => it.at("k").add("x")],
-] as const;
-// biome-ignore format: This is a table.
-const SAME_EDITS_OF_FORMAT_2 = [
   ["add a table's key", crdtTable(textCodec, fugueText), nothing, (it) => it.add("k")],
   ["write a register first", register, nothing, (it) => it.set(1)],
 ] as const;
@@ -45,8 +41,8 @@ const UNTRACED_EDITS = [
 ] as const;
 
 /** Two users type, make the same edit, and undo once. Returns the values before the edit, after it and after each undo. */
-function undoBoth([, type, fill, edit], format: number, order: "a first" | "b first" | "at once") {
-  const [a, b] = pair({ title: fugueText, it: type }, ({ it }) => fill(it), { format });
+function undoBoth([, type, fill, edit], order: "a first" | "b first" | "at once") {
+  const [a, b] = pair({ title: fugueText, it: type }, ({ it }) => fill(it));
   const histories = [a, b].map((document) => new UndoHistory(document));
   const read = () => [sync(a, b), expect(a.read()).toEqual(b.read()), a.read()].at(-1);
   for (const [i, { fields }] of [a, b].entries()) histories[i]!.endStep(fields.title.push("earlier"));
@@ -62,9 +58,9 @@ function undoBoth([, type, fill, edit], format: number, order: "a first" | "b fi
 
 const ORDERS = ["a first", "b first", "at once"] as const;
 
-test.each([...SAME_EDITS, ...SAME_EDITS_OF_FORMAT_2])("two users %s, and both undo it", (...row) => {
+test.each(SAME_EDITS)("two users %s, and both undo it", (...row) => {
   for (const order of ORDERS) {
-    const { before, edited, between, after, a, histories, read } = undoBoth(row, 2, order);
+    const { before, edited, between, after, a, histories, read } = undoBoth(row, order);
     expect([between, after], order).toEqual([edited, before]);
     expect([histories[0]!.redo(), read(), histories[0]!.undo(), read()], order).toEqual([true, edited, true, before]);
     expect([histories[1]!.redo(), read(), histories[1]!.undo(), read()], order).toEqual([true, edited, true, before]);
@@ -74,15 +70,8 @@ test.each([...SAME_EDITS, ...SAME_EDITS_OF_FORMAT_2])("two users %s, and both un
 
 test.each(UNTRACED_EDITS)("two users %s, and neither undo takes an earlier edit", (...row) => {
   for (const order of ORDERS) {
-    const { before, after } = undoBoth(row, 2, order);
+    const { before, after } = undoBoth(row, order);
     expect(after, order).toEqual(before);
-  }
-});
-
-test.each(SAME_EDITS)("in format 1, two users %s, and both undo it", (...row) => {
-  for (const order of ORDERS) {
-    const { before, after, a } = undoBoth(row, 1, order);
-    expect([after, a.format], order).toEqual([before, 1]);
   }
 });
 
@@ -90,7 +79,7 @@ test("a register holds the concurrent writes that are not undone, or else its ea
   const type = crdtRecord({ value: register });
   for (let seed = 0; seed < sweep(30, 3_000); seed++) {
     const random = new Random(String(seed), "withdrawals");
-    const first = new CrdtDocument(type, { format: 2, random });
+    const first = new CrdtDocument(type, { random });
     const earlier = random.pick([[], [0], [9]]);
     for (const value of earlier) first.fields.value.set(value);
     const users = [0, 1, 2].map((name) => {
@@ -117,7 +106,7 @@ test("a register holds the concurrent writes that are not undone, or else its ea
 }, 600_000);
 
 test("after two users have undone the same write, the first one can undo the write before it", () => {
-  const [a, b] = pair({ value: register }, ({ value }) => value.set(0), FORMAT_2);
+  const [a, b] = pair({ value: register }, ({ value }) => value.set(0));
   const [mine, theirs] = [a, b].map((document) => new UndoHistory(document));
   mine.endStep(a.fields.value.set(7));
   sync(a, b);
@@ -126,22 +115,20 @@ test("after two users have undone the same write, the first one can undo the wri
   expect(values).toEqual([1, 7, 0]);
 });
 
-test.each([register, last])("undo takes back the first write of a $name, if the format allows it", (due) => {
-  for (const format of [1, 2]) {
-    const [a, b] = pair({ text: fugueText, due }, nothing, { format });
-    const history = new UndoHistory(a);
-    const copy = follow(b);
-    a.update((all) => [all.text.push("call"), all.due.set(5)]);
-    const travel = (method) => [history[method](), sync(a, b), structuredClone(copy)].at(-1);
-    const undone = { text: "", due: format === 1 ? 5 : undefined };
-    expect(["undo", "redo", "undo"].map(travel)).toEqual([undone, { text: "call", due: 5 }, undone]);
-    expect(CrdtDocument.load(crdtRecord({ text: fugueText, due }), b.save()).read()).toEqual(undone);
-  }
+test.each([register, last])("undo takes back the first write of a $name", (due) => {
+  const [a, b] = pair({ text: fugueText, due }, nothing);
+  const history = new UndoHistory(a);
+  const copy = follow(b);
+  a.update((all) => [all.text.push("call"), all.due.set(5)]);
+  const travel = (method) => [history[method](), sync(a, b), structuredClone(copy)].at(-1);
+  const undone = { text: "", due: undefined };
+  expect(["undo", "redo", "undo"].map(travel)).toEqual([undone, { text: "call", due: 5 }, undone]);
+  expect(CrdtDocument.load(crdtRecord({ text: fugueText, due }), b.save()).read()).toEqual(undone);
 });
 
-test.each([1, 2])("in format %i, undo skips a step that creates and deletes a counter's key", (format) => {
+test("undo skips a step that creates and deletes a counter's key", () => {
   const votes = crdtMap(textCodec, crdt.counter.store);
-  const [document] = pair({ votes, nested: crdtMap(textCodec, votes.store) }, nothing, { format });
+  const [document] = pair({ votes, nested: crdtMap(textCodec, votes.store) }, nothing);
   const history = new UndoHistory(document);
   history.endStep(document.update((all) => [all.votes.at("a").add(1), all.votes.delete("a")]));
   history.endStep(document.update(({ nested }) => [nested.at("a").at("b").add(1), nested.delete("a")]));
@@ -155,7 +142,7 @@ test.each([fugueText, crdt.rgaText])(
     for (let seed = 0; seed < sweep(8, 1_000); seed++) {
       const random = new Random(String(seed), "cursors");
       const users = [0, 65_536].map((logBytesMax) => {
-        const document = new CrdtDocument(type, { format: 2, logBytesMax, random });
+        const document = new CrdtDocument(type, { logBytesMax, random });
         return { document, editor: document.fields.text, history: new UndoHistory(document) };
       });
       // Every character is new, so the model finds the position of its cursors by a search.
@@ -184,7 +171,7 @@ test.each([fugueText, crdt.rgaText])(
 );
 
 test("a cursor whose restored character is deleted again stays inside the restored text", () => {
-  const [a] = pair({ text: fugueText }, ({ text }) => text.push("the beta today"), FORMAT_2);
+  const [a] = pair({ text: fugueText }, ({ text }) => text.push("the beta today"));
   const { text } = a.fields;
   const history = new UndoHistory(a);
   const range = [text.cursorAt(4), text.cursorAt(8, "after")];
@@ -199,7 +186,7 @@ const votes = crdtMap(textCodec, crdt.counter.store);
 
 test.each(ORDERS)("two users add to a new counter, and undo and redo that %s", (order) => {
   const row = ["", votes, nothing, (it) => it.at("k").add(2)];
-  const { before, edited, after, histories, read } = undoBoth(row, 2, order);
+  const { before, edited, after, histories, read } = undoBoth(row, order);
   const all = (method) => [histories.map((it) => [it[method](), order === "at once" || read()][0]), read()];
   expect(after).toEqual(before);
   expect(all("redo")).toEqual([[true, true], edited]);
@@ -208,7 +195,7 @@ test.each(ORDERS)("two users add to a new counter, and undo and redo that %s", (
 
 test.each([0, 1])("two users who delete a counter restore each addition once, with %i unshared", (extra) => {
   for (const isInTurn of [false, true]) {
-    const [a, b] = pair({ votes }, (all) => all.votes.at("k").add(5), FORMAT_2);
+    const [a, b] = pair({ votes }, (all) => all.votes.at("k").add(5));
     if (extra > 0) b.fields.votes.at("k").add(extra);
     const histories = [a, b].map((document) => new UndoHistory(document));
     for (const { fields } of [a, b]) fields.votes.delete("k");
@@ -226,7 +213,7 @@ test.each([0, 1])("two users who delete a counter restore each addition once, wi
 });
 
 test("an undone addition does not bring back a counter that another user has deleted meanwhile", () => {
-  const [a, b] = pair({ votes }, nothing, FORMAT_2);
+  const [a, b] = pair({ votes }, nothing);
   const history = new UndoHistory(a);
   a.fields.votes.at("k").add(1);
   sync(a, b);
@@ -237,7 +224,7 @@ test("an undone addition does not bring back a counter that another user has del
 });
 
 test("one user deletes a counter again after a redo has cancelled its restored addition", () => {
-  const [a, b] = pair({ votes }, nothing, FORMAT_2);
+  const [a, b] = pair({ votes }, nothing);
   b.fields.votes.at("k").add(100);
   sync(a, b);
   const history = new UndoHistory(a);
@@ -260,7 +247,7 @@ test("counters return to their earlier values after three users have undone, red
           .at(random.pick(["a", "b"]))
           .add(random.between(1, 9));
     };
-    const first = new CrdtDocument(type, { format: 2, random });
+    const first = new CrdtDocument(type, { random });
     for (let count = random.below(4); count > 0; count--) first.update(edit);
     const users = [0, 1, 2].map(() => CrdtDocument.load(type, first.save(), { random }));
     const histories = users.map((document) => new UndoHistory(document));
@@ -285,7 +272,7 @@ test("counters return to their earlier values after three users have undone, red
 }, 600_000);
 
 test("the redo of a write to a map's new key keeps the concurrent write that had won", () => {
-  const [a, b] = pair({ it: registers }, nothing, FORMAT_2);
+  const [a, b] = pair({ it: registers }, nothing);
   const history = new UndoHistory(a);
   a.fields.it.at("k").set(0);
   b.fields.it.at("k").set(2);

@@ -38,8 +38,7 @@ function boards() {
 test("for one writer, undo and redo revisit each earlier value", () => {
   for (let seed = 0; seed < sweep(72, 6_000); seed++) {
     const { random, type, edit } = drawHistory(seed, UNDOABLE);
-    const document = new crdt.CrdtDocument(type, { format: random.pick([1, 2]), random });
-    if (document.format === 1) document.fields.more?.last.set(0);
+    const document = new crdt.CrdtDocument(type, { random });
     const history = new UndoHistory(document);
     const copy = follow(document);
     const values = [canonical(copy)];
@@ -69,8 +68,7 @@ test("for one writer, undo and redo revisit each earlier value", () => {
 test("with several writers, undo, redo and erasing converge, and their patches are right", () => {
   for (let seed = 0; seed < sweep(48, 3_000); seed++) {
     const { random, type, edit } = drawHistory(seed, UNDOABLE);
-    const first = new crdt.CrdtDocument(type, { format: random.pick([1, 2]), random });
-    if (first.format === 1) first.fields.more?.last.set(0);
+    const first = new crdt.CrdtDocument(type, { random });
     const peers = [0, 200, 65_536].map((logBytesMax) => {
       const document = crdt.CrdtDocument.load(type, first.save(), { logBytesMax, random });
       return { document, history: new UndoHistory(document, { stepsMax: 5 }), copy: follow(document) };
@@ -78,7 +76,7 @@ test("with several writers, undo, redo and erasing converge, and their patches a
     for (let step = 0; step < 50; step++) {
       const { document, history } = random.pick(peers);
       const action = random.pick(["edit", "edit", "edit", "endStep", "undo", "undo", "redo", "sync", "sync"]);
-      if (action === "edit" && first.format === 2 && random.below(5) === 0) eraseRandomly(document.fields, random);
+      if (action === "edit" && random.below(5) === 0) eraseRandomly(document.fields, random);
       else if (action === "edit") document.update(edit);
       else if (action === "sync") sync(document, random.pick(peers).document);
       else history[action]();
@@ -164,29 +162,32 @@ test("undo passes over an edit in an item that a peer has deleted, and a restore
 });
 
 test.each([
-  ["g-counter", crdt.gCounter, (it) => it.add(1), "a"],
-  ["mv-register(integer)", register, (it) => it.set(1), ""],
-  ["lww-register(json)", last, (it) => it.set(1), ""],
-  ["identifier-list(text)", crdt.identifierText, (it) => it.push("a"), "a"],
-])("in format 1, undo refuses a %s by name and changes nothing, except in a new item", (name, type, edit, typed) => {
+  ["g-counter", crdt.gCounter, (it) => it.add(1)],
+  ["identifier-list(text)", crdt.identifierText, (it) => it.push("a")],
+])("undo refuses a %s by name and changes nothing, except in a new item", (name, type, edit) => {
   const [document] = pair({ text: fugueText, field: type, items: movableList(type) });
   const history = new UndoHistory(document);
   const step = stepper(document, history);
   step(({ items }) => edit(items.get(items.push())));
-  step(({ text, field }) => [text.push(typed), edit(field)]);
+  step(({ text, field }) => [text.push("a"), edit(field)]);
   const [saved, value] = [document.save(), document.read()];
   expect(() => history.undo()).toThrow(`The edit of ["field"] cannot be undone, because the type ${name} `);
   expect([document.save(), document.read(), history.canRedo()]).toEqual([saved, value, false]);
   expect([history.undo(), document.read().items, history.redo(), document.read()]).toEqual([true, [], true, value]);
 });
 
-test("a new item that a peer has deleted and restored stays, with the first value of its register", () => {
+test("a new item that a peer has deleted and restored stays, without this user's edits", () => {
   const { b, history, step, texts } = boards();
   step(({ cards }) => [cards.get(cards.insert(0)).colour.set(1), cards.get(cards.idAt(0)).text.push("new")]);
   texts();
   const id = b.fields.cards.idAt(0);
   b.update(({ cards }) => [cards.delete(id), cards.restore(id)]);
-  expect([texts()[0], history.undo(), texts()[1], b.read().cards[0].colour]).toEqual(["new,a,b,c", true, ",a,b,c", 1]);
+  expect([texts()[0], history.undo(), texts()[1], b.read().cards[0].colour]).toEqual([
+    "new,a,b,c",
+    true,
+    ",a,b,c",
+    undefined,
+  ]);
 });
 
 test("a history records its origins, keeps its last steps, and follows what another one restores", () => {

@@ -34,7 +34,7 @@ const TYPE = crdt.crdtRecord({
 });
 
 export const seedbedCaseDocument: CreateCaseDocument = (send) => {
-  const document = new crdt.CrdtDocument(TYPE, { format: 2 });
+  const document = new crdt.CrdtDocument(TYPE);
   if (send !== undefined) document.subscribe(({ changes }) => send(changes));
   const { text, list, map } = document.fields;
   return {

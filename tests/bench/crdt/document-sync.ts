@@ -1,5 +1,5 @@
 /**
- * Documents in format 2 beside Yjs: the bytes of a catch-up and of a save after erasures, and the processor time of the
+ * Documents beside Yjs: the bytes of a catch-up and of a save after erasures, and the processor time of the
  * cases in document-cases.ts. The libraries take turns in one process.
  */
 import * as Y from "yjs";
@@ -55,7 +55,7 @@ function catchUpBytes(create: CreateCaseDocument, keystrokes: number): number {
 
 function erasedBytes(): [ours: number, theirs: number] {
   const random = new Random("1", "erased");
-  const ours = new crdt.CrdtDocument(crdt.crdtRecord({ items: crdt.movableList(crdt.fugueText) }), { format: 2 });
+  const ours = new crdt.CrdtDocument(crdt.crdtRecord({ items: crdt.movableList(crdt.fugueText) }));
   const theirs = new Y.Doc();
   for (let i = 0; i < ITEMS; i++) {
     const text = wordOf(random, 1000);

@@ -162,7 +162,7 @@ async function compareSizes(): Promise<void> {
 
 /** Adds items of 1 kB, and erases each at once. Yjs drops the content of a deleted item by default. */
 function compareErased(): void {
-  const ours = new CrdtDocument(crdtRecord({ items: movableList(fugueText) }), { format: 2 });
+  const ours = new CrdtDocument(crdtRecord({ items: movableList(fugueText) }));
   const theirs = new Y.Doc();
   const { items } = ours.fields;
   for (let i = 0; i < ERASED; i++) {
