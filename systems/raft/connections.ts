@@ -3,8 +3,8 @@
  * the connections that its peers open. A frame is a length followed by a message with its checksum.
  *
  * A broken connection is reopened with exponential backoff, up to `RECONNECT_US_MAX`. Messages for a peer that is not
- * connected, or whose send buffer is full, are dropped: Raft resends what matters, and stale messages should not
- * accumulate.
+ * connected are dropped. If the send buffer is full, they wait in a queue, unless that is long or does not move. Raft
+ * resends what matters, and stale messages should not accumulate.
  *
  * On a slow link, one large message can take longer than an election timeout, and heartbeats wait behind it. While its
  * bytes keep arriving, the receiver therefore repeats an earlier message of the same leader at the heartbeat interval.
@@ -12,7 +12,7 @@
  */
 import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { StreamFrames, streamFrame } from "../kit/frame.ts";
+import { STREAM_FRAME_BYTES_MAX, StreamFrames, streamFrame } from "../kit/frame.ts";
 import { raftCodec } from "./codec.ts";
 import type { Envelope, Message, NodeId } from "./message.ts";
 import { envelopeOf, receive, type Transport, type TransportInit } from "./transport.ts";
@@ -20,6 +20,9 @@ import { envelopeOf, receive, type Transport, type TransportInit } from "./trans
 const CONNECT_TIMEOUT_US = 200_000;
 const RECONNECT_US_MIN = 10_000;
 const RECONNECT_US_MAX = 320_000;
+/** A queue takes no more messages once it has this size, or its first message has waited for this many heartbeats. */
+const QUEUE_BYTES_MAX = STREAM_FRAME_BYTES_MAX;
+const QUEUE_HEARTBEATS_MAX = 20;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
 /** Opens the TCP transport of a Raft node. Throws NetError if the port is in use. */
@@ -112,6 +115,9 @@ class Peer {
   readonly #address: Address;
   #connection: Connection | null = null;
   #isWritable = false;
+  /** The frames that wait until the connection is writable, with the times at which they were sent. */
+  #queue: { readonly frame: Uint8Array; readonly sentUs: number }[] = [];
+  #queueBytes = 0;
   #isClosed = false;
   #pauseUs: number = RECONNECT_US_MIN;
 
@@ -121,12 +127,31 @@ class Peer {
   }
 
   get isBlocked(): boolean {
-    return !this.#isWritable;
+    if (this.#connection === null) return true;
+    if (this.#queue.length === 0) return false;
+    const { host, heartbeatUs } = this.#init;
+    const waitedUs = host.clock.monotonicUs() - this.#queue[0]!.sentUs;
+    return this.#queueBytes >= QUEUE_BYTES_MAX || waitedUs >= QUEUE_HEARTBEATS_MAX * heartbeatUs;
   }
 
   send(envelope: Envelope): void {
-    if (this.#connection === null || !this.#isWritable) return;
-    this.#isWritable = this.#connection.write(streamFrame(raftCodec.encode(envelope)));
+    if (this.isBlocked) return;
+    const frame = streamFrame(raftCodec.encode(envelope));
+    if (this.#isWritable) {
+      this.#isWritable = this.#connection!.write(frame);
+      return;
+    }
+    this.#queue.push({ frame, sentUs: this.#init.host.clock.monotonicUs() });
+    this.#queueBytes += frame.length;
+  }
+
+  #onDrain(): void {
+    this.#isWritable = true;
+    while (this.#isWritable && this.#connection !== null && this.#queue.length > 0) {
+      const { frame } = this.#queue.shift()!;
+      this.#queueBytes -= frame.length;
+      this.#isWritable = this.#connection.write(frame);
+    }
   }
 
   connect(): void {
@@ -134,9 +159,7 @@ class Peer {
     const handlers = (): ConnectionHandlers => ({
       sync: true,
       onData: () => undefined,
-      onDrain: () => {
-        this.#isWritable = true;
-      },
+      onDrain: () => this.#onDrain(),
       onEnd: () => this.#connection?.end(),
       onClose: () => this.#lost(),
     });
@@ -159,6 +182,8 @@ class Peer {
   #lost(): void {
     this.#connection = null;
     this.#isWritable = false;
+    this.#queue = [];
+    this.#queueBytes = 0;
     this.#init.host.mark("raft.connection-lost");
     this.#retryLater();
   }

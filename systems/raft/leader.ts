@@ -365,7 +365,9 @@ export class Leadership {
     follower.heard(nowUs);
     if (reply.round > follower.ackedRound) follower.ackedRound = reply.round;
     this.#context.step("count-round", reply.from, reply.round);
-    if (follower.isStalled(nowUs, this.#retryUs(follower))) follower.retry();
+    follower.countTrip(this.#round);
+    const mayBeQueued = this.#context.options.transport === "connections" && follower.mayBeQueued;
+    if (!mayBeQueued && follower.isStalled(nowUs, this.#retryUs(follower))) follower.retry();
     if (follower.match < this.#context.log.lastIndex) this.#sendAppends(follower, nowUs);
     this.#confirmReads(nowUs);
   }

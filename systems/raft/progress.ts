@@ -14,6 +14,13 @@ const FIRST_CHUNK_BYTES = 4_096;
 /** Chunks grow while each is acknowledged within this time. It is longer than the round trip of any usable link. */
 const FAST_CHUNK_US = 400_000;
 
+/**
+ * Number of round trips of heartbeats after which an unacknowledged append on a connection counts as lost. The first
+ * heartbeat may be older than the append. The second shows that the append has arrived, and the third that its
+ * acknowledgement is not on the way.
+ */
+const SILENT_TRIPS_MAX = 3;
+
 export class Progress {
   readonly id: NodeId;
   // The follower has durably stored the leader's log up to `match`, and `next` is the next index to send. Invariant:
@@ -57,6 +64,9 @@ export class Progress {
   #isProbeOut = false;
   /** The time of the last progress. Messages that are still unacknowledged long after it are considered lost. */
   #progressUs: number;
+  /** The round trips of heartbeats since the last progress, and the leader's round when the latest of them ended. */
+  #silentTrips = 0;
+  #tripRound = 0;
   /** The time at which the current snapshot chunk was first sent. */
   #chunkUs = 0;
   /** The last log index of each unacknowledged append, in the order of sending. */
@@ -108,11 +118,11 @@ export class Progress {
   sent(lastIndex: number, nowUs: number): void {
     if (this.state !== "replicate") {
       this.#isProbeOut = true;
-      this.#progressUs = nowUs;
+      this.#progressed(nowUs);
       return;
     }
     if (lastIndex < this.next) return;
-    if (this.#inflight.length === 0) this.#progressUs = nowUs;
+    if (this.#inflight.length === 0) this.#progressed(nowUs);
     this.#inflight.push(lastIndex);
     this.next = lastIndex + 1;
   }
@@ -123,7 +133,7 @@ export class Progress {
     if (hasAdvanced) this.match = index;
     if (this.next <= index) this.next = index + 1;
     while (this.#inflight.length > 0 && this.#inflight[0]! <= index) this.#inflight.shift();
-    this.#progressUs = nowUs;
+    this.#progressed(nowUs);
     const isSnapshotCovered = this.snapshot !== null && index >= this.snapshot.index;
     if (this.state === "probe" || isSnapshotCovered) {
       this.#enter("replicate");
@@ -175,6 +185,26 @@ export class Progress {
   isStalled(nowUs: number, timeoutUs: number): boolean {
     const hasSent = this.state === "replicate" ? this.#inflight.length > 0 : this.#isProbeOut;
     return hasSent && nowUs - this.#progressUs >= timeoutUs;
+  }
+
+  /** Called after each reply to a heartbeat. `round` is the leader's latest round. */
+  countTrip(round: number): void {
+    if (this.ackedRound <= this.#tripRound) return;
+    this.#tripRound = round;
+    this.#silentTrips += 1;
+  }
+
+  /**
+   * True if an unacknowledged append or its reply may still wait in the queue of a connection. Time alone cannot show
+   * that, because a loaded link may queue for any time.
+   */
+  get mayBeQueued(): boolean {
+    return this.state !== "snapshot" && this.#silentTrips < SILENT_TRIPS_MAX;
+  }
+
+  #progressed(nowUs: number): void {
+    this.#progressUs = nowUs;
+    this.#silentTrips = 0;
   }
 
   /** Treats the outstanding messages as lost, so that they are sent again. */

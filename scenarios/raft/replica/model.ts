@@ -28,6 +28,8 @@ type Invocation = raft.SubmitOptions & { readonly call: Call; readonly method: s
  */
 const LATE_TIMEOUTS = { call: 2, stop: 4 };
 const TICKS_PER_TIMEOUT = 5;
+/** The number of waiting calls at which a member refuses further calls, as the manual states it. */
+export const CALLS_MAX = 4_096;
 
 export class CheckedReplica<State, Command, Result> {
   /**
@@ -44,6 +46,8 @@ export class CheckedReplica<State, Command, Result> {
   /** For each listener of `onApplied`, the position of the next command, or null if that is unknown. */
   readonly #watchers: Map<Call, Position | null> = new Map();
   #isInCall = false;
+  /** True once a call has ended as "indeterminate". Its command may then delay later ones. */
+  #hasAbandoned = false;
 
   constructor(host: Host, ledger: Ledger, timing: Timing) {
     this.#host = host;
@@ -258,6 +262,7 @@ export class CheckedReplica<State, Command, Result> {
   #end(call: Call, text: () => string, outcome: Outcome): void {
     this.#open.delete(call.name);
     if ("error" in outcome && outcome.error instanceof raft.ReplicaError) call.code = outcome.error.code;
+    this.#hasAbandoned ||= call.code === "indeterminate";
     this.#step(call, () => `gets ${showCompactly({ ...outcome, code: call.code ?? undefined })} from ${text()}`);
   }
 
@@ -269,6 +274,8 @@ export class CheckedReplica<State, Command, Result> {
     const startUs = this.#host.clock.monotonicUs();
     const state = this.#state();
     const isChange = method.endsWith("Member");
+    const isFull = this.#open.size >= CALLS_MAX;
+    const mayBeHeld = (isChange || method === "submit") && (this.#open.size > 0 || this.#hasAbandoned);
     let codes = ["none", "unavailable"];
     if (isChange && !this.#ledger.canChange) codes = ["refused"];
     else if (state === null || signal?.aborted) codes = ["unavailable"];
@@ -281,9 +288,11 @@ export class CheckedReplica<State, Command, Result> {
       // sent, and another call can end a membership change that has begun.
       const isOvertaken = code === "indeterminate" && (isChange || this.#state() !== state);
       if (code === "none" || code === "refused" || isOvertaken || state === null || this.#state() === null) return;
-      // While the member is serving, any other failure must be caused by the call's timeout or abort signal.
+      // While the member is serving, any other failure must be caused by the call's timeout or abort signal, or by
+      // overload: too many calls are open, or earlier commands have held this one up for half of its timeout.
       const afterUs = this.#host.clock.monotonicUs() - startUs;
       if (afterUs + this.#timing.raft.heartbeatUs >= timeoutUs) return;
+      if (code === "unavailable" && (isFull || (mayBeHeld && 2 * afterUs >= timeoutUs))) return;
       const { cause } = (outcome as { error: Error }).error;
       if (signal?.aborted) this.#expect("replica-errors", call, { cause }, { cause: signal.reason });
       else this.#expect("replica-errors", call, { code, afterUs }, { code, afterUs: timeoutUs });

@@ -4,15 +4,20 @@
  * A command is applied at most once. A leader accepts a forwarded command only once, and only in the term in which it
  * was sent, so resending within that term is safe. In a later term, the command is sent again only after an entry of a
  * later term has been applied, which proves that the first attempt is lost.
+ *
+ * Commands are sent in the order of their calls, as fast as send-window.ts allows. Under overload, the surplus thus
+ * waits here and not in the log, and can be refused as "unavailable".
  */
 import { recognizeCopies } from "../../../sim/copies.ts";
 import type { Host, Timer } from "../../../sim/host.ts";
 import { firstIdOfBoot } from "../../kit/boot-ids.ts";
 import { claimOf, discardPromise } from "../../kit/demands.ts";
+import type { NodeId } from "../message.ts";
 import type { RaftNode } from "../node.ts";
 import { commandBytesMax } from "../options.ts";
 import { type CallOptions, checkCallOptions, NO_OPTIONS, type SubmitOptions } from "./call-options.ts";
 import type { Settings } from "./options.ts";
+import { SendWindow } from "./send-window.ts";
 
 /**
  * Why a call of a replica failed. After "indeterminate", the command or membership change may or may not take effect.
@@ -77,6 +82,7 @@ type Call = {
   readonly query: (() => unknown) | null;
   /** True if the command has a client id. It waits until the group has an identity, and can store sessions. */
   readonly hasClient: boolean;
+  readonly timeoutUs: number;
   readonly deadlineUs: number;
   /** The timer of a call with its own timeout, or null. Other deadlines are checked once per heartbeat interval. */
   readonly timer: Timer | null;
@@ -85,19 +91,10 @@ type Call = {
   readonly reject: (error: unknown) => void;
   /** The term in which the current attempt was sent, or 0 if no attempt is outstanding. */
   term: number;
-  /**
-   * The time at which the command was last forwarded. It is forwarded again after `pauseUs` if the term has not
-   * changed.
-   */
-  sentUs: number;
-  pauseUs: number;
+  /** True if the command has had to wait for the send window. */
+  wasHeld: boolean;
 };
 
-/**
- * Maximum size of a command that is resent at every heartbeat interval. Larger commands back off, because they can take
- * several intervals to commit, and each duplicate delays that further.
- */
-const SMALL_COMMAND_BYTES = 65_536;
 /** Number of retries per heartbeat interval while the connection to the leader is down or full. */
 const BLOCKED_TICKS = 10;
 const CALLS_MAX = 4_096;
@@ -107,6 +104,7 @@ const CALLS_MAX = 4_096;
  */
 const CALLS_PER_BOOT = 0x1_0000_0000;
 const NO_LEADER = "No leader has answered in time.";
+const OVERLOADED = "The group is overloaded: it commits commands more slowly than they are submitted.";
 export const ABORTED = "The call was aborted.";
 const USAGES = Symbol.for("seedbed.raft.usages");
 
@@ -121,12 +119,17 @@ export class Calls {
    * about a signal with many listeners.
    */
   readonly #signals: Map<AbortSignal, number> = new Map();
+  readonly #window: SendWindow;
+  /** True while a command waits for the send window. Later commands wait behind it. */
+  #isHolding = false;
+  #isReleaseDue = false;
   #isTicking = false;
 
   constructor(host: Host, settings: Settings, member: MemberView) {
     this.#host = host;
     this.#settings = settings;
     this.#member = member;
+    this.#window = new SendWindow(host, settings);
     this.usage = usageOf(host, settings.folder);
   }
 
@@ -165,10 +168,32 @@ export class Calls {
   }
 
   /**
+   * Called for each applied command of any member, with its size. `number` is that of its call if it is a command of
+   * this member, and otherwise null.
+   */
+  onApplied(from: NodeId, bytes: number, number: number | null): void {
+    this.#window.countApplied(from, bytes, number);
+    if (number === null || !this.#isHolding || this.#isReleaseDue) return;
+    this.#isReleaseDue = true;
+    this.#host.timers.after(0, () => this.#releaseHeld());
+  }
+
+  /** Sends the waiting commands for which the window now has room. */
+  #releaseHeld(): void {
+    this.#isReleaseDue = false;
+    this.#isHolding = false;
+    for (const [number, call] of this.#calls) {
+      if (call.data !== null && call.term === 0) this.#attempt(this.#member.node!, number, call);
+      if (this.#isHolding) return;
+    }
+  }
+
+  /**
    * Fails all commands that were already sent as indeterminate. Called after a snapshot is restored, which may include
    * those commands but not their results.
    */
   abandonSent(): void {
+    this.#window.clear();
     for (const [number, call] of this.#calls) if (isSent(call)) this.#giveUp(number, call, "A snapshot has arrived.");
   }
 
@@ -226,15 +251,16 @@ export class Calls {
         data,
         query,
         hasClient,
+        timeoutUs,
         deadlineUs,
         timer,
         signal,
         resolve,
         reject,
         term: 0,
-        sentUs: 0,
-        pauseUs: 0,
+        wasHeld: false,
       };
+      if (this.isEmpty) this.#isHolding = false;
       this.#calls.set(number, call);
       if (signal !== undefined) this.#countSignal(signal, 1);
       this.#attempt(node!, number, call);
@@ -263,23 +289,34 @@ export class Calls {
         if (isConfirmed) this.finish(number, query!);
         else call.term = 0;
       });
-    } else if (node.isLeader) {
-      if (call.term !== 0) return;
-      // Mark the command as sent first, because a callback that runs inside `propose` may end the call.
-      call.term = term;
-      if (node.propose(data) === 0) call.term = 0;
-    } else if (!node.isLeaderBlocked) this.#forward(node, number, call, data);
+    } else if (call.term === 0) this.#send(node, number, call, data);
+    else if (call.term === term && !node.isLeader && !node.isLeaderBlocked && this.#window.takeRepeat(number))
+      node.forward(data, number);
   }
 
-  #forward(node: RaftNode, number: number, call: Call, data: Uint8Array): void {
-    const { raft } = this.#settings;
-    const nowUs = this.#host.clock.monotonicUs();
-    if (call.term !== 0 && (call.term !== node.term || nowUs < call.sentUs + call.pauseUs)) return;
-    const isSmall = data.length <= SMALL_COMMAND_BYTES;
-    call.pauseUs = isSmall ? raft.heartbeatUs : Math.max(raft.electionTimeoutUsMax, 2 * call.pauseUs);
-    call.sentUs = nowUs;
-    call.term = node.term;
-    node.forward(data, number);
+  /** Proposes or forwards a command that is not in flight, unless it has to wait or has waited too long. */
+  #send(node: RaftNode, number: number, call: Call, data: Uint8Array): void {
+    const window = this.#window;
+    const { term } = node;
+    const isForwarded = !node.isLeader;
+    const command = { bytes: data.length, term, isForwarded };
+    this.#isHolding ||= !window.hasRoom(command, call.timeoutUs);
+    call.wasHeld ||= this.#isHolding;
+    // A command that is sent too late would use the group's capacity, and its call would still fail.
+    if (call.wasHeld && call.deadlineUs - this.#activeUs(node) < Math.min(window.roundTripUs, call.timeoutUs / 2)) {
+      this.#host.mark("raft.overloaded");
+      this.#giveUp(number, call, OVERLOADED);
+      return;
+    }
+    if (this.#isHolding || (isForwarded && node.isLeaderBlocked)) return;
+    // Mark the command as sent first, because a callback that runs inside `propose` may end the call.
+    call.term = term;
+    window.add(number, command);
+    if (isForwarded) node.forward(data, number);
+    else if (node.propose(data) === 0) {
+      call.term = 0;
+      window.remove(number);
+    }
   }
 
   #keepTrying(node: RaftNode): void {
@@ -289,6 +326,8 @@ export class Calls {
       Math.ceil(this.#settings.raft.heartbeatUs / (node.isLeaderBlocked ? BLOCKED_TICKS : 1)),
       () => {
         this.#isTicking = false;
+        this.#isHolding = false;
+        this.#window.removeLost(node.appliedTerm, this.#calls);
         for (const [number, call] of this.#calls) {
           if (this.#activeUs(node) >= call.deadlineUs) this.#giveUp(number, call, NO_LEADER);
           else this.#attempt(node, number, call);

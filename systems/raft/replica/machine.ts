@@ -131,7 +131,7 @@ export class Machine<State, Command> implements StateMachine {
   apply(entry: Entry): number {
     const { data } = entry;
     if (data[0] === ENVELOPE_VERSION) return applyPartEntry(this.#allParts(), entry);
-    if (data[0] !== OPENING_BRACE) return this.#applyRoster(decode(ROSTER_ENTRY, data));
+    if (data[0] !== OPENING_BRACE) return this.#applyRoster(data);
     const { from, number, command, client, sequence } = JSON.parse(this.#decoder.decode(data));
     const earlier = client === undefined ? null : this.#sessions.recall(client, sequence);
     const outcome = earlier ?? this.#execute(entry, command);
@@ -139,6 +139,7 @@ export class Machine<State, Command> implements StateMachine {
       if (client !== undefined) this.#sessions.record(client, sequence, outcome);
       this.watchers.push(entry, outcome);
     }
+    this.#calls.onApplied(from, data.length, from === this.id ? number : null);
     if (from === this.id) this.#calls.finish(number, () => resultOf(outcome));
     return 0;
   }
@@ -198,7 +199,9 @@ export class Machine<State, Command> implements StateMachine {
     this.#encode(copy);
   }
 
-  #applyRoster({ from, number, roster }: RosterEntry): number {
+  #applyRoster(data: Uint8Array): number {
+    const { from, number, roster } = decode(ROSTER_ENTRY, data);
+    this.#calls.onApplied(from, data.length, from === this.id ? number : null);
     const isNext = roster.version === this.roster.version + 1;
     if (isNext) this.roster = roster;
     if (from === this.id) this.#calls.finish(number, () => isNext);

@@ -1,0 +1,191 @@
+/**
+ * The congestion control of one member's commands. It decides when a command may be proposed or forwarded, and when a
+ * forwarded command counts as lost.
+ *
+ * The window limits the bytes that the member has sent and not yet applied. It is the member's share of what the group
+ * commits within a target delay, at the rate that the member has measured during its latest command. By Little's law, a
+ * command then takes about that delay, whether a link, a disk or a processor limits the throughput. While commands take
+ * less time, the window doubles with each round trip. Every member sees all applied commands, so the members divide the throughput without any
+ * message, and a leader of an earlier release needs to know nothing about it.
+ */
+import type { Host } from "../../../sim/host.ts";
+import type { NodeId } from "../message.ts";
+import type { Settings } from "./options.ts";
+
+/** The size of a command, and how it is sent. A leader proposes a command, and another member forwards it. */
+type Command = { readonly bytes: number; readonly term: number; readonly isForwarded: boolean };
+
+/** A command that was sent and has not been applied. It stays in the window if its call ends earlier. */
+type Flight = Command & {
+  readonly firstSentUs: number;
+  /** The value of `#appliedBytes` at that time. */
+  readonly appliedBytes: number;
+  /** The time over which the commands that were then in flight had been sent. */
+  readonly spanUs: number;
+  lastSentUs: number;
+  /** The factor for the wait before the command is forwarded again. Each repeat doubles it. */
+  backoff: number;
+};
+
+/** The window of a member that knows nothing about the throughput. A larger command is sent alone. */
+const WINDOW_BYTES_MIN = 2_048;
+/** The target delay as a fraction of a call's timeout, unless a command takes longer even without a queue. */
+const DELAY_PER_TIMEOUT = 1 / 8;
+/**
+ * The factor by which a follower's target delay is longer. Its commands may pass the leader's outgoing queue twice: as an
+ * entry, and as the notice of the commit.
+ */
+const FOLLOWER_FACTOR = 1.5;
+/**
+ * Commands are forwarded at up to this multiple of the window per round trip. A whole window at once would hold up the
+ * follower's acknowledgements, which share the link, and the leader may need them for its quorum.
+ */
+const PACE_FACTOR = 1.25;
+/** With more bytes in flight, commands are not repeated within an election timeout, because a copy is expensive. */
+const CHEAP_REPEAT_BYTES = 65_536;
+
+export class SendWindow {
+  readonly #clock: Host["clock"];
+  readonly #settings: Settings;
+  /** The commands in flight, by the numbers of their calls. */
+  readonly #flights: Map<number, Flight> = new Map();
+  // Invariant: the total size of `#flights`.
+  #bytes = 0;
+  /** The total size of the commands that the group has applied. */
+  #appliedBytes = 0;
+  /** The bytes that the group applied while the latest applied command of this member was in flight, and their rate. */
+  #deliveredBytes = 0;
+  #bytesPerUs = 0;
+  /** The time since which the commands in flight have been sent. */
+  #spanStartUs = 0;
+  /** The time that a command takes if it meets no queue, or 0 while that is unknown. */
+  #baseDelayUs = 0;
+  /** The time that the latest such command took, and when it was applied. */
+  #unqueued = { delayUs: 0, atUs: 0 };
+  /** The size of the window when it was last computed. */
+  #windowBytes = WINDOW_BYTES_MIN;
+  /** The time before which pacing allows no further command to be forwarded. */
+  #pacedUs = 0;
+  /** The time at which a command of each member was last applied. */
+  readonly #senders: Map<NodeId, number> = new Map();
+  /** When the latest applied command of this member was first sent, and when it was applied. */
+  #latestSentUs = 0;
+  #latestAppliedUs = 0;
+
+  constructor(host: Host, settings: Settings) {
+    this.#clock = host.clock;
+    this.#settings = settings;
+  }
+
+  /** A generous estimate of the time from sending a command to applying it. */
+  get roundTripUs(): number {
+    return 2 * (this.#latestAppliedUs - this.#latestSentUs);
+  }
+
+  /** Returns true if a command may be sent now. A call with a short timeout needs short queues, and gets less room. */
+  hasRoom({ bytes, isForwarded }: Command, timeoutUs: number): boolean {
+    if (this.#bytes === 0 || this.#bytes + bytes <= WINDOW_BYTES_MIN) return true;
+    // Heartbeats and reads wait in the same queues, so a long timeout does not allow a longer delay.
+    const queueUs = Math.min(timeoutUs * DELAY_PER_TIMEOUT, this.#settings.raft.electionTimeoutUsMax);
+    const delayUs = Math.max(queueUs * (isForwarded ? FOLLOWER_FACTOR : 1), 2 * this.#baseDelayUs);
+    const share = (this.#bytesPerUs * Math.min(delayUs, timeoutUs / 2)) / Math.max(1, this.#senders.size);
+    this.#windowBytes = WINDOW_BYTES_MIN + Math.min(share, 2 * this.#deliveredBytes);
+    return this.#bytes + bytes <= this.#windowBytes && (!isForwarded || this.#clock.monotonicUs() >= this.#pacedUs);
+  }
+
+  /** Records that the command of the call `number` is sent for the first time in its term. */
+  add(number: number, { bytes, term, isForwarded }: Command): void {
+    const nowUs = this.#clock.monotonicUs();
+    this.remove(number);
+    if (this.#bytes === 0) this.#spanStartUs = nowUs;
+    this.#flights.set(number, {
+      bytes,
+      term,
+      isForwarded,
+      firstSentUs: nowUs,
+      appliedBytes: this.#appliedBytes,
+      spanUs: nowUs - this.#spanStartUs,
+      lastSentUs: nowUs,
+      backoff: 1,
+    });
+    this.#bytes += bytes;
+    if (!isForwarded) return;
+    // Held commands are sent at least once per heartbeat interval, so allow a burst for that much time.
+    const fromUs = Math.max(this.#pacedUs, nowUs - this.#settings.raft.heartbeatUs);
+    const delayUs = this.#latestAppliedUs - this.#latestSentUs;
+    this.#pacedUs = fromUs + (delayUs * Math.min(1, bytes / this.#windowBytes)) / PACE_FACTOR;
+  }
+
+  remove(number: number): void {
+    this.#bytes -= this.#flights.get(number)?.bytes ?? 0;
+    this.#flights.delete(number);
+  }
+
+  clear(): void {
+    this.#flights.clear();
+    this.#bytes = 0;
+  }
+
+  /**
+   * Removes the commands that will not be applied: those of a term before `appliedTerm`, and probably those that were
+   * forwarded a timeout ago, and that no pending call repeats.
+   */
+  removeLost(appliedTerm: number, pending: ReadonlyMap<number, unknown>): void {
+    const expiredUs = this.#clock.monotonicUs() - this.#settings.timeoutUs;
+    for (const [number, { term, isForwarded, firstSentUs }] of this.#flights)
+      if (term < appliedTerm || (isForwarded && firstSentUs <= expiredUs && !pending.has(number))) this.remove(number);
+  }
+
+  /** Counts an applied command of any member. `number` is that of its call on this member, or null. */
+  countApplied(from: NodeId, bytes: number, number: number | null): void {
+    if (this.#bytes === 0) return;
+    const nowUs = this.#clock.monotonicUs();
+    this.#appliedBytes += bytes;
+    this.#senders.set(from, nowUs);
+    const flight = number === null ? undefined : this.#flights.get(number);
+    if (flight === undefined) return;
+    this.remove(number!);
+    this.#measure(flight, nowUs);
+  }
+
+  #measure({ bytes, firstSentUs, appliedBytes, spanUs }: Flight, nowUs: number): void {
+    const delayUs = Math.max(1, nowUs - firstSentUs);
+    const deliveredBytes = this.#appliedBytes - appliedBytes;
+    const senders = this.#senders;
+    if (senders.size > 1) for (const [id, atUs] of senders) if (atUs < firstSentUs - delayUs) senders.delete(id);
+    const metNoQueue = deliveredBytes <= bytes + senders.size * WINDOW_BYTES_MIN;
+    // Only two slow round trips in a row raise the base delay, because one may have met a pause or an election.
+    if (metNoQueue && firstSentUs >= this.#unqueued.atUs) {
+      this.#baseDelayUs = this.#unqueued.delayUs;
+      this.#unqueued = { delayUs, atUs: nowUs };
+    }
+    this.#baseDelayUs = Math.min(this.#baseDelayUs, delayUs);
+    this.#deliveredBytes = deliveredBytes;
+    // One late acknowledgement can commit many commands at once. They were still not delivered faster than they were
+    // sent.
+    this.#bytesPerUs = deliveredBytes / Math.max(delayUs, spanUs);
+    this.#spanStartUs = firstSentUs;
+    this.#pacedUs = Math.min(this.#pacedUs, nowUs + delayUs);
+    this.#latestSentUs = firstSentUs;
+    this.#latestAppliedUs = nowUs;
+  }
+
+  /**
+   * Returns true if the forwarded command of the call `number` seems lost, and records that it is sent again. As in
+   * TCP, that is so if a later command has overtaken it, or if no command of this member has been applied for longer
+   * than a round trip. Repeating a command that only waits in a queue would make that queue longer.
+   */
+  takeRepeat(number: number): boolean {
+    const flight = this.#flights.get(number);
+    if (flight === undefined) return false;
+    const { raft, timeoutUs } = this.#settings;
+    const nowUs = this.#clock.monotonicUs();
+    const pauseUsMin = this.#bytes > CHEAP_REPEAT_BYTES ? raft.electionTimeoutUsMax : raft.heartbeatUs;
+    const pauseUs = flight.backoff * Math.max(pauseUsMin, Math.min(this.roundTripUs, timeoutUs / 2));
+    const isOvertaken = flight.lastSentUs < this.#latestSentUs;
+    if (!isOvertaken && nowUs < Math.max(flight.lastSentUs, this.#latestAppliedUs) + pauseUs) return false;
+    flight.lastSentUs = nowUs;
+    if (!isOvertaken && pauseUs < timeoutUs / 4) flight.backoff *= 2;
+    return true;
+  }
+}
