@@ -3,6 +3,7 @@
  * had already stored enough repros.
  */
 import { SCENARIO_FILE } from "../campaign/catalog.ts";
+import { POSTGRES_ENGINE } from "../runtime/engine/default-postgres.ts";
 import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import type { Terminal } from "./report/reporters.ts";
 import { baseOf, type Named } from "../campaign/runs/run-name.ts";
@@ -37,13 +38,23 @@ export function runFlags({ set = [], plan, strategy, validate }: RunFlags): stri
 
 /**
  * Returns a terminal whose `replayCommand` can also repeat a run without a repro, by including the campaign's flags.
+ * `engineOf` returns the default engine of Postgres that a scenario's runs have had, which the command fixes too.
  */
-export function campaignTerminal(terminal: Terminal, flags: CampaignFlags): Terminal {
+export function campaignTerminal(
+  terminal: Terminal,
+  flags: CampaignFlags,
+  engineOf: (scenario: string) => string | undefined,
+): Terminal {
+  const flagsOf = (name: string): CampaignFlags => {
+    const engine = engineOf(name);
+    if (engine === undefined) return flags;
+    return { ...flags, set: [...new Set([...(flags.set ?? []), `${POSTGRES_ENGINE}=${engine}`])] };
+  };
   return {
     ...terminal,
     replayCommand: (repro, name, seed, origin) =>
       repro === null
-        ? terminal.command(wordsOf(flags, name, { seed, origin }).join(" "))
+        ? terminal.command(wordsOf(flagsOf(name), name, { seed, origin }).join(" "))
         : terminal.replayCommand(repro, name, seed),
   };
 }

@@ -17,7 +17,7 @@ export type Variables = { readonly [name: string]: string };
 export type ServerOptions = {
   /**
    * The Postgres implementation: "installed" is the locally installed server, and "seedbed" is Seedbed's SQL engine.
-   * Default: "pglite".
+   * Default: "installed" if there is one, and otherwise "seedbed".
    */
   readonly engine?: PostgresEngine;
   /** Additional command-line flags for the server (docs/servers/guests-redis.md). */

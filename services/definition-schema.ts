@@ -11,11 +11,11 @@ import { bsonOf } from "../servers/mongodb/json.ts";
 import { CHECKS } from "../run/episodes/episodes.ts";
 import { isNodeName, NODE_NAMES } from "../run/definition/node-names.ts";
 import { needsDisk } from "../run/verdict/undecided.ts";
+import { NAME_PGLITE } from "../servers/postgres/engine.ts";
 import { SERVERS } from "../servers/kinds.ts";
 import {
   type Application,
   type Complain,
-  hasOwnEngine,
   isOutside,
   isServer,
   type ProgramHost,
@@ -198,7 +198,7 @@ function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, com
   const names = Object.keys(hosts);
   if (names.length > HOSTS_MAX) complain("hosts", `at most ${HOSTS_MAX} are supported, found ${names.length}.`);
   if (Object.values(hosts).every(isServer)) complain("hosts", 'has no program, such as api: { entry: "./server.js" }.');
-  if (findsLostUpdates === true && !Object.values(hosts).some(hasOwnEngine))
+  if (findsLostUpdates === true && !Object.values(hosts).some((host) => isServer(host) && host.engine === "seedbed"))
     complain("findsLostUpdates", 'needs a postgres server with engine: "seedbed".');
   const ofDisks = faults.find(needsDisk);
   const real = Object.values(hosts).filter(isServer).find(isReal);
@@ -206,7 +206,7 @@ function requireHosts({ hosts, findsLostUpdates, faults = [] }: Application, com
     complain(
       "faults",
       `${ofDisks} cannot apply to an installed ${SERVERS[real.server].title}.`,
-      real.server === "postgres" ? 'Leave it out, or use engine: "seedbed".' : "Leave it out.",
+      real.server === "postgres" ? `Leave it out, or use engine: "seedbed". ${NAME_PGLITE}` : "Leave it out.",
     );
   const [first, second] = names.filter((name) => isOutside(hosts[name]!));
   if (second !== undefined) complain(`hosts.${second}`, `${first} already answers for all outside services.`);

@@ -8,6 +8,7 @@ import type { OldVersion } from "../servers/index.ts";
 import type { ServerOptions } from "../servers/kind.ts";
 import { SERVER_NAMES, SERVERS, type ServerName } from "../servers/kinds.ts";
 import type { RealServer } from "../servers/kit/real-server.ts";
+import { engineOf } from "../servers/postgres/engine.ts";
 import type { Query, QueryField, Row } from "../servers/query.ts";
 import type { Check } from "../run/scenario.ts";
 import type { AcceptableKind } from "./gaps.ts";
@@ -289,7 +290,7 @@ export function withOutsideFiles(host: ServerHost, change: (file: string) => str
 
 /** Whether the host runs Seedbed's own SQL engine. */
 export function hasOwnEngine(host: ServerHost | ProgramHost): boolean {
-  return isServer(host) && host.engine === "seedbed";
+  return isServer(host) && host.server === "postgres" && engineOf(host) === "seedbed";
 }
 
 /**
@@ -335,4 +336,9 @@ export function routeOf(name: string): { readonly method: string; readonly path:
  */
 export function isWrite(method: string): boolean {
   return !["GET", "HEAD", "OPTIONS", "SQL"].includes(method);
+}
+
+/** Like `isReal`, but the same on every machine: true also for a Postgres with the default engine. */
+export function mayBeReal(host: ServerHost): boolean {
+  return (host.server === "postgres" && host.engine === undefined) || isReal(host);
 }

@@ -32,7 +32,10 @@ test("a query that the engine refuses makes the run unknown, with the feature an
   const { verdict, properties } = await runWith([{ name: "words", sql: 'SELECT to_tsvector(note) FROM "Accounts"' }]);
   expect(verdict).toBe("unknown");
   expect(properties).toMatchObject([
-    { name: "sql-engine", reason: expect.stringMatching(/does not support .*to_tsvector.*\nUse engine: "pglite"/) },
+    {
+      name: "sql-engine",
+      reason: expect.stringMatching(/does not support .*to_tsvector.*\nA real Postgres has all SQL/),
+    },
   ]);
 }, 120_000);
 

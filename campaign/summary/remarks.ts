@@ -35,3 +35,8 @@ export class RemarkSum {
     return sorted.length === 0 ? {} : { remarks: sorted.slice(0, REMARKS_MAX).map(([, remark]) => remark) };
   }
 }
+
+/** Returns the engine that was the default Postgres of the runs with these remarks, if they had one. */
+export function postgresEngineIn(remarks: readonly Remark[] = []): string | undefined {
+  return remarks.find(({ kind }) => kind === "postgres-engine")?.subject;
+}

@@ -23,6 +23,7 @@ import { ownScenariosHint } from "../own-scenarios.ts";
 import { makeReporters, type Reporter, type Terminal } from "../report/reporters.ts";
 import { progressPrinter } from "../report/progress.ts";
 import { shrinkingText } from "../report/shrunk.ts";
+import { postgresEngineIn } from "../../campaign/summary/remarks.ts";
 import { campaignTerminal } from "../repeat-run.ts";
 import { REPORT_FILES } from "../report-files.ts";
 import { shrinkBudgetOf } from "../shrink-flags.ts";
@@ -67,7 +68,8 @@ export async function campaignWithShrinking(
   ownReporters?: readonly Reporter[],
   { endsAt, beforeSummary, prepared, round, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
-  const terminal = campaignTerminal(round?.terminal ?? makeTerminal(args), args);
+  const engines = new Map<string, string>();
+  const terminal = campaignTerminal(round?.terminal ?? makeTerminal(args), args, (name) => engines.get(name));
   // Parse all flags before creating a folder or printing anything, so that a mistyped flag has no side effects.
   const running = { ...optionsOf(args), ...more };
   const shrinking = shrinkBudgetOf(args);
@@ -131,7 +133,11 @@ export async function campaignWithShrinking(
       },
       onEvent: (event) => {
         phases.clear();
-        if (event.type === "run") round?.onLine(event.line);
+        if (event.type === "run") {
+          const engine = event.line.isCorpus ? undefined : postgresEngineIn(event.line.remarks);
+          if (engine !== undefined) engines.set(event.line.scenario, engine);
+          round?.onLine(event.line);
+        }
         print(event);
         if (event.type !== "run") return;
         done = `${event.done} of ${event.total} runs done; `;

@@ -7,6 +7,7 @@ import { printEnd } from "../campaign-end.ts";
 import { type BaselineFlags, costLimitOf } from "../complete-report.ts";
 import { mergeShards } from "../library/merge.ts";
 import { noticePrinter } from "../print-notice.ts";
+import { postgresEngineIn } from "../../campaign/summary/remarks.ts";
 import { type CampaignFlags, campaignTerminal } from "../repeat-run.ts";
 import { makeReporters } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
@@ -31,7 +32,9 @@ export async function mergeCommand(args: MergeArguments): Promise<number> {
   const costLimit = costLimitOf(args.costLimit);
   const options = { out, baseline, costLimit, saveBaseline, isPartial: args.partial, onNotice: noticePrinter(plain) };
   const { folder, report, exitCode, scenarios } = await mergeShards(args.folders, options);
-  const terminal = campaignTerminal(plain, flagsIn(folder));
+  const terminal = campaignTerminal(plain, flagsIn(folder), (name) =>
+    postgresEngineIn(report.scenarios.find((each) => each.name === name)?.remarks),
+  );
   const reporters = makeReporters(names, terminal);
   for (const reporter of reporters) reporter.onEnd(report);
   const isPlanGiven = campaignIn(folder).flags["plan"] !== undefined;

@@ -3,6 +3,7 @@ import { runLabel } from "../../campaign/runs/run-name.ts";
 import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { RemarkReport } from "../../campaign/summary/remarks.ts";
 import type { Remark } from "../../run/result.ts";
+import { ENGINE_NAMES, type PostgresEngine } from "../../runtime/engine/default-postgres.ts";
 import { counted } from "./style.ts";
 
 type Report = Pick<ScenarioReport, "name" | "failed" | "events" | "remarks">;
@@ -31,6 +32,8 @@ const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
     failed > 0 && remark === first
       ? `note: an uncaught error ends a run of ${name}, and can hide other failures (${remark.remedy})`
       : null,
+  "postgres-engine": ({ subject }, { name }) =>
+    `note: Postgres in ${name} is ${ENGINE_NAMES[subject as PostgresEngine]} (engine: "${subject}")`,
 };
 
 /**

@@ -4,12 +4,8 @@ import type { ProbeResult, PostgresEngine } from "../../services/probe/probe-res
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { INSTALL_POSTGRES, installedPostgres } from "../../runtime/packages/installed.ts";
 import { requirePackages } from "../../runtime/packages/packages.ts";
+import { bestPostgres, ENGINE_NAMES, POSTGRES_ENGINES } from "../../runtime/engine/default-postgres.ts";
 import { POSTGRES, SQL_ENGINE } from "../../runtime/engine/undecided.ts";
-
-/** The engines that can serve as Postgres, in order of preference. */
-const ENGINES = ["installed", "seedbed", "pglite"] as const;
-
-const NAMES = { installed: "the installed Postgres", seedbed: "Seedbed's SQL engine", pglite: "PGlite" };
 
 export class EngineChoice {
   #engine: PostgresEngine;
@@ -19,10 +15,10 @@ export class EngineChoice {
 
   /** `given` is the value of `--engine`. An engine that the user has named is never replaced by a fallback. */
   constructor(given: string | undefined) {
-    const named = ENGINES.find((engine) => engine === given);
+    const named = POSTGRES_ENGINES.find((engine) => engine === given);
     if (named !== given) throw new UsageError(`--engine must be installed, seedbed or pglite, not ${quoted(given)}.`);
     this.#isGiven = given !== undefined;
-    this.#engine = named ?? (installedPostgres() === null ? "seedbed" : "installed");
+    this.#engine = named ?? bestPostgres();
   }
 
   get engine(): PostgresEngine {
@@ -30,7 +26,7 @@ export class EngineChoice {
   }
 
   get name(): string {
-    return NAMES[this.#engine];
+    return ENGINE_NAMES[this.#engine];
   }
 
   get canFallBack(): boolean {
@@ -44,7 +40,7 @@ export class EngineChoice {
   fallBack(refusal: string): void {
     if (!this.canFallBack) throw new UsageError(`${refusal}.\nWithout --engine, try goes on with another engine.`);
     this.#refusals.push(refusal);
-    this.#engine = ENGINES[ENGINES.indexOf(this.#engine) + 1]!;
+    this.#engine = POSTGRES_ENGINES[POSTGRES_ENGINES.indexOf(this.#engine) + 1]!;
     const better = installedPostgres() === null ? `A real Postgres can serve it. ${INSTALL_POSTGRES}\n` : "";
     if (this.#engine === "pglite")
       requirePackages(`${this.#refusals.join(".\n")}.\n${better}The fallback to PGlite`, ["@electric-sql/pglite"]);
@@ -69,7 +65,7 @@ export class EngineChoice {
       ];
     return [
       `Postgres is PGlite${because ?? ""}`,
-      "  With PGlite transactions never overlap, so lost updates, write skew and deadlocks cannot show.",
+      "  With PGlite transactions never overlap, so a run in which one has to wait is unknown.",
       "  Programs run as a superuser, so row security does not apply.",
       ...advice,
     ];

@@ -29,7 +29,7 @@ export function watchUndecided(control: Control, stop: () => void): () => Undeci
         first ??= {
           property: properties.get(host)!,
           cause: `the fault ${kind} cannot apply to ${host}, whose data is not on the simulated disk`,
-          remedy: `Leave that fault out${properties.get(host) === POSTGRES ? ", or use another engine for this server" : ""}.`,
+          remedy: `Leave that fault out${properties.get(host) === POSTGRES ? ', or give this server engine: "seedbed" or "pglite"' : ""}.`,
         };
     return first;
   };

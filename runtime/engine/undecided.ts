@@ -24,8 +24,11 @@ export const SQLITE_STATEMENT = "guest.sqlite";
 /** Name of the property that is reported as unknown if the host that emulates outside services cannot serve a call. */
 export const OUTSIDE = "outside";
 
-/** Name of the property that is reported as unknown if the installed Postgres cannot serve the run. */
+/** Name of the property that is reported as unknown if the installed Postgres or PGlite cannot serve the run. */
 export const POSTGRES = "postgres";
+
+/** The observation kind with which PGlite reports that a request waits for the end of another connection's transaction. */
+export const TRANSACTION_WAITS = "seedbed.transaction-waits";
 
 /** Key prefix in a result's list of programs. A git revision follows it, and the value is that revision's commit. */
 export const REVISION = "revision ";

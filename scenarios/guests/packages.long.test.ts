@@ -117,7 +117,7 @@ test("Postgres answers malformed input with an error, and serves the next client
     [query("SELECT 'still ' || 'there'")]: "still there",
   });
   const { answers } = await sendEach(
-    postgres(),
+    postgres({ engine: "pglite" }),
     5432,
     cases.map(([text]) => text),
   );

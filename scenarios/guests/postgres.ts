@@ -40,7 +40,7 @@ export const guestPostgres: Scenario = scenario({
     autocommits: { kind: "boolean", truePerMillion: 0, about: "deliberate bug: a transfer is not a transaction" },
   },
   node: (_, { settings }) =>
-    postgres({ argv: ["--sql", SCHEMA, "--idle-ms", "300", "-c", `synchronous_commit=${!settings.skipsSync}`] }),
+    postgres({ engine: "pglite", argv: ["--sql", SCHEMA, "-c", `synchronous_commit=${!settings.skipsSync}`] }),
   client: (host, { settings }) =>
     guestClient("./programs/pg-client.mjs", { env: { AUTOCOMMITS: String(settings.autocommits) } })(host),
   network,

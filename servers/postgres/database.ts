@@ -1,4 +1,5 @@
 /** Reads and restores the tables of one database, on any engine of Postgres. */
+import { engineOf } from "./engine.ts";
 import type { Collection } from "../../checkers/states/state.ts";
 import { encoded, message, messagesIn, PROTOCOL_3_0 } from "./wire.ts";
 import { Fields } from "./decoder.ts";
@@ -94,7 +95,7 @@ export class Database {
       const named = this.name === null ? [] : ["database", encoded(this.name), "application_name", STORE_CLIENT];
       return this.#connection.ask(message("", PROTOCOL_3_0, "user", "postgres", ...named, ""), resultsIn);
     });
-    this.#engine = definition.engine ?? "pglite";
+    this.#engine = engineOf(definition);
     this.#context = context;
   }
 

@@ -7,50 +7,42 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { POSTGRES_ENGINES, type PostgresEngine } from "../../runtime/engine/default-postgres.ts";
 import { runAs } from "../../runtime/guards/guards.ts";
-import { current } from "../../runtime/guards/kit.ts";
-import { type InstalledPackage, requirePackages } from "../../runtime/packages/packages.ts";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
 import type { Program } from "../../sim/host.ts";
 import type { GuestOptions } from "../../runtime/guests/boot.ts";
 import { keepingData, postgresServer } from "../../runtime/guests/emulators.ts";
 import { guest } from "../../runtime/guests/guest.ts";
 import { sourceOf } from "../../runtime/guests/modules/source.ts";
-import { firstBasesOf } from "../../runtime/guests/project/own-programs.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
+import { onEngine, requirePglite } from "./engine.ts";
 import { installedEngine } from "./real/program.ts";
 import { sqlEngineGuest } from "./sql-engine.ts";
 
-/**
- * The implementation of Postgres. "installed" is the locally installed server. "seedbed" is Seedbed's own SQL engine,
- * which supports less SQL. Both run transactions concurrently, whereas "pglite" runs one at a time.
- */
-export type PostgresEngine = "pglite" | "seedbed" | "installed";
+export type { PostgresEngine };
 
 export type PostgresGuestOptions = GuestOptions & {
-  /** The implementation of Postgres to use. Default: "pglite". */
+  /** The implementation of Postgres to use. Default: "installed" if there is one, and otherwise "seedbed". */
   readonly engine?: PostgresEngine;
 };
-
-/** The text that a passing run reports in its `untested:` line when it uses PGlite. */
-const NO_OVERLAP = 'concurrent transactions, which never overlap on PGlite (engine: "installed")';
 
 /**
  * A Postgres server. Pass its flags in `argv` (docs/servers/postgres.md). Throws UsageError if its engine is not
  * installed.
  */
-export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions = {}): Program {
-  if (engine === "seedbed") return keepingData(sqlEngineGuest(options));
-  if (engine === "installed") return keepingData(installedEngine(options));
-  if (engine !== "pglite")
+export function postgres({ engine, ...options }: PostgresGuestOptions = {}): Program {
+  if (engine !== undefined && !POSTGRES_ENGINES.includes(engine))
     throw new UsageError(`postgres(): engine must be "pglite", "seedbed" or "installed", not ${quoted(engine)}.`);
-  const argv = ["--image", runAs(null, prepareImage), ...(options.argv ?? [])];
-  const server = guest(postgresServer, { ...options, argv });
-  return keepingData((host) => {
-    current()?.leaveOut?.(NO_OVERLAP);
-    return server(host);
-  });
+  return keepingData(onEngine({ engine }, (chosen) => PROGRAMS[chosen](options)));
 }
+
+const PROGRAMS: { readonly [engine in PostgresEngine]: (options: GuestOptions) => Program } = {
+  installed: installedEngine,
+  seedbed: sqlEngineGuest,
+  pglite: (options) =>
+    guest(postgresServer, { ...options, argv: ["--image", runAs(null, prepareImage), ...(options.argv ?? [])] }),
+};
 
 /**
  * Creates PGlite's initial database image if necessary, and returns its path as the guest sees it. It is stored under
@@ -58,7 +50,7 @@ export function postgres({ engine = "pglite", ...options }: PostgresGuestOptions
  */
 function prepareImage(): string {
   const entry = fileURLToPath(postgresServer);
-  const [pglite] = requirePackages("postgres()", ["@electric-sql/pglite"], firstBasesOf(entry)) as [InstalledPackage];
+  const pglite = requirePglite();
   const { project, files } = programOf(entry);
   const hash = files.reduce((sum, file) => sum ^ sourceOf(file).hash[0], 0n).toString(16);
   const parts = pglite.folder.split(path.sep);

@@ -5,6 +5,7 @@
 import type { ServerKind } from "../kind.ts";
 import { SQL_EXAMPLE } from "../query.ts";
 import { isPostgres } from "./decoder.ts";
+import { engineOf, onEngine } from "./engine.ts";
 import { postgres } from "./guest.ts";
 import { selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./invariant.ts";
 import { execute } from "./query.ts";
@@ -21,17 +22,19 @@ export const POSTGRES: ServerKind = {
   host: "db",
   detection: { recognizes: isPostgres, ports: [5432] },
   urls: { postgres: "postgres://app@localhost/app", postgresql: "postgresql://app@localhost/app" },
-  real: ({ engine }) => (engine === "installed" ? installedPostgresServer : undefined),
-  program: ({ definition: { engine, argv = [] } }, { channels, image }) => {
-    if (engine === "installed") return installedPostgresServer.program(argv, image);
-    return postgres(engine === "seedbed" ? { engine, argv, channels } : { argv });
-  },
+  real: (definition) => (engineOf(definition) === "installed" ? installedPostgresServer : undefined),
+  program: ({ definition: { engine, argv = [] } }, { channels, image }) =>
+    onEngine({ engine }, (chosen) =>
+      chosen === "installed"
+        ? installedPostgresServer.program(argv, image)
+        : postgres({ engine: chosen, argv, ...(chosen === "seedbed" && { channels }) }),
+    ),
   standalone: STANDALONE,
   store: (context, server) => new PostgresStore(context, server),
   query: {
     field: "sql",
     run: (host, { address, definition }, { sql, inDatabase }) =>
-      SELECTS[definition.engine ?? "pglite"](host, address, sql!, inDatabase),
+      SELECTS[engineOf(definition)](host, address, sql!, inDatabase),
   },
   example: SQL_EXAMPLE,
   execute: (host, { address }, sql, params) => execute(host, address, sql, params),

@@ -1,4 +1,5 @@
 /** Loads the `.sql` files of a setup as psql does (docs/servers/postgres.md). */
+import { engineOf } from "./engine.ts";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Host } from "../../sim/host.ts";
@@ -31,7 +32,7 @@ const SEQUENCES = `SELECT format('SELECT setval(%L, %s, %L)', format('%I.%I', sc
 
 /** Runs a setup script. If it fails, the result's `error` has the message and the line number. */
 export async function runScript(host: Host, server: ServerNode, script: Script): Promise<{ error?: string }> {
-  const isInstalled = server.definition.engine === "installed";
+  const isInstalled = engineOf(server.definition) === "installed";
   const login = isInstalled ? { ...loginOf(script.env, script.scripts()), application_name: SETUP_CLIENT } : {};
   const commands = [...commandsOf(encoded(script.sql), new Map())];
   const commitsEarly = commands.slice(0, -1).some(({ words }) => /^(?:commit|end)\b/.test(words));
@@ -68,7 +69,7 @@ class Loader {
   constructor(host: Host, { address, definition }: ServerNode, script: Script, login: Login) {
     this.#script = script;
     this.#login = login;
-    this.#hasOneDatabase = definition.engine !== "installed";
+    this.#hasOneDatabase = engineOf(definition) !== "installed";
     this.connection = new PersistentConnection(host, address, async () => {
       const [reply] = await this.connection.ask(startupOf(this.#login), repliesIn);
       if (reply!.error !== undefined) throw new UsageError(reply!.error.text);

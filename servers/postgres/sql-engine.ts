@@ -14,6 +14,8 @@ import { requireOptions } from "../../runtime/guests/options.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
 import { withTls } from "../../runtime/guests/tls-terminator.ts";
+import { INSTALL_POSTGRES } from "../../runtime/packages/installed.ts";
+import { NAME_PGLITE } from "./engine.ts";
 
 /**
  * The diagnostics channels (systems/sql/records.ts) on which the engine reports unsupported statements and internal
@@ -23,7 +25,7 @@ const REFUSED = "sql.refused";
 const INTERNAL = "sql.internal";
 const TEXT_MAX = 120;
 const PORT_MAX = 65_535;
-const USE_PGLITE = 'Use engine: "pglite" for this server. Its transactions never overlap.';
+const USE_INSTALLED = `A real Postgres has all SQL, and serves a test that names no engine. ${INSTALL_POSTGRES}`;
 
 const FLAGS = {
   port: { type: "string", default: "5432" },
@@ -50,7 +52,7 @@ function translate(argv: readonly string[]): string[] {
     try {
       return parseArgs({ args: [...argv], options: FLAGS });
     } catch (error) {
-      return refuse((error as Error).message);
+      return refuse(`${(error as Error).message}\n${NAME_PGLITE}`);
     }
   };
   const { port, bind, dir, sql, set = [] } = parse().values;
@@ -66,12 +68,12 @@ export function reporting(host: Host): Host {
   const report = (cause: string, remedy: string): void =>
     host.observe(UNDECIDED, (): Undecided => ({ property: SQL_ENGINE, cause, remedy }));
   const reportBug = (what: string): void =>
-    report(`Seedbed's SQL engine failed, which is a bug in Seedbed: ${what}`, USE_PGLITE);
+    report(`Seedbed's SQL engine failed, which is a bug in Seedbed: ${what}`, USE_INSTALLED);
   const observe: Host["observe"] = (kind, data) => {
     if (kind === REFUSED) {
       const record = data() as { kind: string; feature: string; sql: string };
       const what = record.kind === "limit" ? "has reached a limit:" : "does not support";
-      report(`Seedbed's SQL engine ${what} ${record.feature}${statementOf(record)}`, USE_PGLITE);
+      report(`Seedbed's SQL engine ${what} ${record.feature}${statementOf(record)}`, USE_INSTALLED);
     }
     if (kind === INTERNAL) {
       const record = data() as { message: string; sql: string };

@@ -1,4 +1,5 @@
 /** Reads and restores all databases of a Postgres server. Only the installed server can have more than one. */
+import { engineOf } from "./engine.ts";
 import { uniquelyNamed } from "../../checkers/states/state.ts";
 import type { ServerNode } from "../kind.ts";
 import type { CatalogEntry } from "../kit/statement.ts";
@@ -30,7 +31,7 @@ export class PostgresStore implements Store<Databases> {
   constructor(context: StoreContext, node: ServerNode) {
     this.#context = context;
     this.#node = node;
-    this.#isInstalled = node.definition.engine === "installed";
+    this.#isInstalled = engineOf(node.definition) === "installed";
     this.#current = new Database(context, node, null);
   }
 
@@ -77,7 +78,7 @@ export class PostgresStore implements Store<Databases> {
   }
 
   async catalog(): Promise<readonly CatalogEntry[]> {
-    const query = this.#node.definition.engine === "seedbed" ? ENGINE_CATALOG_QUERY : CATALOG_QUERY;
+    const query = engineOf(this.#node.definition) === "seedbed" ? ENGINE_CATALOG_QUERY : CATALOG_QUERY;
     const entries: CatalogEntry[][] = [];
     for (const each of this.#listed) entries.push(...(await this.#use(each, (database) => database.rows([query]))));
     return entries.flat();

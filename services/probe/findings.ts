@@ -198,7 +198,7 @@ export class Findings {
     const name = [label, ...fallbacks].find(isFree) ?? `${server}-server-${this.#servers.size + 1}`;
     this.#servers.set(name, {
       server,
-      ...(server === "postgres" && this.#engine !== "pglite" ? { engine: this.#engine } : {}),
+      ...(server === "postgres" ? { engine: this.#engine } : {}),
       ...(address === `${name}:${SERVERS[server].port}` ? {} : { at: [address] }),
       ...(argv.length === 0 ? {} : { argv }),
       ...(server === "postgres" && this.#engine === "installed" ? { argv: [...argv, "--role=ordinary"] } : {}),

@@ -9,6 +9,7 @@ import * as path from "node:path";
 import { runAs } from "../../runtime/guards/guards.ts";
 import { writableCacheOf } from "../../runtime/guests/project/cache.ts";
 import { createOnce } from "../../servers/kit/image.ts";
+import { engineOf } from "../../servers/postgres/engine.ts";
 import { ownProgram } from "../../runtime/processes/spawn.ts";
 import { toolVersion } from "../../runtime/sources/version.ts";
 import {
@@ -98,7 +99,8 @@ function hostsForSetup({ nodes, programs }: Layout): Application["hosts"] {
   const entries = nodes.flatMap(({ group, definition }): [string, Application["hosts"][string]][] => {
     // The responses of outside services do not matter here, since a step that calls one is never part of a template.
     if (isOutside(definition)) return [[group, { server: "http", guesses: true, at: definition.at ?? [] }]];
-    if (isServer(definition)) return [[group, definition]];
+    if (isServer(definition))
+      return [[group, definition.server === "postgres" ? { ...definition, engine: engineOf(definition) } : definition]];
     const { entry, env = {}, files = [], root, at, port } = definition;
     const address = at === undefined ? {} : { at, port: port! }; // validation ensures that a program with `at` has a port
     if (group !== programs[0]!.group) return at === undefined ? [] : [[group, { entry, ...address }]];

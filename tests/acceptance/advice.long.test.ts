@@ -42,7 +42,7 @@ test("mutate names the packages that it needs", async () => {
 });
 
 test("postgres() uses a second PGlite under an alias", async () => {
-  project.write({ "start.mjs": 'import { postgres } from "seedbed/guests"; postgres();' });
+  project.write({ "start.mjs": 'import { postgres } from "seedbed/guests"; postgres({ engine: "pglite" });' });
   const message = await project.expect("node start.mjs", 1);
   expect(message).toContain("(found 0.3.16)");
   await follow(message);

@@ -380,13 +380,13 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   postgres: async (project) => {
     expect(await project.expect("seedbed run postgres.scenario.mjs --seed 1")).toContain("answer 42");
-    const summary = await project.expect("seedbed campaign postgres.scenario.mjs --seed 1 --workers 1");
-    expect(summary).toMatch(/untested: .*never overlap on PGlite \(engine: "installed"\)/);
   },
   postgresEngine: async (project) => {
-    const scenario = project.read("postgres.scenario.mjs").replace("postgres({", 'postgres({ engine: "seedbed",');
+    const scenario = project.read("postgres.scenario.mjs").replace('engine: "pglite", ', "");
     project.write({ "engine.scenario.mjs": scenario });
-    expect(await project.expect("seedbed run engine.scenario.mjs --seed 1")).toContain("answer 42");
+    const input = "engine.scenario.mjs --seed 1 --set postgresEngine=seedbed";
+    expect(await project.expect(`seedbed run ${input}`)).toContain("answer 42");
+    expect(await project.expect(`seedbed campaign ${input} --workers 1`)).toContain("is Seedbed's SQL engine");
   },
   postgresFromWorkspaceRoot: async (project) => {
     const command = `seedbed run ${project.folder}/postgres.scenario.mjs --seed 1`;

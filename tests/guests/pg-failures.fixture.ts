@@ -47,18 +47,21 @@ export async function expectRestartAfterFailures(): Promise<void> {
       connection.write(Buffer.from(`${sized("\0\x03\0\0user\0postgres\0\0")}Q${sized(`${sql}\0`)}`, "latin1"));
     }
   };
-  const { lines } = await simulate({ n1: postgres({ argv: ["--sql", SCHEMA] }), c1: client }, async (control) => {
-    for (const [i, { before }] of STEPS.entries()) {
-      await control.run((i + 1) * STEP_US);
-      if (i > 0) {
-        expect(control.stateOf("n1")).toBe("down");
-        control.boot("n1");
+  const { lines } = await simulate(
+    { n1: postgres({ engine: "pglite", argv: ["--sql", SCHEMA] }), c1: client },
+    async (control) => {
+      for (const [i, { before }] of STEPS.entries()) {
+        await control.run((i + 1) * STEP_US);
+        if (i > 0) {
+          expect(control.stateOf("n1")).toBe("down");
+          control.boot("n1");
+        }
+        await control.run((i + 1.4) * STEP_US);
+        before?.(control);
       }
-      await control.run((i + 1.4) * STEP_US);
-      before?.(control);
-    }
-    await control.run((STEPS.length + 1) * STEP_US);
-  });
+      await control.run((STEPS.length + 1) * STEP_US);
+    },
+  );
   expect(lines.filter((line) => line.includes("backend failed"))).toEqual([
     expect.stringContaining("EIO"),
     expect.stringContaining("call stack"),

@@ -21,7 +21,9 @@ export async function expectSeparateSessions(): Promise<void> {
     await host.timers.sleep(10_000_000);
     await program(host);
   };
-  const { lines } = await simulate({ n1: postgres(), c1: client }, (control) => control.run(15_000_000));
+  const { lines } = await simulate({ n1: postgres({ engine: "pglite" }), c1: client }, (control) =>
+    control.run(15_000_000),
+  );
   const observed = lines.filter((line) => /^[a-z ]+: ["[]/.test(line));
   expect(observed.slice(0, EXPECTED.length)).toEqual(EXPECTED);
 }

@@ -1,5 +1,4 @@
-// A bank client that uses pg. A transfer reads both balances and writes them back, so it is correct only in a
-// transaction.
+// A bank client that uses pg. A transfer is one statement, because PGlite cannot overlap longer transactions.
 import pg from "pg";
 
 const pool = new pg.Pool({ host: "n1", user: "postgres", max: 1, connectionTimeoutMillis: 500, query_timeout: 500 });
@@ -10,19 +9,29 @@ async function balancesOf(client) {
   return Object.fromEntries(rows.map(({ id, balance }) => [id, balance]));
 }
 
-async function transfer(client, { id, from, to, amount }) {
-  if (process.env.AUTOCOMMITS !== "true") await client.query("BEGIN ISOLATION LEVEL SERIALIZABLE");
+const TRANSFER = `
+  WITH debit AS (UPDATE accounts SET balance = balance - $4 WHERE id = $2 AND balance >= $4 RETURNING id),
+    credit AS (UPDATE accounts SET balance = balance + $4 WHERE id = $3 AND EXISTS (SELECT FROM debit))
+  INSERT INTO ledger SELECT $1::int FROM debit`;
+const NOT_COVERED = { type: "fail", error: "not covered" };
+
+async function atomicTransfer(client, { id, from, to, amount }) {
+  const { rowCount } = await client.query(TRANSFER, [id, from, to, amount]);
+  return rowCount === 1 ? { type: "ok" } : NOT_COVERED;
+}
+
+/** The deliberate bug: it reads both balances and writes them back, without a transaction. */
+async function stepwiseTransfer(client, { id, from, to, amount }) {
   const balances = await balancesOf(client);
+  if (balances[from] < amount) return NOT_COVERED;
   await client.query("INSERT INTO ledger VALUES ($1)", [id]);
   await client.query("UPDATE accounts SET balance = $2 WHERE id = $1", [from, balances[from] - amount]);
   await client.query("UPDATE accounts SET balance = $2 WHERE id = $1", [to, balances[to] + amount]);
-  const isCovered = balances[from] >= amount;
-  await client.query(isCovered ? "COMMIT" : "ROLLBACK");
-  return isCovered ? { type: "ok" } : { type: "fail", error: "not covered" };
+  return { type: "ok" };
 }
 
 const OPERATIONS = {
-  transfer,
+  transfer: process.env.AUTOCOMMITS === "true" ? stepwiseTransfer : atomicTransfer,
   read: async (client) => ({ type: "ok", value: await balancesOf(client) }),
   audit: async (client) => ({ type: "ok", value: (await client.query("SELECT id FROM ledger")).rows.map(({ id }) => id) }),
 };

@@ -13,15 +13,25 @@ export class Backend {
   readonly statementOwners: Map<string, object | null> = new Map();
   readonly #database: PGlite;
   #last: Promise<void> = Promise.resolve();
+  /** The number of connections that hold the backend or wait for it. */
+  #users = 0;
 
   constructor(database: PGlite) {
     this.#database = database;
   }
 
+  /** True if a connection waits for the backend. */
+  get isContended(): boolean {
+    return this.#users > 1;
+  }
+
   /** Waits for exclusive access to the backend, in order of arrival. Resolves to the function that releases it. */
   acquire(): Promise<() => void> {
+    this.#users++;
     return new Promise((acquired) => {
-      this.#last = this.#last.then(() => new Promise((release) => acquired(release)));
+      this.#last = this.#last
+        .then(() => new Promise<void>((release) => acquired(release)))
+        .then(() => void this.#users--);
     });
   }
 

@@ -8,6 +8,7 @@ import type { PGlite } from "@electric-sql/pglite";
 import { AdvisoryLocks } from "./advisory-locks.ts";
 import { Backend } from "./backend.ts";
 import { fatalFrame, messagesOf, PostgresError } from "./protocol.ts";
+import { reports } from "./reports.ts";
 import { Session, type SharedState } from "./session.ts";
 import { settingsAfter, startupSettings } from "./settings.ts";
 
@@ -42,9 +43,8 @@ async function serve(socket: Socket, shared: SharedState, idleMsMax: number): Pr
     if (!session?.hasBackend) return;
     if (socket.timeout === ownIdleMs())
       return terminate(new PostgresError("25P03", "terminating connection due to idle-in-transaction timeout"));
-    console.log(
-      `A connection was closed after ${idleMsMax} ms of silence in a transaction (--idle-ms). This server runs one ` +
-        "transaction at a time, so a transaction cannot wait for a query on another connection.",
+    reports.giveUp(
+      `PGlite has ended a transaction that was idle for ${idleMsMax} ms (--idle-ms), which Postgres would not`,
     );
     socket.destroy();
   });

@@ -9,7 +9,7 @@ import { makeService } from "./connections.ts";
 import { openDatabase } from "./database.ts";
 import { unpackImage, writeImage } from "./image.ts";
 
-export { untested as seedbedUntested } from "./settings.ts";
+export { reports as seedbedReports } from "./reports.ts";
 
 const { values } = parseArgs({
   options: {

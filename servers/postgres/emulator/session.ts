@@ -8,6 +8,7 @@ import type { Backend } from "./backend.ts";
 import { type Channels, Subscriptions } from "./notifications.ts";
 import { errorOf, isIdle, PostgresError, tagsOf } from "./protocol.ts";
 import { typeOf } from "../wire.ts";
+import { reports } from "./reports.ts";
 import { Settings, type SettingValues } from "./settings.ts";
 import { Statements } from "./statements.ts";
 
@@ -34,6 +35,8 @@ export class Session {
    * connection holds an advisory lock, or if something may have been committed, which rules out a replay.
    */
   #turn: Exchange[] | null = null;
+  /** True if the client has left a transaction open between two requests. */
+  #isInTransaction = false;
 
   /** `send` delivers replies, and notifications from other connections. */
   constructor(shared: SharedState, startup: SettingValues, send: (message: Buffer) => void) {
@@ -52,6 +55,7 @@ export class Session {
   /** Executes one client message, and sends the reply. Throws PostgresError if the connection must be terminated. */
   async run(message: Buffer): Promise<void> {
     if (!this.hasBackend) await this.#startTurn();
+    else if (this.#isInTransaction && this.#backend.isContended) reports.wait();
     let reply = await this.#execute(message);
     let deadlineMs: number | null = null;
     while (this.#turn !== null && errorOf(reply)?.message === LOCK_IS_HELD) {
@@ -63,6 +67,7 @@ export class Session {
     }
     this.#turn?.push({ message, reply });
     this.#send(Buffer.concat(this.#subscriptions.route(reply)));
+    if (reply.some((each) => typeOf(each) === "Z")) this.#isInTransaction = !isIdle(reply);
     if (isIdle(reply)) await this.#endTurn(() => this.#locks.save(this));
   }
 

@@ -5,6 +5,7 @@
  */
 import type { Backend } from "./backend.ts";
 import { PostgresError, stringsOf } from "./protocol.ts";
+import { reports } from "./reports.ts";
 import { statementPattern } from "./sql-text.ts";
 
 export type SettingValues = ReadonlyMap<string, string>;
@@ -32,9 +33,6 @@ const FATAL_TIMEOUTS = ["idle_in_transaction_session_timeout", "idle_session_tim
 const UNIT_MS: { readonly [unit: string]: number } = { us: 0.001, s: 1_000, min: 60_000, h: 3_600_000, d: 86_400_000 };
 /** The timeouts that never expire on this server. */
 const UNENFORCED_TIMEOUTS = ["statement_timeout", "idle_session_timeout", "transaction_timeout"];
-
-/** Lists `what` as untested in the summary of a campaign. The simulator replaces `report` when it boots the server. */
-export const untested: { report: (what: string) => void } = { report: () => {} };
 
 export class Settings {
   readonly #backend: Backend;
@@ -64,7 +62,7 @@ export class Settings {
   /** Applies the connection's settings to the backend. Throws PostgresError if Postgres rejects a name or a value. */
   async apply(): Promise<void> {
     for (const name of UNENFORCED_TIMEOUTS)
-      if (this.timeoutMs(name) < Infinity) untested.report(`${name}, which PGlite ignores (engine: "installed")`);
+      if (this.timeoutMs(name) < Infinity) reports.leaveOut(`${name}, which PGlite ignores (engine: "installed")`);
     for (const name of this.#appliedNames().sort((a, b) => IDENTITY.indexOf(a) - IDENTITY.indexOf(b)))
       await this.#backend.query(`SELECT ${setConfig(name, this.#values.get(name))}`);
   }

@@ -11,6 +11,7 @@ import type { GuestOptions } from "../../../runtime/guests/boot.ts";
 import { writableCacheOf } from "../../../runtime/guests/project/cache.ts";
 import { withTls } from "../../../runtime/guests/tls-terminator.ts";
 import { Instances, LockStep, type RealServer } from "../../kit/real-server.ts";
+import { NAME_PGLITE } from "../engine.ts";
 import { Cluster, imageName } from "./cluster.ts";
 import { rewrite } from "./rewrite.ts";
 import { Roles } from "./roles.ts";
@@ -59,7 +60,8 @@ export function requirePostgres(): Installed {
  */
 export function installedEngine({ argv = [], ...others }: GuestOptions, image?: string): Program {
   const [unused] = Object.keys(others);
-  if (unused !== undefined) throw new UsageError(`postgres(): ${unused} has no effect with engine "installed".`);
+  if (unused !== undefined)
+    throw new UsageError(`postgres(): ${unused} has no effect with engine "installed". ${NAME_PGLITE}`);
   const installed = requirePostgres();
   const { port, role, sql, settings } = flagsOf(argv, installed);
   return (host) => {
@@ -78,14 +80,14 @@ export function installedEngine({ argv = [], ...others }: GuestOptions, image?: 
 }
 
 function flagsOf(argv: readonly string[], { major }: Installed): Flags {
-  const refuse = (why: string): never => {
-    throw new UsageError(`postgres() with engine "installed" takes --port, --role, --sql and -c: ${why}`);
+  const refuse = (why: string, hint = ""): never => {
+    throw new UsageError(`postgres() with engine "installed" takes --port, --role, --sql and -c: ${why}${hint}`);
   };
   const parse = (): ReturnType<typeof parseArgs<{ options: typeof FLAGS }>> => {
     try {
       return parseArgs({ args: [...argv], options: FLAGS });
     } catch (error) {
-      return refuse((error as Error).message);
+      return refuse((error as Error).message, `\n${NAME_PGLITE}`);
     }
   };
   const { port, role, sql, set = [] } = parse().values;
