@@ -3,7 +3,7 @@
  * Redis. CONTRIBUTING.md explains how to add a kind.
  */
 import type { Address, Host, Program } from "../sim/host.ts";
-import type { QueueAttributes } from "./aws/sqs.ts";
+import type { QueueAttributes } from "./aws/sqs-queues.ts";
 import type { RealServer } from "./kit/real-server.ts";
 import type { Standalone } from "./kit/standalone.ts";
 import type { PostgresEngine } from "./postgres/guest.ts";

@@ -1,5 +1,5 @@
 /**
- * Runs the package fauxqs, an emulator of S3 and SQS, as a guest that survives restarts of its host: fauxqs keeps its
+ * Runs the package fauxqs, an emulator of S3, as a guest that survives restarts of its host: fauxqs keeps its
  * data in memory, and AWS loses no data in an outage. The one connection to fauxqs is in memory too, so faults do not
  * affect it and traces do not show it.
  */
@@ -16,8 +16,7 @@ import { Messages, NO_BODY, type Request, type Response, refuse, requestBytes } 
 type Pending = { readonly callback: () => void; timer?: Timer };
 
 /**
- * Timers of fauxqs with a longer delay than this never fire. They would only close idle connections, because sqs.ts
- * does the long polling.
+ * Timers of fauxqs with a longer delay than this never fire. They would only close idle connections.
  */
 const TIMER_US_MAX = 10_000;
 

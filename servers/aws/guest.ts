@@ -7,7 +7,7 @@ import type { Host, Program } from "../../sim/host.ts";
 import { fauxqsProgram } from "./fauxqs.ts";
 import { isAwsName } from "./names.ts";
 import { Service } from "./service.ts";
-import type { QueueAttributes } from "./sqs.ts";
+import type { QueueAttributes } from "./sqs-queues.ts";
 
 /** Options of `aws`. */
 export type AwsOptions = {

@@ -1,4 +1,4 @@
-/** The server kind for S3 and SQS, which are emulated with the package fauxqs (docs/servers/aws.md). */
+/** The server kind for S3, which is emulated with the package fauxqs, and SQS (docs/servers/aws.md). */
 import type { ServerKind, ServerNode } from "../kind.ts";
 import { PersistentConnection } from "../kit/persistent-connection.ts";
 import { type Snapshot, type Store, type StoreContext, StoreError } from "../store.ts";

@@ -12,7 +12,9 @@ import { Faults } from "../kit/faults.ts";
 import { Fauxqs } from "./fauxqs.ts";
 import { signedService } from "./names.ts";
 import { type Buckets, S3 } from "./s3.ts";
-import { json, type QueueAttributes, type QueueState, Sqs } from "./sqs.ts";
+import { json, Sqs } from "./sqs.ts";
+import { nowMsOf } from "./sqs-queue.ts";
+import { type QueueAttributes, type QueueState, Queues } from "./sqs-queues.ts";
 import { stateOf } from "./state.ts";
 import { Messages, type Request, type Response, refuse, responseBytes } from "./wire.ts";
 import { errorResponse } from "./xml.ts";
@@ -29,6 +31,7 @@ export const SNAPSHOTS = "/_seedbed/";
 export class Service {
   readonly #fauxqs: Fauxqs;
   readonly #s3: S3;
+  readonly #queues: Queues;
   readonly #sqs: Sqs;
   readonly #snapshots: { readonly buckets: Buckets; readonly queues: Map<string, QueueState> }[] = [];
   #boot: Host;
@@ -38,7 +41,8 @@ export class Service {
     this.#boot = host;
     this.#fauxqs = new Fauxqs(host, program);
     this.#s3 = new S3(this.#fauxqs);
-    this.#sqs = new Sqs(this.#fauxqs, queues);
+    this.#queues = new Queues(queues);
+    this.#sqs = new Sqs(this.#queues);
   }
 
   /** Starts listening on all ports. Call it at every boot of the host. */
@@ -92,17 +96,17 @@ export class Service {
     return this.#sqs.serve(request, faults, `${/\.amazonaws\./.test(host) ? "https" : "http"}://${host}`, isGone);
   }
 
-  async #onSnapshot({ method, target }: Request, { clock }: Host): Promise<Response> {
-    const nowMs = clock.wallUs() / 1000;
+  async #onSnapshot({ method, target }: Request, host: Host): Promise<Response> {
+    const nowMs = nowMsOf(host);
     if (method === "GET") {
       const buckets = new Map([...this.#s3.buckets].map(([name, objects]) => [name, new Map(objects)]));
-      const queues = await this.#sqs.read();
+      const queues = this.#queues.read();
       return json({ number: this.#snapshots.push({ buckets, queues }) - 1, state: stateOf(buckets, queues, nowMs) });
     }
     const { buckets, queues } =
       this.#snapshots[Number(target.slice(SNAPSHOTS.length))] ?? refuse(`${method} ${target}`);
     await this.#s3.restore(buckets);
-    await this.#sqs.restore(queues, nowMs);
+    this.#queues.restore(queues, nowMs);
     return json({});
   }
 }

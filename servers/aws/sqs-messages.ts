@@ -1,76 +1,102 @@
-/** Translates messages between clients and fauxqs, for the options and the characters that fauxqs does not support. */
+/** A message of SQS, and the forms in which its sender and its receivers see it. */
 import { createHash } from "node:crypto";
-import type { Json } from "./sqs-checks.ts";
+import type { HostRandom } from "../../sim/host.ts";
+import { attributeBytes, type Json } from "./sqs-checks.ts";
 
-/** The first character of a placeholder, which fauxqs stores in place of a body that it would wrongly reject. */
-const MARK = "\uF8FF";
-/** Matches a body that needs a placeholder: fauxqs rejects characters above U+FFFF, and the mark would be ambiguous. */
-const NEEDS_PLACEHOLDER = /[\u{10000}-\u{10FFFF}\uF8FF]/u;
-/** Matches a character that SQS rejects in a body. */
-const INVALID_CHARACTER = /[^\t\n\r -\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/u;
+export const ACCOUNT = "000000000000";
 
-const hashOf = (algorithm: string, text: string): string => createHash(algorithm).update(text).digest("hex");
+export type Message = {
+  readonly id: string;
+  readonly body: string;
+  readonly attributes: Json;
+  readonly group: string | undefined;
+  readonly deduplicationId: string | undefined;
+  readonly sequenceNumber: string | undefined;
+  readonly traceHeader: string | undefined;
+  readonly sentMs: number;
+  /** For a dead letter, the ARN of the queue that it came from. */
+  readonly sourceArn?: string | undefined;
+  /** The end of the message's delay, or of its visibility timeout. */
+  visibleMs: number;
+  receiveCount: number;
+  firstReceiveMs?: number | undefined;
+  /** The latest receive from the message's present queue. */
+  receipt?: Receipt | undefined;
+};
 
-export class Translator {
-  /** For each message id, when the message was sent, and the system attributes that fauxqs does not store. */
-  readonly #sent: Map<string, { readonly atMs: number; readonly attributes: Json }> = new Map();
-  /** The bodies that have been replaced by placeholders. A placeholder contains the index of its body. */
-  readonly #bodies: string[] = [];
+/** One receive of a message, to which a receipt handle refers. */
+export type Receipt = { readonly message: Message; readonly handle: string; readonly atMs: number };
 
-  /**
-   * Converts a message from a client into the form that the SQS emulator fauxqs stores. `attributes` are the queue's
-   * attributes.
-   */
-  toStored(message: Json, attributes: Json): Json {
-    const body = String(message.MessageBody);
-    const stored = { ...message, MessageBody: this.storedBody(body) };
-    const id =
-      message.MessageDeduplicationId ?? (attributes.ContentBasedDeduplication === "true" && hashOf("sha256", body));
-    if (!id) return stored;
-    if (attributes.DeduplicationScope !== "messageGroup") return { ...stored, MessageDeduplicationId: id };
-    // fauxqs deduplicates across the whole queue. To deduplicate per message group, prefix the id with the group and a
-    // space, which neither can contain.
-    return { ...stored, MessageDeduplicationId: `${message.MessageGroupId} ${id}` };
-  }
+export const hashOf = (algorithm: string, data: string | Buffer): string =>
+  createHash(algorithm).update(data).digest("hex");
 
-  /** Returns the body that a client sent, given the one that fauxqs stores. */
-  clientBody(stored: string): string {
-    return stored.startsWith(MARK) ? (this.#bodies[Number.parseInt(stored.slice(1), 36)] ?? stored) : stored;
-  }
+/** Returns a random identifier in the form of a UUID. */
+export function newId(random: HostRandom): string {
+  const digits = Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, "0")).join("");
+  return digits.replace(/(.{8})(.{4}).(.{3}).(.{3})/, "$1-$2-4$3-a$4-");
+}
 
-  /** Records a message that fauxqs has accepted, and corrects its result in place. */
-  onSent({ MessageBody, MessageGroupId, MessageSystemAttributes }: Json, result: Json, nowMs: number): void {
-    const attributes = { MessageGroupId, AWSTraceHeader: MessageSystemAttributes?.AWSTraceHeader?.StringValue };
-    if (!this.#sent.has(result.MessageId)) this.#sent.set(result.MessageId, { atMs: nowMs, attributes });
-    result.MD5OfMessageBody = hashOf("md5", String(MessageBody));
-  }
+/** Returns the reply to a send. For a duplicate, `stored` is the earlier message. */
+export function sentReply(input: Json, stored: Message): Json {
+  return {
+    MessageId: stored.id,
+    MD5OfMessageBody: hashOf("md5", input.MessageBody),
+    MD5OfMessageAttributes: digestOf(input.MessageAttributes ?? {}),
+    MD5OfMessageSystemAttributes: digestOf(input.MessageSystemAttributes ?? {}),
+    SequenceNumber: stored.sequenceNumber,
+  };
+}
 
-  /** Returns the time at which the message was sent, or NaN if the message was restored from a snapshot. */
-  sentMs({ MessageId }: Json): number {
-    return this.#sent.get(MessageId)?.atMs ?? Number.NaN;
-  }
+/** Returns a message as ReceiveMessage does, with the attributes that `input` asks for. */
+export function receivedForm({ message, handle }: Receipt, input: Json): Json {
+  const asked = [input.AttributeNames ?? [], input.MessageSystemAttributeNames ?? []].flat();
+  const system = Object.entries({
+    SenderId: ACCOUNT,
+    SentTimestamp: message.sentMs,
+    ApproximateReceiveCount: message.receiveCount,
+    ApproximateFirstReceiveTimestamp: message.firstReceiveMs,
+    MessageGroupId: message.group,
+    MessageDeduplicationId: message.deduplicationId,
+    SequenceNumber: message.sequenceNumber,
+    AWSTraceHeader: message.traceHeader,
+    DeadLetterQueueSourceArn: message.sourceArn,
+  }).filter(([name, value]) => value !== undefined && (asked.includes(name) || asked.includes("All")));
+  const patterns: string[] = [input.MessageAttributeNames ?? []].flat().map(String);
+  const own = Object.entries(message.attributes).filter(([name]) => patterns.some((each) => matches(each, name)));
+  return {
+    MessageId: message.id,
+    ReceiptHandle: handle,
+    MD5OfBody: hashOf("md5", message.body),
+    Body: message.body,
+    Attributes: unlessEmpty(Object.fromEntries(system.map(([name, value]) => [name, String(value)]))),
+    MD5OfMessageAttributes: digestOf(Object.fromEntries(own)),
+    MessageAttributes: unlessEmpty(Object.fromEntries(own)),
+  };
+}
 
-  /** Returns a message from fauxqs, in the form for the client whose request was `input`. */
-  toReceived(message: Json, input: Json): Json {
-    const asked = [input.AttributeNames ?? [], input.MessageSystemAttributeNames ?? []].flat();
-    const added = Object.entries(this.#sent.get(message.MessageId)?.attributes ?? {}).filter(
-      ([name, value]) => value !== undefined && (asked.includes(name) || asked.includes("All")),
-    );
-    const Attributes =
-      added.length === 0 ? message.Attributes : { ...message.Attributes, ...Object.fromEntries(added) };
-    if (Attributes?.MessageDeduplicationId)
-      Attributes.MessageDeduplicationId = Attributes.MessageDeduplicationId.split(" ").at(-1);
-    const Body = this.clientBody(message.Body);
-    return { ...message, Body, MD5OfBody: hashOf("md5", Body), Attributes };
-  }
+/** SQS leaves an empty list or map out of its reply. */
+export function unlessEmpty<T extends object>(items: T): T | undefined {
+  return Object.keys(items).length === 0 ? undefined : items;
+}
 
-  /**
-   * Returns the body itself, or a placeholder. The placeholder is padded to the body's size in bytes, so that fauxqs
-   * applies the size limits of messages and batches correctly.
-   */
-  storedBody(body: string): string {
-    if (!NEEDS_PLACEHOLDER.test(body) || INVALID_CHARACTER.test(body)) return body;
-    const index = this.#bodies.push(body) - 1;
-    return MARK + index.toString(36).padEnd(Buffer.byteLength(body) - Buffer.byteLength(MARK));
-  }
+function matches(pattern: string, name: string): boolean {
+  return ["All", "*", name].includes(pattern) || (pattern.endsWith(".*") && name.startsWith(pattern.slice(0, -2)));
+}
+
+/** Computes the MD5 digest of message attributes, in the encoding that SDKs verify. */
+function digestOf(attributes: Json): string | undefined {
+  const sized = (bytes: Buffer): Buffer[] => [Buffer.from(bytes.length.toString(16).padStart(8, "0"), "hex"), bytes];
+  const parts = Object.keys(attributes)
+    .sort()
+    .flatMap((name) => {
+      const type = String(attributes[name]?.DataType);
+      const transport = Buffer.of(type.startsWith("Binary") ? 2 : 1);
+      return [
+        ...sized(Buffer.from(name)),
+        ...sized(Buffer.from(type)),
+        transport,
+        ...sized(attributeBytes(attributes[name])),
+      ];
+    });
+  return parts.length === 0 ? undefined : hashOf("md5", Buffer.concat(parts));
 }

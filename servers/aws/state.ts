@@ -4,7 +4,7 @@ import type { Collection, Row, State } from "../../checkers/states/state.ts";
 import { plainText } from "../../runtime/text/message-text.ts";
 import { valueIn } from "../store.ts";
 import { type Buckets, storedOf } from "./s3.ts";
-import type { QueueState } from "./sqs.ts";
+import type { QueueState } from "./sqs-queues.ts";
 
 const TEXT_BYTES_MAX = 1 << 16;
 
@@ -23,14 +23,15 @@ export function stateOf(buckets: Buckets, queues: ReadonlyMap<string, QueueState
       const name = `${bucket}/${/^[^/\d]*\//.exec(key)?.[0] ?? ""}* in S3`;
       add(name, { key, value: contentOf(object.body), ...storedOf(object) }, { word: bucket, key: ["key"] });
     }
-  for (const [queue, { isPolled, messages }] of queues) {
+  for (const [queue, { isPolled, contents }] of queues) {
+    const { messages } = contents;
     // The messages of a queue without a consumer are results, and are compared by content. Those of a polled queue are
     // unfinished work, and are only counted.
     if (!isPolled)
-      for (const { body, messageAttributes: attributes, messageGroupId: group = null } of messages)
+      for (const { body, attributes, group = null } of messages)
         add(`${queue} in SQS`, { body: valueIn(body), attributes, group }, { word: queue });
     for (const isDelayed of isPolled ? [false, true] : []) {
-      const value = messages.filter(({ delayUntil = 0 }) => delayUntil > nowMs === isDelayed).length;
+      const value = messages.filter(({ visibleMs }) => visibleMs > nowMs === isDelayed).length;
       const traits = { word: queue, key: ["key"], isJobs: true, isDelayed };
       if (value > 0) add(isDelayed ? "delayed jobs" : "unfinished jobs", { key: queue, value }, traits);
     }

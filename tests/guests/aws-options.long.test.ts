@@ -20,7 +20,7 @@ const campaign = (name: string, ...words: string[]) =>
   outputOf("campaign", `${FILE}#${name}`, "--base", "a", "--workers", "1", ...words);
 
 test.each([
-  ["SQS obeys its options, and rejects invalid calls", "sqs", 7],
+  ["SQS obeys its options, and rejects invalid calls", "sqs", 11],
   ["tus completes an interrupted upload, and listings of uploads have pages", "uploads", 2],
   ["a copied part has a checksum, and only a composite checksum needs those of the parts", "checksums", 1],
 ])("%s", async (_, name, count) => {

@@ -1,7 +1,7 @@
-// The options of SQS and the calls that it rejects, as its API reference describes them.
+// The options of SQS and the calls that it rejects, as its API reference and recorded replies of AWS describe them.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { SQS } from "@aws-sdk/client-sqs";
+import { QueueDoesNotExist, QueueNameExists, SQS } from "@aws-sdk/client-sqs";
 
 const sqs = new SQS({
   endpoint: "http://n1:4566",
@@ -13,11 +13,17 @@ async function queue(QueueName, Attributes) {
   const { QueueUrl } = await sqs.createQueue({ QueueName, Attributes });
   const call = (action, input) => sqs[action]({ QueueUrl, ...input });
   const send = (input) => call("sendMessage", { MessageBody: "job", ...input });
-  const receive = async (input) => (await call("receiveMessage", { MaxNumberOfMessages: 10, ...input })).Messages ?? [];
-  return { call, send, receive };
+  const receive = async (input) =>
+    (await call("receiveMessage", { MaxNumberOfMessages: 10, WaitTimeSeconds: 1, ...input })).Messages ?? [];
+  const remove = ({ ReceiptHandle }) => call("deleteMessage", { ReceiptHandle });
+  const hide = ({ ReceiptHandle }, VisibilityTimeout) =>
+    call("changeMessageVisibility", { ReceiptHandle, VisibilityTimeout });
+  return { call, send, receive, remove, hide };
 }
 
-const rejects = (promise, code) => assert.rejects(promise, ({ name, Code }) => `${name} ${Code}`.includes(code));
+const rejects = (promise, code) => assert.rejects(promise, { name: code });
+const bodies = (messages) => messages.map(({ Body }) => Body).join("");
+const arn = (name) => `arn:aws:sqs:us-east-1:000000000000:${name}`;
 const attribute = (name, DataType, StringValue) => ({ MessageAttributes: { [name]: { DataType, StringValue } } });
 const FIFO = { FifoQueue: "true", ContentBasedDeduplication: "true" };
 
@@ -96,16 +102,98 @@ const CHECKS = {
     await call("setQueueAttributes", { Attributes: { DeduplicationScope: "messageGroup" } });
     const { Attributes } = await call("getQueueAttributes", { AttributeNames: ["DeduplicationScope"] });
     assert.deepEqual(Attributes, { DeduplicationScope: "messageGroup" });
-    for (const MessageGroupId of ["a", "b", "a"]) await send({ MessageGroupId, MessageDeduplicationId: "1" });
+    const sendTo = async (MessageGroupId) => (await send({ MessageGroupId, MessageDeduplicationId: "1" })).MessageId;
+    const ids = [await sendTo("a"), await sendTo("b"), await sendTo("a")];
+    assert.deepEqual(
+      ids.map((id) => ids.indexOf(id)),
+      [0, 1, 0],
+    );
     const input = { ReceiveRequestAttemptId: "first", MessageSystemAttributeNames: ["MessageDeduplicationId"] };
     const messages = await receive(input);
-    assert.deepEqual(
-      messages.map((each) => each.Attributes.MessageDeduplicationId),
-      ["1", "1"],
-    );
+    assert.equal(messages[0].Attributes.MessageDeduplicationId, "1");
     assert.deepEqual(await receive(input), messages);
     for (const { ReceiptHandle } of messages) await call("deleteMessage", { ReceiptHandle });
-    assert.deepEqual(await receive(input), []);
+    assert.equal((await receive(input)).length, 2 - messages.length);
+  },
+
+  async batchesOfGroups() {
+    const { call, send, receive, remove, hide } = await queue("batches.fifo", { ...FIFO, VisibilityTimeout: "5" });
+    const sendAll = async (text) => {
+      for (const MessageBody of text) await send({ MessageBody, MessageGroupId: "g" });
+    };
+    await sendAll("abcd");
+    const first = await receive({ MaxNumberOfMessages: 3 });
+    assert.deepEqual([bodies(first), await receive()], ["abc", []]);
+    await hide(first[2], 60);
+    await sleep(5_000);
+    await rejects(remove(first[0]), "InvalidParameterValue");
+    const second = await receive();
+    assert.equal(bodies(second), "ab");
+    for (const message of [...second, first[2]]) await remove(message);
+    await sendAll("a");
+    assert.equal(bodies(await receive()), "d");
+    await call("purgeQueue");
+    await sendAll("a");
+    assert.equal(bodies(await receive()), "a");
+    const Entries = [
+      { Id: "x", MessageBody: "x", MessageGroupId: "h" },
+      { Id: "y", MessageBody: "y" },
+    ];
+    await rejects(call("sendMessageBatch", { Entries }), "InvalidParameterValue");
+    assert.deepEqual(await receive(), []);
+  },
+
+  async polls() {
+    const { call, send, receive } = await queue("polls", { VisibilityTimeout: "0" });
+    for (const MessageBody of "abc") await send({ MessageBody });
+    const count = async () =>
+      (await call("getQueueAttributes", { AttributeNames: ["All"] })).Attributes.ApproximateNumberOfMessages;
+    const outcomes = async (ask) => [...new Set(await Promise.all(Array.from({ length: 40 }, ask)))].sort();
+    assert.deepEqual(await outcomes(count), ["0", "3"]);
+    await sleep(60_000);
+    assert.deepEqual(await outcomes(count), ["3"]);
+    assert.deepEqual(await outcomes(async () => (await receive({ WaitTimeSeconds: 0 })).length), [0, 1, 2, 3]);
+    assert.deepEqual(await outcomes(async () => (await receive()).length), [1, 2, 3]);
+  },
+
+  async replies() {
+    const { call, receive, remove, hide } = await queue("replies", { VisibilityTimeout: "1" });
+    await assert.rejects(
+      queue("replies", { VisibilityTimeout: "2" }),
+      (error) => error instanceof QueueNameExists && error.Code === "QueueAlreadyExists",
+    );
+    await rejects(receive({ MaxNumberOfMessages: 11 }), "InvalidParameterValue");
+    assert.equal((await sqs.listQueues({ QueueNamePrefix: "none" })).QueueUrls, undefined);
+    assert.equal((await call("sendMessageBatch", { Entries: [{ Id: "a", MessageBody: "a" }] })).Failed, undefined);
+    const [message] = await receive();
+    await rejects(hide(message, 43_200), "InvalidParameterValue");
+    await sleep(2_000);
+    await hide(message, 2);
+    await remove(message);
+    await rejects(hide(message, 2), "InvalidParameterValue");
+    assert.deepEqual(await receive(), []);
+    await call("tagQueue", { Tags: { a: "1", b: "2" } });
+    await call("untagQueue", { TagKeys: ["a"] });
+    assert.deepEqual((await call("listQueueTags")).Tags, { b: "2" });
+    await call("deleteQueue");
+    await assert.rejects(receive(), QueueDoesNotExist);
+  },
+
+  async deadLetters() {
+    const dead = await queue("dead");
+    const RedrivePolicy = JSON.stringify({ deadLetterTargetArn: arn("dead"), maxReceiveCount: "1" });
+    const { send, receive } = await queue("source", { RedrivePolicy, VisibilityTimeout: "0" });
+    // The digest is the one that AWS returned for this attribute.
+    const { MD5OfMessageAttributes } = await send(attribute("MyAttribute", "String", "foobar"));
+    assert.equal(MD5OfMessageAttributes, "adb59cd4678ea5a855436b949cd07ab6");
+    assert.deepEqual([bodies(await receive()), await receive()], ["job", []]);
+    const MessageSystemAttributeNames = ["ApproximateReceiveCount", "DeadLetterQueueSourceArn"];
+    const [{ Attributes }] = await dead.receive({ MessageSystemAttributeNames, VisibilityTimeout: 0 });
+    assert.deepEqual(Attributes, { ApproximateReceiveCount: "2", DeadLetterQueueSourceArn: arn("source") });
+    assert.deepEqual((await dead.call("listDeadLetterSourceQueues")).queueUrls, ["http://n1:4566/000000000000/source"]);
+    await sqs.startMessageMoveTask({ SourceArn: arn("dead") });
+    const { Results } = await sqs.listMessageMoveTasks({ SourceArn: arn("dead") });
+    assert.deepEqual([Results[0].ApproximateNumberOfMessagesMoved, bodies(await receive())], [1, "job"]);
   },
 
   async spellings() {
