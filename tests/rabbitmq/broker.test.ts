@@ -153,6 +153,27 @@ test("a dead letter that must arrive, and has no route, is refused by name", () 
     expect(causes).toEqual([expect.stringContaining("an at-least-once dead letter")]);
   }));
 
+test("the seed decides how late a full quorum queue stops a publisher, unless that waits for each confirm", async () => {
+  const table = { "x-queue-type": "quorum", "x-max-length": 2, "x-overflow": "reject-publish" };
+  const frames = framesOf(1, "basic.publish", { routingKey: "full", body: "m" });
+  const acceptedOf = (writes, seed) =>
+    withQueue(
+      async (s) => {
+        await s.call("a1", "queue.declare", { queue: "full", durable: true, arguments: table });
+        for (const write of writes) await s.send("a", write, "messages");
+        await s.wire.sleep(100);
+        const replies = await s.call("a1", "queue.declare", { queue: "full", passive: true });
+        return replies.find(({ name }) => name === "queue.declare-ok").messageCount;
+      },
+      {},
+      seed,
+    );
+  const counts = new Set();
+  for (const seed of "123456") counts.add(await acceptedOf([frames.repeat(20)], seed));
+  expect([counts.size > 2, Math.max(...counts)]).toEqual([true, 20]);
+  expect(await acceptedOf(Array(6).fill(frames), "1")).toBe(3);
+});
+
 test("late confirms overtake each other, and cover each publish", () =>
   withQueue(async (s, control) => {
     const effects = await inject(s, control, { kind: "rabbitmq-late-confirms", perMillion: 500_000 });

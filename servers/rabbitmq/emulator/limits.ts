@@ -5,13 +5,19 @@ import type { Message } from "./routing.ts";
 /** A full quorum queue accepts its publishers again once it has shrunk to this share of its limits. */
 const RESUME_SHARE = 0.8;
 
+/** How long the order to stop can take to reach a publisher, and how many of its messages can overtake that order. */
+const LATENESS = { ms: 5, messagesMax: 32 };
+
+/** A channel that publishes. If it has received all its confirms, it has also received any order to stop. */
+export type Publisher = { readonly hasAllConfirms: boolean };
+
 export class Limits {
   readonly overflow: string;
   readonly #queue: Queue;
   /** The channels that have published to a quorum queue. */
-  readonly #publishers: Set<object> = new Set();
-  /** The publishers that a quorum queue has told to stop. */
-  readonly #blocked: Set<object> = new Set();
+  readonly #publishers: Set<Publisher> = new Set();
+  /** The publishers that a quorum queue has told to stop, with the messages that each may still get through. */
+  readonly #blocked: Map<Publisher, { readonly untilMs: number; messagesLeft: number }> = new Map();
 
   constructor(queue: Queue) {
     const overflow = queue.text("x-overflow") ?? "drop-head";
@@ -25,15 +31,19 @@ export class Limits {
 
   /**
    * True if the queue rejects this message. `publisher` is its channel, or undefined for a dead letter. A quorum queue
-   * tells its publishers to stop only once it is over a limit, so it accepts one message too many.
+   * tells its publishers to stop only once it is over a limit, so it accepts one message too many. The seed decides
+   * how many more it accepts from a publisher that does not wait for confirms.
    */
-  rejects(message: Message, publisher?: object): boolean {
+  rejects(message: Message, publisher?: Publisher): boolean {
     if (this.overflow === "drop-head") return false;
     if (!this.#queue.isQuorum) return this.#exceeds(1, message);
     if (publisher === undefined) return false;
     this.#publishers.add(publisher);
     this.update();
-    return this.#blocked.has(publisher);
+    const order = this.#blocked.get(publisher);
+    if (order === undefined) return false;
+    if (publisher.hasAllConfirms || this.#queue.vhost.broker.nowMs() >= order.untilMs) order.messagesLeft = 0;
+    return order.messagesLeft-- <= 0;
   }
 
   /**
@@ -41,8 +51,15 @@ export class Limits {
    * changed.
    */
   update(): void {
-    if (this.#exceeds(1)) for (const publisher of this.#publishers) this.#blocked.add(publisher);
+    if (this.#exceeds(1)) for (const publisher of this.#publishers) this.#block(publisher);
     else if (!this.#exceeds(RESUME_SHARE)) this.#blocked.clear();
+  }
+
+  #block(publisher: Publisher): void {
+    if (this.#blocked.has(publisher)) return;
+    const { broker } = this.#queue.vhost;
+    const messagesLeft = broker.host.random.between(0, LATENESS.messagesMax);
+    this.#blocked.set(publisher, { untilMs: broker.nowMs() + LATENESS.ms, messagesLeft });
   }
 
   /** True if the ready messages, with `added`, exceed this share of a limit. Unacknowledged ones do not count. */

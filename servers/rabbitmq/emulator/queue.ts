@@ -4,7 +4,7 @@ import { inAnyOrder } from "../../kit/fidelity.ts";
 import { fieldIn, integerOf, textOf } from "../fields.ts";
 import { type QueueDefinition, queueTypeOf } from "./arguments.ts";
 import { deadLetterOrDrop, type Reason } from "./dead-letters.ts";
-import { Limits } from "./limits.ts";
+import { Limits, type Publisher } from "./limits.ts";
 import type { Message } from "./routing.ts";
 import type { Vhost } from "./vhost.ts";
 
@@ -99,7 +99,7 @@ export class Queue {
    * Enqueues a message. Returns false if the queue is full and rejects it. `publisher` is the publishing channel, or
    * undefined for a dead letter.
    */
-  publish(message: Message, publisher?: object): boolean {
+  publish(message: Message, publisher?: Publisher): boolean {
     if (this.limits.rejects(message, publisher)) {
       if (this.limits.overflow === "reject-publish-dlx") deadLetterOrDrop(message, this, "maxlen");
       else this.vhost.broker.log(`rejects a message for ${this.name} (maxlen)`, message.body);
