@@ -1,9 +1,11 @@
 import { createHash } from "node:crypto";
 import * as fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { binary, long } from "./mongodb/bson.ts";
 import { bsonOf } from "./mongodb/json.ts";
 import { message as mongodbMessage } from "./mongodb/wire.ts";
+import { DECODER as http } from "./http/decoder.ts";
+import { methodFrame } from "./rabbitmq/frames.ts";
 import { trafficDecoder } from "./traffic.ts";
 
 const [CLIENT, SERVER] = [
@@ -130,12 +132,41 @@ test.each(Object.entries(DIALOGUES))(
       ]) {
         for (const [at, byte] of flips) all[at % all.length] = byte;
         const write = decode("a", from, all);
+        expect(String(write?.messages)).not.toContain("a bug in Seedbed");
         for (const text of write?.requests ?? write?.responses ?? []) expect(text).toMatch(/^.{0,400}$/);
       }
     });
     fc.assert(property, { seed: 1, numRuns: 300 });
   },
 );
+
+const crash = () => {
+  throw new TypeError("no text");
+};
+
+test.each([
+  ["detects the protocol", crash, "GET"],
+  ["parses", () => ({ name: "own", request: crash }), "a bug in Seedbed): TypeError: no text"],
+  [
+    "describes",
+    () => ({ name: "own", request: () => ({ length: 3, value: { text: "", traced: crash } }) }),
+    "a bug in Seedbed",
+  ],
+])("an error while a decoder %s does not reach the host that writes", (_, open, shown) => {
+  const spy = vi.spyOn(http, "open").mockImplementation(open);
+  try {
+    expect(trafficDecoder()("a", CLIENT, bytes("GET")).messages).toEqual([expect.stringContaining(shown)]);
+  } finally {
+    spy.mockRestore();
+  }
+});
+
+test("RabbitMQ's rejection of a publish is named", () => {
+  const decode = trafficDecoder();
+  decode("a", CLIENT, bytes("AMQP\0\0\x09\x01"));
+  const nack = Buffer.from(methodFrame(1, "basic.nack", { deliveryTag: 3 }), "latin1");
+  expect(decode("a", SERVER, nack).responses).toEqual(["(pushed) reject publish 3"]);
+});
 
 test("of another protocol, lines are shown, and the words in bytes if contents are traced", () => {
   expect(trafficDecoder()("a", CLIENT, bytes('hello\r\n{"a":1}\n'))).toEqual({ messages: ["hello", '{"a":1}'] });

@@ -122,6 +122,7 @@ export class Reader<T extends { readonly text: string }> {
   readonly #bytesMax: number;
   #pending: Buffer | null = Buffer.alloc(0);
   #hasPart = false;
+  #bug: string | undefined;
 
   constructor(parse: Parser<T>, bytesMax: number = PENDING_BYTES_MAX) {
     this.#parse = parse;
@@ -132,14 +133,19 @@ export class Reader<T extends { readonly text: string }> {
     return this.#pending === null;
   }
 
+  /** The error that ended the decoding, if it is a bug of the parser and not a violation of the protocol. */
+  get bug(): string | undefined {
+    return this.#bug;
+  }
+
   /** True if part of a request or response has arrived, but not all of it. */
   get isMidway(): boolean {
     return this.#pending !== null && (this.#hasPart || this.#pending.length > 0);
   }
 
   /**
-   * Consumes bytes, and returns the requests or responses that they complete. After a protocol violation, nothing more
-   * is decoded.
+   * Consumes bytes, and returns the requests or responses that they complete. Never throws: after a protocol
+   * violation, for which a parser throws RangeError, or after any other error, nothing more is decoded.
    */
   read(bytes: Uint8Array): T[] {
     if (this.#pending === null) return [];
@@ -157,10 +163,22 @@ export class Reader<T extends { readonly text: string }> {
       }
       this.#pending = rest.length > this.#bytesMax ? null : rest;
     } catch (error) {
-      if (!(error instanceof RangeError)) throw error;
+      if (!(error instanceof RangeError)) this.#bug = String(error);
       this.#pending = null;
     }
     return values;
+  }
+}
+
+/**
+ * Calls code of a decoder, and returns `fallback` if it throws. Decoders run inside the events of the hosts that they
+ * observe, so an error would otherwise crash a program, and only in those runs that are traced.
+ */
+export function decodedOr<T>(decode: () => T, fallback: T): T {
+  try {
+    return decode();
+  } catch {
+    return fallback;
   }
 }
 

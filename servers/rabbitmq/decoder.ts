@@ -159,7 +159,9 @@ function responseText({ channel, method, body }: Command, request: Method | unde
   if (name === "basic.consume-ok") channel.consumers.set(consumerTag, queue ?? "");
   if (name === "basic.cancel") return `cancel the consumer of ${queue}`;
   if (name === "basic.return") return `return the unroutable message to ${routeOf(method)}: ${body}`;
-  if (name === "basic.ack") return `confirm ${method.multiple ? "publishes up to" : "publish"} ${deliveryTag}`;
+  const publishes = `${method.multiple ? "publishes up to" : "publish"} ${deliveryTag}`;
+  if (name === "basic.ack") return `confirm ${publishes}`;
+  if (name === "basic.nack") return `reject ${publishes}`;
   if (name === "basic.get-empty") return "nil";
   if (deliveryTag === undefined)
     return method.messageCount === undefined ? "ok" : `ok, ${method.messageCount} messages`;

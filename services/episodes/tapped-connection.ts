@@ -2,7 +2,14 @@
  * Intercepts one outgoing connection of a program. It splits the bytes into messages for the tap, and matches each with
  * its reply.
  */
-import { type Failure, type Protocol, Reader, type Request, type Response } from "../../servers/kit/reader.ts";
+import {
+  decodedOr,
+  type Failure,
+  type Protocol,
+  Reader,
+  type Request,
+  type Response,
+} from "../../servers/kit/reader.ts";
 import { endsTransaction, type Statement, UNKNOWN } from "../../servers/kit/statement.ts";
 import { HelloFilter, isHandshake } from "../../servers/kit/tls.ts";
 import { protocolOf } from "../../servers/traffic.ts";
@@ -135,7 +142,7 @@ export class TappedConnection {
       this.#decoder = { ...protocol, requests, responses: new Reader(protocol.response, MESSAGE_BYTES_MAX) };
     }
     for (const { text, session, isUnacknowledged, ...request } of this.#decoder?.requests.read(bytes) ?? []) {
-      const statement = request.statement();
+      const statement = decodedOr(request.statement, UNKNOWN);
       const message = this.#partial ?? (this.#tap.ignores(this, text, statement) ? null : this.#send(text, statement));
       if (message !== null) Object.assign(message, { text, statement });
       this.#partial = null;
