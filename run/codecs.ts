@@ -35,7 +35,7 @@ export function checkCodecs({ control: { network, world }, scenario, warnings }:
     if (change === null) return;
     known.set(type, null);
     const details = `the codec cannot carry a message of type ${type}: message${change}`;
-    if (scenario.hasProductionLimits !== true) return void warnings.add(details);
+    if (scenario.hasProductionLimits === false) return void warnings.add(details);
     const property = "codec-round-trip";
     world.trace("property.violated", host, { property, details });
     // Record the violation without stopping the run, so that this check does not change the run's digest.

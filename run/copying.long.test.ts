@@ -39,7 +39,6 @@ const cache = scenario({
   ],
   faults: { kinds: [] },
   checks: [linearizable("register")],
-  hasProductionLimits: true,
 });
 
 test("a system that works only through shared memory fails", async () => {

@@ -30,16 +30,16 @@ function sending(sent: number | object, limits: object, settings = {}) {
   return run(sender, { seed: "1", settings });
 }
 
-test("with production limits, a datagram that is too large for UDP fails the run", async () => {
-  const fitting = await sending(DATAGRAM_BYTES_MAX, { hasProductionLimits: true });
+test("a datagram that is too large for UDP fails the run", async () => {
+  const fitting = await sending(DATAGRAM_BYTES_MAX, {});
   expect([fitting.verdict, fitting.marks["arrived"], limitWarnings(fitting.marks)]).toEqual(["held", 1, []]);
-  const { verdict, properties } = await sending(DATAGRAM_BYTES_MAX + 1, { hasProductionLimits: true });
+  const { verdict, properties } = await sending(DATAGRAM_BYTES_MAX + 1, {});
   expect(verdict).toBe("failed");
   expect(properties.find(({ name }) => name === "datagram-size")?.reason).toContain('"type":"block","sizeBytes":65508');
 });
 
-test("without them it is delivered, with a warning", async () => {
-  const { verdict, marks } = await sending(DATAGRAM_BYTES_MAX + 1, {});
+test("without production limits it is delivered, with a warning", async () => {
+  const { verdict, marks } = await sending(DATAGRAM_BYTES_MAX + 1, { hasProductionLimits: false });
   expect([verdict, marks["arrived"]]).toEqual(["held", 1]);
   expect(limitWarnings(marks)).toEqual([expect.stringContaining("1 datagram exceeded 65507 bytes")]);
 });
@@ -49,7 +49,7 @@ test.each([new Uint8Array(1), new Map(), new Date(0), Number.NaN, undefined])("J
   const named = expect.stringContaining("type put: message.list[1] is ");
   const { digest, ...lenient } = await sending(message, { hasProductionLimits: false });
   expect(lenient).toMatchObject({ verdict: "held", warnings: [named] });
-  const strict = await sending(message, { hasProductionLimits: true });
+  const strict = await sending(message, {});
   expect([strict.verdict, strict.digest, strict.properties.at(-1)?.reason]).toEqual(["failed", digest, named]);
 });
 

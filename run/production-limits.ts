@@ -1,4 +1,4 @@
-/** The limits of the production host that a scenario can enforce with `hasProductionLimits`. */
+/** The limits of the production host that a run enforces, unless its scenario has `hasProductionLimits: false`. */
 import type { Control } from "../sim/control.ts";
 import { DATAGRAM_BYTES_MAX } from "../sim/host.ts";
 import { OVERSIZED_MARK } from "../sim/net/datagrams.ts";

@@ -412,13 +412,13 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   /** Returns the failure domains, such as racks or zones, of each node. Default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /**
-   * Makes hosts the processes of shared machines: `{ m1: ["n1", "n2"] }`. Each other host is a machine of its own, so
-   * `{}` only allows child processes, `fs.watch`, hard links and Unix sockets. See docs/services/machines.md.
+   * Makes hosts the processes of shared machines: `{ m1: ["n1", "n2"] }`. Each other host is a machine of its own, as
+   * all are by default. See docs/services/machines.md.
    */
   readonly machines?: MachineLayout | ((context: ScenarioContext<S>) => MachineLayout | null);
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */
   readonly uncaughtIsFailure?: boolean;
-  /** If true, a datagram that UDP or its codec cannot carry fails the run. By default it only causes a warning. */
+  /** If true (the default), a datagram that UDP or its codec cannot carry fails the run. If false, it causes a warning. */
   readonly hasProductionLimits?: boolean;
   /** @internal This field is accepted and has no effect: servers are strict in every scenario. */
   readonly hasStrictServers?: boolean;

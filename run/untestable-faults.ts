@@ -4,7 +4,6 @@
 import { isAllowed, isShown, lackOf, profileOf } from "../nemesis/draw/fitted/hosts.ts";
 import { type Stage, stageOf } from "../nemesis/draw/stage.ts";
 import { whyDefault } from "../nemesis/draw/strategies.ts";
-import { CHILD_KINDS } from "../nemesis/kinds/children.ts";
 import { outsideKinds } from "../nemesis/kinds/outside.ts";
 import { type FaultKind, isLasting, KINDS } from "../nemesis/kinds/registry.ts";
 import { Random } from "../sim/random.ts";
@@ -26,7 +25,6 @@ type UntestableKind = { readonly kind: FaultKind; readonly role: "nodes" | "clie
  * untestable only if it is so in all of them.
  */
 const SEEDS = 40;
-const NO_CHILDREN = "a program may start children only in a scenario with machines";
 
 /** Returns warnings about the fault kinds that cannot be tested, with one line for each reason. */
 export function kindWarnings(scenario: Scenario, given: Given): string[] {
@@ -69,8 +67,7 @@ export function untestableKindsOf(scenario: Scenario, given: Given = {}): Untest
       namedKindsOf(scenario.faults, role).flatMap((kind) => {
         if (acceptsGap(scenario, "faults", kind)) return [];
         const isListed = (role === "nodes" ? stage.kinds : stage.clientKinds)?.includes(kind);
-        const lacksChildren = scenario.machines === undefined && CHILD_KINDS.some((each) => each === kind);
-        const reason = lacksChildren ? NO_CHILDREN : isListed ? whyUntested(kind, stage[role], stage) : unlisted;
+        const reason = isListed ? whyUntested(kind, stage[role], stage) : unlisted;
         return reason === null ? [] : { kind, role, reason };
       }),
     ),

@@ -24,7 +24,6 @@ export type Listed = Listing & {
  * whole campaign, because many concern rare events; a minimum number of operations guards against idle runs instead.
  */
 export const BUILT_IN = {
-  hasProductionLimits: true,
   copyingRunsPerMillion: 50_000,
   aimsFaults: true,
   checksNeedFinal: false,

@@ -17,11 +17,11 @@ async function problemsOf(scenario, settings = {}, faults = []): Promise<string>
 function sharing(workload, fields, participant) {
   let shared: Map<unknown, unknown>;
   const scenario = workload({ ...common, ...fields, participant: (host) => participant(shared, host) });
-  const network = (context) => {
+  const disk = (context) => {
     shared = new Map();
-    return scenario.network(context);
+    return scenario.disk?.(context) ?? {};
   };
-  return { ...scenario, network };
+  return { ...scenario, disk };
 }
 
 test.each([

@@ -24,7 +24,6 @@ export function scriptTasks({ script, verifier, env, files }: CrashJob): Tasks {
       stdin,
       isScript: true,
       seesProject: false,
-      reordersFileCalls: true,
       files: files.map((file) => path.relative(path.dirname(entry), file).replaceAll(path.sep, "/")),
     });
   const writer = programOf(script, "");

@@ -20,6 +20,5 @@ export const counter = scenario({
   livenessOperations: (process) => [{ process, afterUs: 0, f: "inc", value: 1 }],
   finalOperations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
   faults: { kinds: ["kill", "power-loss", "pause", "partition", "loss", "delay", "reset"], timing: "auto" },
-  hasProductionLimits: true,
   checks: [linearizable("counter")],
 });

@@ -224,7 +224,7 @@ test("stress is the default, and some of the first runs have concurrency but no 
   expect(settingsOf({}, "a/2")).not.toHaveProperty("hasBursts");
   expect(resolveSettings(echo(never), "a/2", { hasFaults: true }).hasFaults).toBe(true);
   const limits = [{}, { hasProductionLimits: false }].map((more) => echo(never, more).hasProductionLimits);
-  expect(limits).toEqual([true, false]);
+  expect(limits).toEqual([undefined, false]);
 });
 
 test.each([

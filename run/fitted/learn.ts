@@ -7,6 +7,7 @@ import { BUSIEST } from "../../nemesis/execute/busiest.ts";
 import { interrupt, interruptionsOf } from "../../nemesis/draw/chains.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import { noteSettings } from "../../runtime/processes/progress.ts";
+import { networkOf } from "../environment.ts";
 import { policyOf } from "../definition/fault-policy.ts";
 import type { Execute, Extension } from "../extension.ts";
 import { resolveSettings, type Settings } from "../settings.ts";
@@ -218,7 +219,7 @@ async function profileRun(
       hasCommandPoints: scenario.faults.conditions?.includes("between-commands") === true,
       hasCodePoints: scenario.faults.storms === true,
     });
-    profiler = new Profiler(control, context, scenario.network?.(context).stream?.userTimeoutUs);
+    profiler = new Profiler(control, context, networkOf(scenario, context).stream?.userTimeoutUs);
     return found;
   };
   const { history, result } = await execute(

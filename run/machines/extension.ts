@@ -1,5 +1,5 @@
 /**
- * With a scenario's `machines`, every boot of a host is a process of a machine (runtime/guests/machines/). A run in which
+ * Makes every boot of a host a process of a machine (runtime/guests/machines/). A run in which
  * a process spins while it waits for another is unknown instead of failed, because the simulator cannot end that wait.
  */
 import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
@@ -14,8 +14,7 @@ import { layoutOf, problemWithLayout } from "./layout.ts";
 /** The property that is reported as unknown if a process waits synchronously for another. */
 const BLOCKING_WAIT = "blocking-wait";
 
-export function machines(scenario: Scenario): Extension | null {
-  if (scenario.machines === undefined) return null;
+export function machines(scenario: Scenario): Extension {
   let all: Machines | undefined;
   let wait: string | null = null;
   return {

@@ -2,9 +2,9 @@
 import type { MachineLayout } from "../../runtime/guests/machines/machines.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
 
-/** Returns which hosts share each machine in this run, or null if the scenario does not use `machines` in this run. */
-export function layoutOf({ machines }: Scenario, context: ScenarioContext): MachineLayout | null {
-  return (typeof machines === "function" ? machines(context) : machines) ?? null;
+/** Returns which hosts share each machine in this run, or null if the scenario turns machines off in this run. */
+export function layoutOf({ machines = {} }: Scenario, context: ScenarioContext): MachineLayout | null {
+  return typeof machines === "function" ? machines(context) : machines;
 }
 
 /**

@@ -67,7 +67,7 @@ test.each([
 
 test.each([
   ['require("node:child_process").spawnSync("ls");', /ended\.\nThe package agent has called it: turn that feature off/],
-  [SPAWN, /ended\.\nThis test allows no child .* The package agent has called it/],
+  [SPAWN, /ended\.\nThe package agent has called it: turn that feature off/],
 ])("the advice for the call %s of a package is one that its user can follow", async (call, advice) => {
   const server = project({ "server.js": 'require("agent");', "node_modules/agent/index.js": call });
   const starts = scenario({

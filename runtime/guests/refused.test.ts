@@ -24,7 +24,7 @@ test.each([
   ["exit", /refused\.js called process\.exit\(2\) as soon as it had started/],
   ["addon", /The native add-on addon\.node cannot run in a simulation: turn this feature/],
   ["thread", /node:worker_threads Worker cannot run in a simulation: this test allows no child/],
-  ["process", /node:child_process spawn cannot run in a simulation: this test allows no child .* `machines: \{\}`/],
+  ["process", /node:child_process spawn cannot run in a simulation: this test allows no child .* `machines`/],
   ["socket", /a Unix socket cannot run in a simulation: let the program listen on a port/],
 ])("a program that does %s is told why it cannot", async (action, message) => {
   expect((await troubleOf(action)).trouble).toMatch(message);

@@ -149,7 +149,7 @@ export class Supervisor {
       Object.entries(definition.env ?? {}).map(([key, value]) => [key, value === "$replica" ? String(index) : value]),
     );
     const channels = this.#programChannels;
-    const options = { env, argv, files, preload, seesProject, channels, dns, reordersFileCalls: true };
+    const options = { env, argv, files, preload, seesProject, channels, dns };
     const alone = guest(entry, { ...options, ...placeOf(entry, definition) });
     const parent = guest(entry, { ...options, ...placeOf(entry, definition), machine: { cpus: CPUS } });
     const main: Program = (host) => (currentProcess() === undefined ? alone : parent)(host);
@@ -202,7 +202,6 @@ export class Supervisor {
         files: files.map(fromScript),
         ...placeOf(file, program),
         isScript: true,
-        reordersFileCalls: true,
       });
     }
     const [, database] = sqliteHostOf(this.#layout.hosts) ?? [];

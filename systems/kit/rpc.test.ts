@@ -30,7 +30,6 @@ test("under storms, no call runs twice or after it was unreachable, and no recor
       };
     },
     faults: { also: { servers, participants: ["kill"] } },
-    hasProductionLimits: true,
   });
   for (let seed = 1; seed <= sweep(3, 200); seed++) {
     const { properties } = await run(storms, { seed: `${seed}` });

@@ -143,15 +143,15 @@ test("the descriptor of a folder follows a rename", async () => {
   expect(await acrossPowerLoss(["renamedFolder"])).toEqual(["kept"]);
 });
 
-test("concurrent calls complete in any order with reordersFileCalls, four at a time", async () => {
+test("concurrent calls complete in any order, four at a time", async () => {
   const orders = async (options, count: number): Promise<string[]> => {
     const program = guest("../fixtures/concurrent-files.js", { isScript: true, ...options });
     const hosts = Object.fromEntries(Array.from({ length: count }, (_, i) => [`n${i}`, program]));
     return [...new Set((await simulate(hosts, (control) => control.run(50_000))).lines)];
   };
-  expect(await orders({}, 2)).toEqual(["123456 123456"]);
-  expect(await orders({ reordersFileCalls: true, env: { UV_THREADPOOL_SIZE: "1" } }, 2)).toEqual(["123456 123456"]);
-  const reordered = await orders({ reordersFileCalls: true }, 12);
+  expect(await orders({ reordersFileCalls: false }, 2)).toEqual(["123456 123456"]);
+  expect(await orders({ env: { UV_THREADPOOL_SIZE: "1" } }, 2)).toEqual(["123456 123456"]);
+  const reordered = await orders({}, 12);
   for (const line of reordered) expect(line).toMatch(/^([1-4][1-5][1-6]{4}) \1$/);
   expect(new Set(reordered.map((line) => line[0])).size).toBeGreaterThan(2);
 });

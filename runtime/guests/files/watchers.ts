@@ -1,10 +1,9 @@
 /**
- * The handles behind `fs.watch` and `fs.watchFile`. They report changes only in a test with `machines`. In any
- * other test they never fire, and the run lists file changes as untested.
+ * The handles behind `fs.watch` and `fs.watchFile`. They report changes on a machine, which every host of a scenario
+ * has by default. Elsewhere they never fire, and the run lists file changes as untested.
  */
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError, type Timer } from "../../../sim/host.ts";
-import { SILENT_WATCH } from "../../guest-bridge/file-order.ts";
 import { current } from "../../guards/kit.ts";
 import { Handle } from "../bindings/handle.ts";
 import type { Boot } from "../boot.ts";
@@ -13,6 +12,9 @@ import type { FileWatch } from "../machines/file-events.ts";
 import type { Assets } from "./assets.ts";
 import { putOnDisk } from "./metadata.ts";
 import { canonical } from "./paths.ts";
+
+/** The report's entry for untested behaviour, if a guest watches files on a host that is no process of a machine. */
+const SILENT_WATCH = "file changes, because fs.watch and fs.watchFile never fire on a host without a machine";
 
 /** The number of fields in the result of `stat`, and the indexes of the time of access, which libuv does not compare. */
 const STAT_FIELDS = 18;
