@@ -13,6 +13,7 @@ import { isNodeName, NODE_NAMES } from "../run/definition/node-names.ts";
 import { needsDisk } from "../run/verdict/undecided.ts";
 import { NAME_PGLITE } from "../servers/postgres/engine.ts";
 import { SERVERS } from "../servers/kinds.ts";
+import { hasEpisodesByDefault } from "./defaults.ts";
 import {
   type Application,
   type Complain,
@@ -272,24 +273,12 @@ function requireRequests(
   }
 }
 
-function requireEpisodes(
-  {
-    hosts,
-    flows,
-    generatedFlows,
-    episodes,
-    searchesStates,
-    ignore,
-    compare,
-    accept,
-    requests = {},
-    client,
-  }: Application,
-  complain: Complain,
-): void {
+function requireEpisodes(definition: Application, complain: Complain): void {
+  const { hosts, flows, generatedFlows, searchesStates, ignore, compare, accept, requests = {}, client } = definition;
+  const { episodes = hasEpisodesByDefault(definition) } = definition;
   const finding = accept?.find((entry) => !entry.startsWith(UNTESTED));
   for (const [field, given] of Object.entries({ ignore, compare, searchesStates, accept: finding }))
-    if (given !== undefined && episodes !== true) complain(field, "has no effect without episodes: true.");
+    if (given !== undefined && !episodes) complain(field, "has no effect without episodes: true.");
   for (const [i, entry] of (accept ?? []).entries())
     if (!entry.startsWith(UNTESTED) && !CHECKS.some((check) => entry.startsWith(`${check}: `)))
       complain(
@@ -300,6 +289,6 @@ function requireEpisodes(
   if (flows === undefined && generatedFlows !== undefined) complain("generatedFlows", "needs flows.");
   if (flows !== undefined && Object.values(hosts).every((host) => (host as ProgramHost).port === undefined))
     complain("flows", "no program has a port to send them to.", "Add port: 3000 to its host.");
-  if (episodes === true && flows === undefined && (client !== undefined || Object.keys(requests).length === 0))
+  if (episodes && flows === undefined && (client !== undefined || Object.keys(requests).length === 0))
     complain("episodes", "needs flows, or requests without a client file.");
 }

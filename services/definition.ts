@@ -172,16 +172,18 @@ export type Application = {
   readonly generatedFlows?: string;
   /**
    * Adds runs that check races, crashes and errors of each write systematically, without invariants
-   * (docs/services/episodes.md).
+   * (docs/services/episodes.md). Default: true if there are flows, or HTTP requests that write.
    */
   readonly episodes?: boolean;
   /**
    * With `episodes`: also varies the flows to reach other states, and tests races in those (docs/services/states.md).
+   * Default: true.
    */
   readonly searchesStates?: boolean;
   readonly jobs?: readonly Job[];
   /**
    * With `episodes`: starts a second replica of a program that has only one, and warns of the races that then appear.
+   * Default: true if the data is on servers.
    */
   readonly spareReplica?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
@@ -202,7 +204,10 @@ export type Application = {
   readonly invariants?: readonly Invariant[];
   /** Checks of the clients' history, as in a full scenario. */
   readonly checks?: readonly Check[];
-  /** Also checks that the programs become idle after the faults, as the function `comesToRest` does. */
+  /**
+   * Also checks that the programs become idle after the faults, as the function `comesToRest` does. Default: true
+   * without a server or SQLite.
+   */
   readonly comesToRest?: boolean;
   /** Set to false to turn off the check for lost updates, which is on if a server has `engine: "seedbed"`. */
   readonly findsLostUpdates?: boolean;
@@ -210,9 +215,9 @@ export type Application = {
   readonly faults?: readonly FaultKind[];
   /** The application's timeouts and expiry times, which some faults should outlast. Default: "30s". */
   readonly timeouts?: readonly Duration[];
-  /** Adds crashes and stops that outlast `timeouts`. By default they last a few seconds at most. */
+  /** Adds crashes and stops that outlast `timeouts`. Default: true. If false, they last a few seconds at most. */
   readonly longOutages?: boolean;
-  /** Makes every third run of a campaign aim faults at the messages and syncs that were hit least. */
+  /** Makes every third run of a campaign aim faults at the messages and syncs that were hit least. Default: true. */
   readonly aimsFaults?: boolean;
   /**
    * Controls how many writes (requests other than GET, HEAD or OPTIONS) must succeed. By default, a campaign's verdict
@@ -237,7 +242,7 @@ export type Application = {
   readonly mustCover?: boolean;
   /**
    * If true, a campaign passes only if it tested at least one write or job, and left no gap that could hide a race
-   * (docs/services/account.md).
+   * (docs/services/account.md). Default: true with episodes, unless there are `checks` or `mustCover`.
    */
   readonly needsEvidence?: boolean;
   /** The kinds of gaps (untested parts of the application) that should not prevent a pass. */
@@ -286,6 +291,15 @@ export function withFile(step: SetupStep, change: (file: string) => string): Set
 export function withOutsideFiles(host: ServerHost, change: (file: string) => string): ServerHost {
   const { recorded, openapi } = host;
   return { ...host, ...(recorded && { recorded: change(recorded) }), ...(openapi && { openapi: openapi.map(change) }) };
+}
+
+/** True if the programs keep their data on servers, so that a second replica would share it. */
+export function hasSharedData(hosts: Application["hosts"]): boolean {
+  const all = Object.values(hosts);
+  return (
+    all.some((host) => "server" in host && !["http", "smtp"].includes(host.server)) &&
+    !all.some((host) => "sqlite" in host)
+  );
 }
 
 /** Whether the host runs Seedbed's own SQL engine. */

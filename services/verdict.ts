@@ -132,7 +132,7 @@ function nothingTested(name: string, rows: readonly Row[]): string[] {
   if (rows.some(({ known, coverage, gap }) => gap === null && (coverage.isWrite || isJob(known)))) return [];
   return [
     `no write and no job of ${name} was tested, and that cannot be accepted. Close the gap of one, or supply a flow with a write ` +
-      "(docs/services/flows.md). To rely on random runs alone, remove needsEvidence from the scenario.",
+      "(docs/services/flows.md). To rely on random runs alone, set needsEvidence: false in the scenario.",
   ];
 }
 

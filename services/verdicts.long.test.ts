@@ -51,7 +51,7 @@ test("with mustWrite, a run without a successful write tested little, and names 
 test("longOutages adds a crash or stop of a server that outlasts a timeout, and moves no other fault", () => {
   const plans = (more) =>
     Array.from({ length: 30 }, (_, seed) => resolveInput(impatient(more), { seed: `${seed}` }).plan.faults);
-  const [short, long] = [plans({}), plans({ longOutages: true })];
+  const [short, long] = [plans({ longOutages: false }), plans({})];
   const isLong = ({ kind, forUs }) => ["kill", "stop", "power-loss"].includes(kind) && forUs > 30_000_000;
   expect(short.flat().filter(isLong)).toEqual([]);
   expect(long.flat().filter(isLong).length).toBeGreaterThan(3);

@@ -42,9 +42,7 @@ export function episodeRuns(
 ): PlannedRun[] {
   if (choice === "skip") return [];
   if ((choice === "only" || isExhaustive) && selected.every(({ scenario }) => scenario.service?.episodes === undefined))
-    throw new UsageError(
-      `${isExhaustive ? "--exhaustive" : "--episodes only"}: no selected scenario has episodes: true.`,
-    );
+    throw new UsageError(`${isExhaustive ? "--exhaustive" : "--episodes only"}: no selected scenario has episodes.`);
   return selected.flatMap((entry) =>
     Array.from({ length: episodeRunsOf(entry.scenario, isExhaustive)?.count ?? 0 }, (_, i) => ({
       entry,

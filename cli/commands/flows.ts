@@ -50,7 +50,7 @@ export async function flowsCommand(args: FlowsArguments): Promise<number> {
   }
   if (scenario.service?.flows === undefined && fs.existsSync(file))
     throw new UsageError(
-      `${target} has no flows. Add flows: ${quoted(`./${path.basename(file)}`)}, episodes: true to its application.`,
+      `${target} has no flows. Add flows: ${quoted(`./${path.basename(file)}`)} to its application.`,
     );
   const unknown = args.flow.find((name) => names.length > 0 && !names.includes(name));
   if (unknown !== undefined)

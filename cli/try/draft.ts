@@ -12,7 +12,7 @@ import {
 } from "../../services/probe/probe-result.ts";
 import { formatDuration } from "../../runtime/text/duration.ts";
 import type { Coverage, Rule } from "./coverage.ts";
-import { hasSharedData, relative } from "../../services/project/programs.ts";
+import { relative } from "../../services/project/programs.ts";
 import { wordsOf } from "../../services/project/project.ts";
 import type { Draft } from "./scenario-text.ts";
 
@@ -73,11 +73,8 @@ export function draftOf(looked: ProbeResult, options: DraftOptions): Draft {
       ...(client === null ? {} : { client: relative(folder, client) }),
       ...(looked.timeoutsMs.length === 0 ? {} : { timeouts: looked.timeoutsMs.map(formatDuration) }),
       ...(looked.jobs?.length ? { jobs: looked.jobs } : {}),
-      ...(coverage.reached.size > 0 && hasSharedData(looked.hosts) ? { spareReplica: true } : {}),
-      longOutages: true,
-      aimsFaults: true,
       ...(looked.startupMs <= STARTUP_MS_MAX ? {} : { startup: `${Math.ceil(looked.startupMs / 1000) + 1}s` }),
-      ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS, comesToRest: true }),
+      ...(hasServers ? {} : { faults: KINDS_WITHOUT_SERVERS }),
       ...options.rule,
       ...(Object.keys(coverage.routes).length === 0 ? {} : { routes: coverage.routes }),
     },

@@ -18,11 +18,6 @@ import type { Message } from "./tap.ts";
 type Circumstances = {
   readonly route: string;
   readonly isSelf: boolean;
-  /**
-   * True to report a job that runs before its data is committed as such. It is false for older scenarios, whose
-   * `accept` entries name that anomaly by its symptom.
-   */
-  readonly namesJobs: boolean;
   /** True if the race starts from a state in which one more request reaches a limit, such as the last seat. */
   readonly isAtLimit: boolean;
   readonly serial: readonly Execution[];
@@ -66,7 +61,7 @@ export function anomalyOf(
   const writesElsewhere = all.some((each) => isWriting(each) && !messages.some(({ to }) => to === each.to));
   if (isKeyValue && writesElsewhere && execution.sent.some(({ request }) => request?.method === "GET"))
     return { cause, name: `a stale cache entry in ${placesOf(mismatch)}`, remedy: CACHE_REMEDY };
-  if (circumstances.namesJobs && nearestOf(mismatch).difference.extra.length === 0 && hasEarlyJob(all, messages))
+  if (nearestOf(mismatch).difference.extra.length === 0 && hasEarlyJob(all, messages))
     return {
       cause,
       name: `a job of ${circumstances.route} that runs before its data is committed`,

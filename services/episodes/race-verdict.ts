@@ -55,7 +55,6 @@ export async function checkRace(context: Context, pair: Pair, execution: Executi
     const { cause, name, remedy } = anomalyOf(execution, mismatch, {
       route: executor.route,
       isSelf,
-      namesJobs: context.searchesStates,
       isAtLimit: context.searched?.isAtLimit === true,
       serial,
       alone: [context.solo, await executor.reference(pair.alone)],

@@ -13,6 +13,7 @@ export type { Application, ProgramHost, Request, SetupStep } from "../definition
 export type { PostgresEngine };
 export {
   DEFAULT_FAULTS,
+  hasSharedData,
   isWrite,
   REPLICAS_MAX,
   serverFor,

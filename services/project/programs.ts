@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { isNodeName } from "../../run/definition/node-names.ts";
-import { type Application, type ProgramHost, REPLICAS_MAX } from "../probe/probe-result.ts";
+import { type Application, hasSharedData, type ProgramHost, REPLICAS_MAX } from "../probe/probe-result.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { integerOf } from "../../runtime/command/values.ts";
 import type { Environment } from "./environment.ts";
@@ -57,14 +57,6 @@ export function withDeclaredReplicas(
     return count > 1 && Object.hasOwn(hosts, name) ? [[name, { ...hosts[name], replicas: count }]] : [];
   });
   return { ...hosts, ...Object.fromEntries(counted) };
-}
-
-export function hasSharedData(hosts: Application["hosts"]): boolean {
-  const all = Object.values(hosts);
-  return (
-    all.some((host) => "server" in host && !["http", "smtp"].includes(host.server)) &&
-    !all.some((host) => "sqlite" in host)
-  );
 }
 
 /** Returns a launch's entry file, variables, arguments and preloads: the fields that programs and setup steps share. */

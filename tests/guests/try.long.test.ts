@@ -187,7 +187,7 @@ test("the verdict is unknown if every write is rejected, even if the user accept
   expect(accept).toBe('accept: ["untested: POST /notes", "untested: ALL /*"]');
   fs.writeFileSync(
     path.join(cwd, "server.scenario.mjs"),
-    read("server.scenario.mjs").replace("longOutages: true", `$&, ${accept}`),
+    read("server.scenario.mjs").replace("needsEvidence: true", `$&, ${accept}`),
   );
   const accepted = await seedbed(["campaign", "server.scenario.mjs", "--seeds", "1", "--base", "a", "-j", "1"], {
     cwd,
