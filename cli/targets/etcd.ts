@@ -35,6 +35,8 @@ export const serveEtcd: LiveTarget = target({
     ...ownProgram("../main", import.meta.url),
     "serve",
     "etcd",
+    // The members are in network namespaces that only this run can reach.
+    "--accept-open-access",
     ...memberFlags(node, context),
   ],
   workloads: etcdWorkloads({ dropsWaiters: false, avoidsKnownBugs: false }),

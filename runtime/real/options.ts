@@ -8,7 +8,7 @@ import type { DataFormat } from "./directory.ts";
 import { messageOf, StartError } from "./errors.ts";
 import { keysOf } from "./keyed/keys.ts";
 import type { LogRecord } from "./log.ts";
-import { LOOPBACK, type Peer, type Place, placeOf } from "./names.ts";
+import { isLoopback, LOOPBACK, type Peer, type Place, placeOf } from "./names.ts";
 
 /**
  * A port number as the program uses it, before any `portOffset`. `address` overrides the host's listening address for
@@ -44,6 +44,11 @@ export type HostOptions = {
    * accepted.
    */
   readonly clusterKey?: string | undefined;
+  /**
+   * If true, the host may listen beyond loopback without a `clusterKey`, as behind a firewall. Anyone who reaches its
+   * ports can then pose as a member. Default: false.
+   */
+  readonly acceptsOpenAccess?: boolean;
   /**
    * Returns true for ports that are exempt from `clusterKey`: ports for ordinary clients, and ports of other servers
    * that the program connects to.
@@ -95,7 +100,8 @@ export type HostOptions = {
 
 /** The names of all host options, including those that `runProgram` adds. */
 const OPTION_NAMES = `directory name format address peers resolve ports clusterKey isPlainPort isClusterFirst
-  incarnation verify isDiskOrdered offsetUsMax driftPpmMax hasFreeBytes onLog onObserve onMark stopTimeoutUs onEnd`;
+  incarnation verify isDiskOrdered offsetUsMax driftPpmMax hasFreeBytes onLog onObserve onMark stopTimeoutUs onEnd
+  acceptsOpenAccess`;
 
 /** The value of `directory` for a host without a disk, such as a client that keeps nothing between boots. */
 export const NO_DIRECTORY: unique symbol = Symbol("no directory");
@@ -167,6 +173,11 @@ export async function resolveOptions(options: AnyHostOptions): Promise<Resolved>
       reservations.push({ protocol, port, ip: await ipOf(name, address) });
     }
   }
+  const exposed = [own.address, ...reservations.map(({ ip }) => ip)].find((ip) => !isLoopback(ip));
+  check(
+    exposed === undefined || keys !== null || options.acceptsOpenAccess === true,
+    `The host has no cluster key, so anyone who reaches ${exposed} could use its ports. Give every host the option clusterKey. If a firewall keeps others out, set acceptsOpenAccess: true.`,
+  );
   const isAlone = Object.keys(peers).every((peer) => peer === name);
   // The value often comes from an environment variable, and the string "false" must not count as true.
   const isClusterFirst = /^(true|1|yes|on)$/i.test(String(options.isClusterFirst ?? isAlone));

@@ -41,7 +41,7 @@ test.each([
   [{ splitBytes: "4MiB" }, "--split-bytes: expected an integer"],
   [{ maxOffset: "250" }, "--max-offset: expected a positive duration"],
   [{ init: true, join: ["1"] }, "cannot have --join"],
-  [{ listenPeer: "0.0.0.0:1", advertisePeer: "1" }, "or --init to found a new one"],
+  [{ listenPeer: "0.0.0.0:1", advertisePeer: "1", acceptOpenAccess: true }, "or --init to found a new one"],
 ])("%j is refused by serve ranges", async (flags, message) => {
   const started = ranges.run({ ...NONE, dataDir: import.meta.filename, ...flags });
   await expect(started).rejects.toMatchObject({ name: "UsageError", message: expect.stringContaining(message) });

@@ -19,10 +19,17 @@ type BalancerArguments = NodeArguments &
 const CONNECTIONS_MAX = 9_999_999;
 
 export async function start(args: BalancerArguments, defaults: NodeDefaults): Promise<number> {
-  const options = serverOptions(defaults, args);
+  const listens = listensOf(args.service);
+  const services = [...listens].map(([name, { host }]) => ({
+    setting: `--service ${name}`,
+    host,
+    isProtected: false,
+    protection: null,
+  }));
+  const options = serverOptions(defaults, args, services);
   const system = balancerSystem({
     contacts: nodesOf("--join", args.join, options),
-    listens: listensOf(args.service),
+    listens,
     backends: backendsOf(args.backend),
     options: {
       connectionsMax:

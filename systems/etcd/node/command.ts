@@ -1,7 +1,7 @@
 /** Defines `seedbed serve etcd`, whose flags are etcd's, and `seedbed backup`. */
 import { type Command, command } from "../../../runtime/command/definition.ts";
 import { JSON_OUTPUT, required, text, textFlags, toggle } from "../../../runtime/command/flags.ts";
-import { ACCEPT_DATA_LOSS, CLUSTER_KEY_FILE, TLS_FLAGS } from "../../kit/node/flags.ts";
+import { ACCEPT_DATA_LOSS, ACCEPT_OPEN_ACCESS, CLUSTER_KEY_FILE, TLS_FLAGS } from "../../kit/node/flags.ts";
 import { ETCD_FLAGS } from "./flags.ts";
 
 export const SERVER: Command = command({
@@ -12,6 +12,7 @@ export const SERVER: Command = command({
     "mark-compacted": toggle("with --bump-revision: cancel the watches that resume from the former cluster"),
     ...ACCEPT_DATA_LOSS,
     ...CLUSTER_KEY_FILE,
+    ...ACCEPT_OPEN_ACCESS,
     ...TLS_FLAGS,
   },
   run: async (args) => {

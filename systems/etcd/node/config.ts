@@ -3,6 +3,7 @@ import { bounded, integerOf, readValue } from "../../../runtime/command/values.t
 import { quoted } from "../../../runtime/command/errors.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import type { LogLevel } from "../../../runtime/real/log.ts";
+import { isLoopback } from "../../../runtime/real/names.ts";
 import { allowedHostsOf, type HostNames } from "../../kit/node/web-pages.ts";
 import { BUMP_MAX, type NamedPeer } from "../open/founding.ts";
 import type { MemberOptions } from "../open/member.ts";
@@ -112,7 +113,7 @@ function peersOf(flags: EtcdFlags, name: string): { initialCluster: readonly Nam
     refuse("initial-advertise-peer-urls", `it is ${advertised.join()}, but --initial-cluster has ${own.join()}.`);
   requireReachable("initial-advertise-peer-urls", own);
   const listen = parsed(listened?.[0] ?? own[0]!); // a list of URLs is never empty
-  if (listened === undefined && !/^(localhost|::1|127(\.\d+){3})$/.test(listen.host))
+  if (listened === undefined && !isLoopback(listen.host))
     throw new StartError(
       "options",
       `The peer URL ${own[0]} is not on loopback. Set --listen-peer-urls to listen there.`,

@@ -10,14 +10,14 @@ import { ETCD_FLAGS } from "./flags.ts";
  */
 type Arguments = { readonly [name: string]: unknown };
 
+const SWITCHES = ["client-cert-auth", "mark-compacted", "accept-open-access"];
 const SUPPORTED = [
   ...Object.keys(ETCD_FLAGS),
   "cert-file",
   "key-file",
   "trusted-ca-file",
-  "client-cert-auth",
   "cluster-key-file",
-  "mark-compacted",
+  ...SWITCHES,
 ];
 
 /** The flags of etcd 3.4 and later that this server may not support. A final * matches any suffix. */
@@ -81,7 +81,7 @@ export function readEnvironment<Given extends Arguments>(
       continue;
     }
     const name = argumentName(flag);
-    const value = ["client-cert-auth", "mark-compacted"].includes(flag) ? booleanOf(variable, text) : text;
+    const value = SWITCHES.includes(flag) ? booleanOf(variable, text) : text;
     if (given[name] !== undefined && given[name] !== false && given[name] !== value)
       throw new UsageError(`${variable} and --${flag} have different values. Unset the variable, or omit the flag.`);
     values[name] = value;

@@ -22,7 +22,8 @@ function onEnd({ kind, error }: Ending, exitCode: number): void {
  */
 const applied = channel("etcd.applied");
 const onObserve = (kind: string, record: unknown): void => void (kind === applied.name && applied.publish(record));
-const overrides = applied.hasSubscribers ? { onEnd, onObserve } : { onEnd };
+// Only the hosts of the scenario are on a simulated network, so the ports need no protection.
+const overrides = { onEnd, acceptsOpenAccess: true, ...(applied.hasSubscribers && { onObserve }) };
 
 const options = Object.fromEntries(Object.keys(ETCD_FLAGS).map((flag) => [flag, { type: "string" } as const]));
 serveEtcd(grpc, configOf(parseArgs({ options }).values), overrides).catch((error: unknown) => {

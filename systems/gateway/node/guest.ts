@@ -8,4 +8,5 @@ import { GATEWAY_FLAGS } from "./flags.ts";
 import { serveGateway, settingsOfFlags } from "./process.ts";
 
 const options = Object.fromEntries(Object.keys(GATEWAY_FLAGS).map((flag) => [flag, { type: "string" } as const]));
-void serveGateway({ CloudEvent, Etcd3 }, settingsOfFlags(parseArgs({ options }).values));
+// Only the hosts of the scenario are on a simulated network, so the ports need no protection.
+void serveGateway({ CloudEvent, Etcd3 }, settingsOfFlags(parseArgs({ options }).values, { acceptsOpenAccess: true }));

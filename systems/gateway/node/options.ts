@@ -1,7 +1,9 @@
 /** The options of a gateway, their defaults and their ranges. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { type LogRecord, logLine } from "../../../runtime/real/log.ts";
 import type { Address } from "../../../sim/host.ts";
+import { refuseOpenAccess } from "../../kit/node/open-access.ts";
 import { allowedHostsOf } from "../../kit/node/web-pages.ts";
 
 export type GatewayOptions = {
@@ -21,6 +23,8 @@ export type GatewayOptions = {
    * that authority.
    */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string | null } | null;
+  /** If true, the APIs may listen beyond loopback without client certificates. Default: false. */
+  readonly acceptsOpenAccess?: boolean;
   /** Additional host names that clients may send in `Host`, or "*" for any. On loopback, other names are refused. */
   readonly allowedHosts?: readonly string[];
   /**
@@ -49,6 +53,7 @@ export type Settings = Required<GatewayOptions>;
 /** Writes one log record. */
 export type Log = (level: LogRecord["level"], message: string, details: NonNullable<LogRecord["details"]>) => void;
 
+const APIS = ["events", "config"] as const;
 const HOUR_MS = 3_600_000;
 
 const DEFAULTS: Settings = {
@@ -57,6 +62,7 @@ const DEFAULTS: Settings = {
   events: { host: "127.0.0.1", port: 4000 },
   config: { host: "127.0.0.1", port: 4001 },
   tls: null,
+  acceptsOpenAccess: false,
   allowedHosts: [],
   maxStaleMs: 10_000,
   etcdTimeoutMs: 2_000,
@@ -87,9 +93,10 @@ export function settingsOf(options: GatewayOptions, nameOf: (option: string) => 
   const refuse = (option: string, expected: string, found: unknown): never => {
     throw new StartError("options", `${nameOf(option)}: expected ${expected}, found ${JSON.stringify(found)}.`);
   };
+  const errorOf = (message: string): Error => new StartError("options", message);
+  refuseUnknown("The gateway", options, { defaults: DEFAULTS }, errorOf);
+  refuseUnknown("options.tls", options.tls ?? undefined, { names: "cert key ca" }, errorOf);
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
-  for (const [option] of given)
-    if (!Object.hasOwn(DEFAULTS, option)) refuse("options", `one of ${Object.keys(DEFAULTS).join(", ")}`, option);
   const settings: Settings = { ...DEFAULTS, ...Object.fromEntries(given) };
   for (const [option, [least, most]] of Object.entries(RANGES)) {
     const value = settings[option as keyof typeof RANGES];
@@ -101,12 +108,21 @@ export function settingsOf(options: GatewayOptions, nameOf: (option: string) => 
   for (const url of etcd)
     if (!/^http:\/\/[^/@?#]+:\d+$/.test(url) || !URL.canParse(url)) refuse("etcd", "http://host:port", url);
   if (!/^[!-~]{0,127}\/$/.test(prefix)) refuse("prefix", 'up to 128 ASCII characters that end in "/"', prefix);
-  for (const option of ["events", "config"] as const) {
+  for (const option of APIS) {
     const { host, port } = settings[option] ?? {};
     // Require a host, because without one Node would listen on every address.
     if (typeof host !== "string" || host === "" || !Number.isInteger(port) || port < 0 || port > 65_535)
       refuse(option, "a host and a port", settings[option]);
+    refuseUnknown(`options.${option}`, settings[option], { names: "host port" }, errorOf);
   }
+  const isProtected = Boolean(settings.tls?.ca);
+  const listeners = APIS.map((api) => ({
+    setting: nameOf(api),
+    host: settings[api].host,
+    isProtected,
+    protection: `client certificates (${nameOf("tls.ca")})`,
+  }));
+  refuseOpenAccess(listeners, settings.acceptsOpenAccess, nameOf("acceptsOpenAccess"));
   const { allowedHosts } = settings;
   if (!Array.isArray(allowedHosts) || allowedHosts.some((name) => typeof name !== "string"))
     refuse("allowedHosts", "a list of names", allowedHosts);

@@ -4,7 +4,7 @@ import { parseDuration } from "../../../runtime/text/duration.ts";
 import { ADDRESS } from "../../kit/node/addresses.ts";
 import type { GatewayFlags } from "./flags.ts";
 import { openGateway, type Packages } from "./gateway.ts";
-import { type Settings, settingsOf } from "./options.ts";
+import { type GatewayOptions, type Settings, settingsOf } from "./options.ts";
 
 const TEXT: Notation<string> = { expected: "a text", parse: (text) => text };
 const LIST: Notation<string[]> = { expected: "a list", parse: (text) => text.split(",").map((part) => part.trim()) };
@@ -25,14 +25,25 @@ const OPTIONS: { readonly [flag in keyof GatewayFlags]-?: readonly [keyof Settin
   "max-body-bytes": ["maxBodyBytes", INTEGER],
 };
 
+/** The flags that all servers share, by the option that they set. */
+const SHARED_FLAGS: Readonly<Record<string, string>> = {
+  "tls.ca": "trusted-ca-file",
+  acceptsOpenAccess: "accept-open-access",
+};
+
 /** Converts command-line flags to settings. Throws UsageError or StartError for an invalid value. */
-export function settingsOfFlags(flags: GatewayFlags): Settings {
+export function settingsOfFlags(
+  flags: GatewayFlags,
+  access: Pick<GatewayOptions, "tls" | "acceptsOpenAccess"> = {},
+): Settings {
   const rows = Object.entries(OPTIONS);
   const options = rows.map(([flag, [option, notation]]) => [
     option,
     readValue(`--${flag}`, flags[flag as keyof GatewayFlags], notation),
   ]);
-  return settingsOf(Object.fromEntries(options), (name) => `--${rows.find(([, [option]]) => option === name)![0]}`);
+  const flagOf = (name: string): string =>
+    `--${SHARED_FLAGS[name] ?? rows.find(([, [option]]) => option === name)![0]}`;
+  return settingsOf({ ...Object.fromEntries(options), ...access }, flagOf);
 }
 
 /** Serves until SIGTERM or SIGINT, drains, and exits the process. Rejects with StartError if it cannot start. */

@@ -8,17 +8,29 @@ import { addressText } from "../single-port.ts";
 import { addressOf, destinationOf, destinationsOf, EVERY_ADDRESS } from "./addresses.ts";
 import { type ClusterKeyArguments, readClusterKey } from "./cluster-key.ts";
 import type { NodeDefaults } from "./flags.ts";
+import {
+  CLIENT_CERTIFICATES,
+  type OpenAccessArguments,
+  type PlannedListener,
+  refuseOpenAccess,
+} from "./open-access.ts";
 import type { ServerOptions } from "./server.ts";
 import { readTls, type TlsArguments } from "./tls.ts";
 import { allowedHostsOf } from "./web-pages.ts";
 
 export type NodeArguments = TlsArguments & {
   readonly [flag in "dataDir" | "listenHttp" | "listenPeer" | "advertisePeer" | "clusterName"]: string | undefined;
-} & { readonly allowHost?: readonly string[] } & ClusterKeyArguments;
+} & { readonly allowHost?: readonly string[] } & ClusterKeyArguments &
+  OpenAccessArguments;
 
 export type DataLossArguments = { readonly acceptDataLoss?: boolean };
 
-export function serverOptions({ system, httpPort, peerPort }: NodeDefaults, args: NodeArguments): ServerOptions {
+/** Reads the flags of `nodeFlags`. `others` are the system's listeners apart from the HTTP port and the peer port. */
+export function serverOptions(
+  { system, httpPort, peerPort }: NodeDefaults,
+  args: NodeArguments,
+  others: readonly PlannedListener[] = [],
+): ServerOptions {
   const { dataDir: directory = `${system}-data`, advertisePeer } = args;
   const http = addressOf("--listen-http", args.listenHttp ?? String(httpPort));
   const peer = addressOf("--listen-peer", args.listenPeer ?? String(peerPort));
@@ -27,7 +39,18 @@ export function serverOptions({ system, httpPort, peerPort }: NodeDefaults, args
   const cluster = clusterOf(args.clusterName);
   const name = addressText(advertisePeer === undefined ? peer : destinationOf("--advertise-peer", advertisePeer));
   const allowedHosts = allowedHostsOf("--allow-host", args.allowHost ?? []);
-  return { directory, http, tls: readTls(args), allowedHosts, peer, name, cluster, clusterKey: readClusterKey(args) };
+  const tls = readTls(args);
+  const clusterKey = readClusterKey(args);
+  const acceptsOpenAccess = args.acceptOpenAccess === true;
+  refuseOpenAccess(
+    [
+      { setting: "--listen-http", host: http.host, isProtected: Boolean(tls?.ca), protection: CLIENT_CERTIFICATES },
+      { setting: "--listen-peer", host: peer.host, isProtected: Boolean(clusterKey), protection: "--cluster-key-file" },
+      ...others,
+    ],
+    acceptsOpenAccess,
+  );
+  return { directory, http, tls, allowedHosts, peer, name, cluster, clusterKey, acceptsOpenAccess };
 }
 
 export function clusterOf(name = "seedbed"): string {

@@ -15,6 +15,11 @@ export const ACCEPT_DATA_LOSS: { readonly "accept-data-loss": Flag<boolean> } = 
   "accept-data-loss": toggle("start empty although the only copy of the data has vanished from the data directory"),
 };
 
+/** The flag that lifts the check of `refuseOpenAccess` in open-access.ts. */
+export const ACCEPT_OPEN_ACCESS: { readonly "accept-open-access": Flag<boolean> } = {
+  "accept-open-access": toggle("listen beyond loopback even on ports that do not authenticate their clients"),
+};
+
 /** The flag for the key that protects traffic between members. `readClusterKey` in cluster-key.ts validates it. */
 export const CLUSTER_KEY_FILE: { readonly "cluster-key-file": TextFlag } = {
   "cluster-key-file": text("authenticate and encrypt the traffic between members with the key in this file"),
@@ -35,7 +40,10 @@ export function nodeFlags({
   system,
   httpPort,
   peerPort,
-}: NodeDefaults): Readonly<Record<NodeFlag, TextFlag>> & typeof ALLOW_HOST & typeof CLUSTER_KEY_FILE {
+}: NodeDefaults): Readonly<Record<NodeFlag, TextFlag>> &
+  typeof ALLOW_HOST &
+  typeof CLUSTER_KEY_FILE &
+  typeof ACCEPT_OPEN_ACCESS {
   return {
     "data-dir": text(`the directory for this node's data (default ${system}-data)`),
     "listen-http": text(`[host:]port of the HTTP interface (default 127.0.0.1:${httpPort})`),
@@ -44,5 +52,6 @@ export function nodeFlags({
     "advertise-peer": text("host:port at which they reach this node, and its name (default: as --listen-peer)"),
     "cluster-name": text("nodes with different cluster names ignore each other (default seedbed)"),
     ...CLUSTER_KEY_FILE,
+    ...ACCEPT_OPEN_ACCESS,
   };
 }

@@ -2,7 +2,6 @@
 import { runProgram } from "../../../runtime/real/index.ts";
 import type { Address, Host } from "../../../sim/host.ts";
 import { addressText, onSinglePort } from "../single-port.ts";
-import { warnIfExposed } from "./cluster-key.ts";
 import { type HttpTls, listenHttp } from "./http.ts";
 import { HttpError, type Route } from "./routes.ts";
 import { diskProblemOf, type ProblemOf, startHousekeeping } from "./housekeeping.ts";
@@ -18,6 +17,7 @@ export type ServerOptions = {
   readonly name: string;
   readonly cluster: string;
   readonly clusterKey?: string | undefined;
+  readonly acceptsOpenAccess: boolean;
 };
 
 export type Server = {
@@ -107,6 +107,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
     resolve: (host) => host,
     ports: { udp: [peer.port], tcp: (system.listens ?? []).map(({ host, port }) => ({ port, address: host })) },
     clusterKey,
+    acceptsOpenAccess: options.acceptsOpenAccess,
     isPlainPort: (_port, protocol) => protocol === "TCP" && system.listens !== undefined,
     // These systems only need an incarnation number that grows with each start. The wall clock provides that even if
     // the data directory is lost.
@@ -116,7 +117,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
     ...(system.offsetUsMax === undefined ? {} : { offsetUsMax: system.offsetUsMax }),
   });
   try {
-    warnIfExposed(await running, peer.host, clusterKey);
+    await running;
   } catch (error) {
     await listener.close(0);
     throw error;

@@ -2,6 +2,7 @@
  * `seedbed/ranges/client`: connects an ordinary Node program to `seedbed serve ranges`. See
  * docs/systems/serve-ranges.md.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { randomUUID } from "node:crypto";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { openClientHost } from "../../../runtime/real/host.ts";
@@ -31,8 +32,6 @@ export type ConnectOptions = {
   readonly offsetUsMax?: number;
 } & Pick<RouterOptions, "timeoutUs">;
 
-const OPTIONS: readonly string[] = ["cluster", "clusterKey", "offsetUsMax", "timeoutUs"];
-
 /** A connection to a range store cluster. `kv`, `objects`, `logs` and `transactions` each have a separate key space. */
 export type RangesClient = {
   readonly kv: KvCollection;
@@ -53,8 +52,7 @@ export async function connect(
   options: ConnectOptions = {},
 ): Promise<RangesClient> {
   const nodes = [...new Set(nodesOf(addresses))];
-  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
-  if (unknown !== undefined) throw new RangeError(`There is no option ${unknown}. Options are ${OPTIONS.join(", ")}.`);
+  refuseUnknown("connect", options, { names: "cluster clusterKey offsetUsMax timeoutUs" });
   const { clusterKey, ...routing } = options;
   let warning = "";
   const { host, close } = await openClientHost({
@@ -62,6 +60,8 @@ export async function connect(
     address: nodes.every((node) => node.startsWith("127.")) ? "127.0.0.1" : "0.0.0.0",
     resolve: (name) => name,
     clusterKey,
+    // The port only receives replies. The servers decide whether the cluster needs a key.
+    acceptsOpenAccess: true,
     onLog: ({ level, message }) => {
       if (level === "warn") warning = ` ${message}`;
     },

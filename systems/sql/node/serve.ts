@@ -1,7 +1,7 @@
 /** Runs a SQL front end as a process, either with an embedded store or on a cluster of `seedbed serve ranges`. */
 import { randomUUID } from "node:crypto";
-import { isIPv4 } from "node:net";
 import { join } from "node:path";
+import { isLoopback } from "../../../runtime/real/names.ts";
 import {
   type ProgramOptions,
   type RunningProgram,
@@ -60,11 +60,6 @@ const JOIN_PAUSE_US = 200_000;
 const DRAIN_US = 8_000_000;
 const FULL_DRAIN_US = 1_000_000;
 
-/** True if `host` is an IPv4 loopback address. A DNS name never counts, because it may resolve to any address. */
-export function isLoopback(host: string): boolean {
-  return isIPv4(host) && host.startsWith("127.");
-}
-
 /**
  * Starts a SQL front end. Resolves once its program has started, and the process exits when that program ends. Rejects
  * with StartError if it cannot start.
@@ -99,7 +94,9 @@ export async function runFrontEnd(
   };
   const tcp = listenTls === undefined ? [{ port: listen.port, address: listen.host }] : [];
   const isPlainPort = (port: number, protocol: string): boolean => protocol === "TCP" && port === listen.port;
-  const common = { ...hooks, ports: { tcp }, isPlainPort };
+  // Clients authenticate with a password or a certificate, which start.ts demands. The only other port receives replies.
+  const base = { ...hooks, acceptsOpenAccess: true };
+  const common = { ...base, ports: { tcp }, isPlainPort };
   // The socket that receives the cluster's replies binds to loopback only if all cluster nodes are on loopback. It does
   // not depend on the address for SQL clients.
   const isLocal = "nodes" in store && store.nodes.every((node) => isLoopback(readAddress(node)!.host));
@@ -107,7 +104,7 @@ export async function runFrontEnd(
   const running: Promise<RunningProgram> =
     "directory" in store
       ? runProgram(program, {
-          ...(bindsLate ? { ...hooks, address: listen.host } : common),
+          ...(bindsLate ? { ...base, address: listen.host } : common),
           directory: store.directory,
           format: { name: "sql", version: store.engine === undefined ? 1 : 3 },
           hasFreeBytes: hasUpkeep,

@@ -33,8 +33,8 @@ test("a password file has one line, and takes precedence over the variable", () 
 });
 
 test.each([
-  [{ listen: "0.0.0.0:1" }, "needs a password"],
-  [{ listen: "127.example:1" }, "needs a password"],
+  [{ listen: "0.0.0.0:1" }, "Protect it with a password"],
+  [{ listen: "127.example:1" }, "Protect it with a password"],
   [{ listen: "0" }, "--listen: expected a port"],
   [{ maxConnections: "0" }, "--max-connections"],
   [{ clusterName: "a" }, "--cluster-name needs --join"],

@@ -5,23 +5,26 @@ import { MIB, readTextFile } from "../../../runtime/files/text-file.ts";
 import { addressOf, destinationsOf } from "../../kit/node/addresses.ts";
 import { type DataLossArguments, requireData, clusterOf } from "../../kit/node/arguments.ts";
 import { type ClusterKeyArguments, readClusterKey } from "../../kit/node/cluster-key.ts";
+import { CLIENT_CERTIFICATES, type OpenAccessArguments, refuseOpenAccess } from "../../kit/node/open-access.ts";
 import { readTls, type TlsArguments } from "../../kit/node/tls.ts";
 import { addressText } from "../../kit/single-port.ts";
 import { OFFSET_US_MAX } from "../../ranges/node/defaults.ts";
 import { limitHeapGrowth } from "../../kit/node/heap.ts";
 import { SERVED_ENGINE } from "../../ranges/node/engine.ts";
 import { SQL_LIMITS } from "../limits.ts";
-import { type FrontEndOptions, isLoopback, PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
+import { type FrontEndOptions, PASSWORD_VARIABLE, runFrontEnd } from "./serve.ts";
 import { bindTls } from "./tls.ts";
 
 type Text = "listen" | "passwordFile" | "maxConnections" | "dataDir" | "clusterName" | "maxOffset";
 type SqlArguments = { readonly [flag in Text]: string | undefined } & {
   readonly join: readonly string[];
-} & ClusterKeyArguments;
+} & ClusterKeyArguments &
+  OpenAccessArguments &
+  TlsArguments;
 
 const CONNECTIONS_MAX = 10_000;
 
-export async function start(args: SqlArguments & DataLossArguments & TlsArguments): Promise<number> {
+export async function start(args: SqlArguments & DataLossArguments): Promise<number> {
   const options = frontEndOptions(args, process.env[PASSWORD_VARIABLE]);
   const tls = readTls(args);
   const clusterKey = readClusterKey(args);
@@ -44,10 +47,9 @@ export async function start(args: SqlArguments & DataLossArguments & TlsArgument
 export function frontEndOptions(args: SqlArguments, variable: string | undefined): FrontEndOptions {
   const listen = addressOf("--listen", args.listen ?? "5432");
   const password = passwordOf(args.passwordFile, variable);
-  if (password === null && !isLoopback(listen.host))
-    throw new UsageError(
-      `--listen ${addressText(listen)} needs a password. Give --password-file, or set ${PASSWORD_VARIABLE}.`,
-    );
+  const isProtected = password !== null || args.trustedCaFile !== undefined;
+  const protection = `a password (--password-file or ${PASSWORD_VARIABLE}), or with ${CLIENT_CERTIFICATES}`;
+  refuseOpenAccess([{ setting: "--listen", host: listen.host, isProtected, protection }], args.acceptOpenAccess);
   const connectionsMax = integerOf("--max-connections", args.maxConnections, 1, CONNECTIONS_MAX);
   const limits = { connectionsMax: connectionsMax ?? SQL_LIMITS.connectionsMax };
   return { listen, password, limits, store: storeOf(args) };

@@ -1,7 +1,7 @@
 /** Defines `seedbed serve supervisor`. */
 import { type Command, command } from "../../../runtime/command/definition.ts";
 import { list, text, toggle } from "../../../runtime/command/flags.ts";
-import { ALLOW_HOST, CLUSTER_KEY_FILE } from "../../kit/node/flags.ts";
+import { ACCEPT_OPEN_ACCESS, ALLOW_HOST, CLUSTER_KEY_FILE } from "../../kit/node/flags.ts";
 
 export const SERVER: Command = command({
   name: "supervisor",
@@ -15,6 +15,7 @@ export const SERVER: Command = command({
     "client-port": text("the first of the size + 1 ports on which members serve clients (default 2479)"),
     "listen-http": text("[host:]port of /status and /health (default 127.0.0.1:7580)"),
     ...ALLOW_HOST,
+    ...ACCEPT_OPEN_ACCESS,
     "reseed-timeout": text("found a new cluster once the majority has been lost for this long (default 10s)"),
     "replace-timeout": text("replace a member that runs but does not answer for this long (default 60s)"),
     "keep-members": toggle("leave the members running after SIGTERM or SIGINT"),

@@ -10,6 +10,7 @@ import { logLine } from "../../../runtime/real/log.ts";
 import { ownProgram } from "../../../runtime/processes/spawn.ts";
 import { addressOf } from "../../kit/node/addresses.ts";
 import { readClusterKey } from "../../kit/node/cluster-key.ts";
+import { type OpenAccessArguments, refuseOpenAccess } from "../../kit/node/open-access.ts";
 import { allowedHostsOf } from "../../kit/node/web-pages.ts";
 import { etcdProgram, seedbedProgram } from "./programs.ts";
 import { serveSupervisor } from "./serve.ts";
@@ -27,7 +28,7 @@ type SupervisorArguments = { readonly [flag in Text]: string | undefined } & {
   readonly memberFlag: readonly string[];
   readonly allowHost: readonly string[];
   readonly keepMembers: boolean;
-};
+} & OpenAccessArguments;
 
 const SIZE_MAX = 7;
 const PORT_MAX = 65_535;
@@ -41,6 +42,10 @@ export async function start(args: SupervisorArguments): Promise<number> {
   const size = integerOf("--size", args.size ?? "3", 1, SIZE_MAX);
   const port = integerOf("--client-port", args.clientPort ?? "2479", 1, PORT_MAX - size);
   const http = addressOf("--listen-http", args.listenHttp ?? "7580");
+  refuseOpenAccess(
+    [{ setting: "--listen-http", host: http.host, isProtected: false, protection: null }],
+    args.acceptOpenAccess,
+  );
   const allowedHosts = allowedHostsOf("--allow-host", args.allowHost);
   const timing = {
     reseedTimeoutUs: 1_000 * readValue("--reseed-timeout", args.reseedTimeout ?? "10s", TIMEOUT_MS),
