@@ -72,7 +72,7 @@ function kvProbes(router: Router): Probe[] {
       () => kv.scan({ limit: -1 }),
       () => kv.scan({ limit: 0.5 }),
       () => router.send({ ...KV_PROTOCOL, prefix: 200 }, NAME, { kind: "get" }),
-      () => router.send({ ...KV_PROTOCOL, request: UINT }, NAME, 99),
+      () => router.send({ prefix: KV_PROTOCOL.prefix, response: KV_PROTOCOL.response, request: UINT }, NAME, 99),
       () => router.send(KV_PROTOCOL, NAME, { kind: "get" }, { timeoutUs: 0 }),
     ),
     ["true", () => kv.compareAndSwap(longest, null, Uint8Array.of(9, 0, 255).subarray(1))],

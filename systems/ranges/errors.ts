@@ -2,7 +2,7 @@
 
 /**
  * The reason why a request failed:
- * - `invalid`: the request is malformed or exceeds a limit. It had no effect.
+ * - `invalid`: the request is malformed or exceeds a limit, or the client's clock is too far behind. It had no effect.
  * - `unavailable`: no range was found for the request in time. It had no effect.
  * - `ambiguous`: the request was sent, but no response arrived in time. It may take effect, even later, but at most
  *   once.
@@ -18,6 +18,16 @@ export class RangesError extends Error {
     super(message);
     this.name = "RangesError";
     this.code = code;
+  }
+}
+
+/** Thrown instead of the result of a read that may be stale, because the client's clock breaks the offset bound. */
+export class ClockOffsetError extends RangesError {
+  constructor(node: string, behindUs: number, offsetUsMax: number) {
+    super(
+      "invalid",
+      `This machine's clock is at least ${Math.floor(behindUs / 1_000)} ms behind that of ${node}, but the cluster allows ${offsetUsMax / 1_000} ms, so the read could be stale. Synchronize the clocks, or raise the maximum offset on all nodes and clients.`,
+    );
   }
 }
 

@@ -2,7 +2,7 @@
 import type { Bytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import type { Descriptor } from "./descriptor.ts";
-import { MAY_TAKE_EFFECT, RangesError } from "./errors.ts";
+import { type ClockOffsetError, MAY_TAKE_EFFECT, RangesError } from "./errors.ts";
 import { KEY, serviceSpan, WHOLE_KEY } from "./keys.ts";
 import { checkInteger } from "./options.ts";
 import { type Body, LocalBody, unpack } from "./body.ts";
@@ -25,6 +25,8 @@ export type Pending = {
   readonly known: Map<string, Descriptor>;
   isSent: boolean;
   reply: Reply<Body> | null;
+  /** Set if the response's timestamp proves that the client's clock is too far behind. */
+  clockError: ClockOffsetError | null;
   wake: (() => void) | null;
 };
 

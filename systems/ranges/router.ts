@@ -7,7 +7,7 @@ import type { Bytes } from "../kit/byte-string.ts";
 import { HybridClock } from "../kit/hybrid-clock.ts";
 import { Deadlines } from "./deadlines.ts";
 import { DATA_START, type Descriptor } from "./descriptor.ts";
-import { ignoreExpected, RangesError } from "./errors.ts";
+import { ClockOffsetError, ignoreExpected, RangesError } from "./errors.ts";
 import { contains, type Span, serviceSpan, wholeKey } from "./keys.ts";
 import { NODES_MAX, type RouterOptions, routerSettingsOf, type RouterSettings } from "./options.ts";
 import type { RequestDispatcher } from "./request-dispatcher.ts";
@@ -122,11 +122,13 @@ export class RangeRouter implements Router {
       known: new Map(),
       isSent: false,
       reply: null,
+      clockError: null,
       wake: null,
     };
     this.#pending.set(id, pending);
     await this.#deliver(pending);
     this.#pending.delete(id);
+    if (pending.clockError !== null && protocol.readsAtClientTime?.(request) === true) throw pending.clockError;
     return resultOf(protocol, pending, this.#isClosed);
   }
 
@@ -278,6 +280,9 @@ export class RangeRouter implements Router {
     if (reply.kind === "redirect" && reply.to !== pending.asked) return;
     this.#replies += 1;
     if (reply.kind !== "refusal") this.#follow(reply, pending.request.key);
+    // The node read its clock before this moment, so a delay can hide an offset, but never feign one.
+    if (reply.kind === "response" && !this.clock.update(reply.now))
+      pending.clockError = new ClockOffsetError(reply.to, reply.now - this.clock.physicalUs(), this.clock.offsetUsMax);
     pending.reply = reply;
     pending.wake?.();
   };
@@ -286,7 +291,6 @@ export class RangeRouter implements Router {
     const { descriptor, to } = reply;
     if (descriptor !== null) this.#learn(descriptor);
     const route = this.#cache.find(key);
-    if (reply.kind === "response") this.clock.update(reply.now);
     if (route === undefined) return;
     if (reply.kind === "response") route.target = to;
     else if (reply.leader !== null && descriptor?.id === route.descriptor.id) route.target = reply.leader;

@@ -16,6 +16,11 @@ export type Protocol<Request, Response> = {
   readonly prefix: number;
   readonly request: Shape<Request>;
   readonly response: Shape<Response>;
+  /**
+   * True if the request only reads, at a timestamp from the client's clock. The router then rejects a response which
+   * proves that this clock is too far behind, because the read may have missed recent writes. Default: false.
+   */
+  readsAtClientTime?(request: Request): boolean;
 };
 
 /** A service that stores its rows in the range store. Every node of a cluster must run the same services. */

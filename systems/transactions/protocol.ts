@@ -193,6 +193,7 @@ const OBSERVATION = struct<Observation>({ node: UINT, timestamp: UINT });
 
 export const PROTOCOL: Protocol<Request, Response> = {
   prefix: PREFIXES.transactions,
+  readsAtClientTime: ({ kind }) => kind === "read",
   request: union<Request>({
     read: {
       txn: ID,

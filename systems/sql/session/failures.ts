@@ -1,5 +1,6 @@
 /** Converts any error thrown by a statement into the SqlError that its client receives. */
 import type { Host } from "../../../sim/host.ts";
+import { ClockOffsetError } from "../../ranges/errors.ts";
 import {
   AmbiguousCommitError,
   LockError,
@@ -29,6 +30,7 @@ export function sqlErrorOf(error: unknown): SqlError | null {
   }
   if (error instanceof AmbiguousCommitError)
     return new SqlError("40003", "statement completion unknown", { detail: error.message });
+  if (error instanceof ClockOffsetError) return new SqlError("58000", error.message);
   if (error instanceof TransactionLimitError) return new LimitError(error.message);
   if (error instanceof RangeError && error.message === "Maximum call stack size exceeded")
     return new LimitError("stack depth limit exceeded", "54001");
