@@ -19,7 +19,7 @@ const parse = await loadParser();
 const LIMITS = { sequenceBlock: 2 };
 
 export function startFrontEnd(host: Host, db: TransactionClient): void {
-  serveSql(host, sqlEngine(host, db, { parse, limits: LIMITS }), { port: PORT });
+  serveSql(host, sqlEngine(host, db, { parse, limits: LIMITS, acceptsAnyDatabase: true }), { port: PORT });
 }
 
 /**

@@ -8,7 +8,8 @@ import type { Table } from "./table.ts";
 
 export type Listing = { readonly tables: Table[]; readonly enums: SqlType[]; readonly sequences: LocatedSequence[] };
 
-export async function listRelations({ reader, tables: { database } }: Execution): Promise<Listing> {
+export async function listRelations({ reader, tables: { database, databaseName } }: Execution): Promise<Listing> {
+  if (databaseName !== null) await databaseName.check();
   const all: Listing = { tables: [], enums: [], sequences: [] };
   for await (const page of reader.pages({ prefix: RELATIONS })) {
     for (const { key, value } of page) {

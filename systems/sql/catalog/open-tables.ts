@@ -8,6 +8,7 @@ import type { LockingTransaction, LockMode, Waiting } from "../../transactions/i
 import { SqlError, UnsupportedError } from "../errors.ts";
 import { relationKey } from "../storage/keys.ts";
 import type { SqlType } from "../types/index.ts";
+import type { DatabaseName } from "./database-name.ts";
 import type { Database, Relation } from "./database.ts";
 import { type Definition, encodeDefinition, type RelationName } from "./definition.ts";
 import { enumIn, type Table } from "./table.ts";
@@ -76,6 +77,8 @@ function targetsOf(statement: Node): RangeVar[] {
 
 export class OpenTables {
   readonly database: Database;
+  /** The name that the session must prove before it uses a relation, or null if any name is accepted. */
+  readonly databaseName: DatabaseName | null;
   readonly #transaction: LockingTransaction;
   readonly #held = new Map<Bytes, Held>();
   /** Keys of the tables whose definition is newer than the transaction's snapshot. `forget` does not clear this set. */
@@ -83,7 +86,8 @@ export class OpenTables {
   /** The enum types that `readEnums` last read without a lock, by key. A null value means that no such enum exists. */
   #unlocked: Map<Bytes, SqlType | null> | null = null;
 
-  constructor(database: Database, transaction: LockingTransaction) {
+  constructor(database: Database, databaseName: DatabaseName | null, transaction: LockingTransaction) {
+    this.databaseName = databaseName;
     this.database = database;
     this.#transaction = transaction;
   }
@@ -114,6 +118,7 @@ export class OpenTables {
         locked?.release();
         return null;
       }
+      if (this.databaseName !== null) await this.databaseName.claim();
       this.#hold(key, mode, locked.value, locked.isChanged);
     }
     return this.#held.get(key)!.relation.definition;

@@ -1,6 +1,8 @@
 /**
  * Implements ALTER … RENAME. Rows and index entries are stored under numeric ids, so a rename changes only definitions.
  */
+import { bytesOfText } from "../../kit/byte-string.ts";
+import { DATABASE_NAME } from "../storage/keys.ts";
 import type { Node, RenameStmt } from "libpg-query";
 import {
   type ForeignKey,
@@ -27,11 +29,12 @@ import { usesSequence, withSequences } from "./sequences.ts";
 export function renamedKindOf({ renameType, relationType }: RenameStmt): string | null {
   const type =
     renameType === "OBJECT_COLUMN" ? relationType : renameType === "OBJECT_TABCONSTRAINT" ? "OBJECT_TABLE" : renameType;
-  return /^OBJECT_(TABLE|INDEX|SEQUENCE|TYPE)$/.exec(type!)?.[1] ?? null;
+  return /^OBJECT_(TABLE|INDEX|SEQUENCE|TYPE|DATABASE)$/.exec(type!)?.[1] ?? null;
 }
 
 export async function rename(node: RenameStmt, editor: Editor): Promise<void> {
   const { renameType, relation, subname = "", newname = "" } = node;
+  if (renameType === "OBJECT_DATABASE") return renameDatabase(editor, subname, newname);
   if (renameType === "OBJECT_TYPE") return renameEnum(editor, partsOf(node.object!), newname);
   const name = nameOf(relation!);
   const kind = (await editor.execution.tables.peek(name))?.kind ?? "enum";
@@ -154,4 +157,13 @@ async function renameSequence(editor: Editor, old: RelationName, name: string): 
     columns.some((column) => usesSequence(old, column)),
   ))
     editor.change(user, ({ columns }) => ({ columns: withSequences(columns, replace) }));
+}
+
+/** Unlike Postgres, this renames the session's own database, since there is no other. Open sessions continue. */
+async function renameDatabase({ execution }: Editor, from: string, to: string): Promise<void> {
+  const { transaction, waiting, environment } = execution;
+  const [locked] = await transaction.lock([DATABASE_NAME], "update", waiting);
+  if (bytesOfText(from) !== (locked!.value ?? bytesOfText(environment.database)))
+    throw new SqlError("3D000", `database "${from}" does not exist`);
+  transaction.put(DATABASE_NAME, bytesOfText(to));
 }

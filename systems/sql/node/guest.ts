@@ -1,6 +1,6 @@
 /**
- * Runs the server of `seedbed serve sql` as a guest program on a simulated host. It requires a password only if one is
- * set in the environment.
+ * Runs the server of `seedbed serve sql` as a guest program on a simulated host. It accepts every database name, and
+ * requires a password only if one is set in the environment.
  */
 import { channel } from "node:diagnostics_channel";
 import { parseArgs } from "node:util";
@@ -62,7 +62,7 @@ const settings = values.set.map((text) => [text.split("=")[0]!, text.slice(text.
 const password = process.env[PASSWORD_VARIABLE] ?? null;
 
 runFrontEnd(
-  { listen, store, password, settings, script: values.sql },
+  { listen, store, password, settings, script: values.sql, acceptsAnyDatabase: true },
   { onEnd, onLog, bindsLate: true, ...(observed.length > 0 ? { onObserve, observed } : {}) },
 ).catch((error: unknown) => {
   if (!(error instanceof StartError) || error.code === "options") throw error;

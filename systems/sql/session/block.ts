@@ -62,7 +62,8 @@ export class Block {
     if (this.#abortError !== null) throw this.#abortError;
     if (this.#started !== null) return this.#started;
     const transaction = this.#context.locker.begin({ isolation: ISOLATIONS[this.level]! });
-    this.#started = { transaction, tables: new OpenTables(this.#context.shared.database, transaction) };
+    const { shared, databaseName } = this.#context;
+    this.#started = { transaction, tables: new OpenTables(shared.database, databaseName, transaction) };
     return this.#started;
   }
 

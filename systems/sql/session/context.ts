@@ -2,6 +2,7 @@
 import type { Access } from "../../../checkers/lost-updates/record.ts";
 import type { Channel, Host } from "../../../sim/host.ts";
 import type { Cancellation, Session as Locker, TransactionClient, Waiting } from "../../transactions/index.ts";
+import { DatabaseName } from "../catalog/database-name.ts";
 import type { Database } from "../catalog/database.ts";
 import type { Sequence } from "../catalog/definition.ts";
 import { SqlError } from "../errors.ts";
@@ -24,15 +25,17 @@ export type Shared = {
   readonly settings: Assignments;
   readonly sessions: Map<number, { readonly context: Context; cancel(): void }>;
   readonly accesses: Channel<Access>;
+  readonly acceptsAnyDatabase: boolean;
   transactions: number;
 };
 
 export type ConnectOptions = {
-  /**
-   * The session's user name. Default: "postgres". Like `database`, it is only reported back to the client, and affects
-   * neither permissions nor the visible data.
-   */
+  /** The session's user name. Default: "postgres". It is only reported back to the client. */
   readonly user?: string;
+  /**
+   * The name of the database. A store has one, and takes its name from the first session that creates or uses a table.
+   * Statements of a session with another name fail with 3D000. A session without a name can use any store.
+   */
   readonly database?: string;
   /** The client's address as "host:port", for the records that the session publishes. */
   readonly client?: string;
@@ -73,6 +76,7 @@ export class Context {
   readonly settings: Settings;
   readonly portals: Portals;
   readonly locker: Locker;
+  readonly databaseName: DatabaseName | null;
   block: Block | null = null;
   /** True while a Query message with several statements is running. */
   isScript = false;
@@ -101,6 +105,9 @@ export class Context {
       limits.connectionsMax,
       options.user,
     );
+    const { database } = options;
+    this.databaseName =
+      database === undefined || shared.acceptsAnyDatabase ? null : new DatabaseName(shared.db, database);
     this.portals = new Portals(limits);
     this.locker = shared.db.session({ onLockLost, recoversLocks: true });
   }

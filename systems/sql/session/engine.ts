@@ -1,4 +1,5 @@
 /** A SQL front end without a network server. It holds only caches, and all data is in the transactional store. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Host } from "../../../sim/host.ts";
 import type { TransactionClient } from "../../transactions/index.ts";
 import { Database } from "../catalog/database.ts";
@@ -17,6 +18,8 @@ export type SqlEngineOptions = {
   readonly limits?: Partial<SqlLimits>;
   /** Default values of run-time parameters for every session, as pairs of name and value. */
   readonly settings?: Assignments;
+  /** If true, every database name means the store's one database, as suits a test. Default: false. */
+  readonly acceptsAnyDatabase?: boolean;
 };
 
 export type SqlEngine = {
@@ -32,6 +35,7 @@ export type SqlEngine = {
  * an invalid limit, and SqlError for an invalid setting.
  */
 export function sqlEngine(host: Host, db: TransactionClient, options: SqlEngineOptions): SqlEngine {
+  refuseUnknown("sqlEngine", options, { names: "parse limits settings acceptsAnyDatabase" });
   const { parse, settings = [] } = options;
   const limits = sqlLimitsOf(options.limits);
   try {
@@ -48,11 +52,16 @@ export function sqlEngine(host: Host, db: TransactionClient, options: SqlEngineO
     statements: new Statements(parse, limits),
     sessions: new Map(),
     accesses: host.channel("sql.access"),
+    acceptsAnyDatabase: options.acceptsAnyDatabase === true,
     transactions: 0,
   };
   const open = (wanted: BackendOptions): Backend => {
     if (shared.sessions.size >= limits.connectionsMax) throw new SqlError("53300", "sorry, too many clients already");
     return new Backend(shared, wanted);
   };
-  return { limits, open, connect: (wanted = {}) => sessionOf((onFatal) => open({ ...wanted, onFatal })) };
+  const connect = (wanted: ConnectOptions = {}): Session => {
+    refuseUnknown("connect", wanted, { names: "user database client settings onNotice" });
+    return sessionOf((onFatal) => open({ ...wanted, onFatal }));
+  };
+  return { limits, open, connect };
 }

@@ -1,6 +1,7 @@
 /**
  * The layout of the SQL layer's keys in the transactional store. Ids have four bytes.
  *
+ *     sql/b                              the name of the database; absent until a session creates or uses a table
  *     sql/c <id>                         the counter of a sequence; counter 0 allocates ids
  *     sql/d <table> <primary key>        a row; without a primary key: 03 <row id>
  *     sql/d <index> <values>             a unique index's entry without nulls; its value is the row's key suffix
@@ -13,6 +14,7 @@ import { type Bytes, bytesOfText } from "../../kit/byte-string.ts";
 import type { RelationName } from "../catalog/definition.ts";
 import type { SqlType, Value } from "../types/index.ts";
 
+export const DATABASE_NAME = "sql/b";
 export const RELATIONS = "sql/n";
 export const SCHEMAS = "sql/s";
 export const DATA = "sql/d";

@@ -140,3 +140,30 @@ test("closing the server ends running statements and rolls back", () =>
     expect(await idle.ask()).toEqual(["E FATAL 57P01", "closed"]);
     expect((await sql.error("select * from t")).code).toBe("42P01");
   }));
+
+test("the first session that creates a table names the database, and other names are refused", () =>
+  withServer({}, async ({ dial }) => {
+    const logIn = async (database: string): Promise<[Client["ask"], string | undefined]> => {
+      const { ask } = await dial();
+      return [ask, (await ask(startup({ database }))).find((reply) => reply.startsWith("E"))];
+    };
+    const [[early], [shop]] = [await logIn("shop_test"), await logIn("shop")];
+    expect(await early(query("select 1; drop table if exists users"))).toContain("C DROP TABLE");
+    await shop(query("create table users (name text); insert into users values ('ann')"));
+    for (const sql of ["truncate users", "select * from users", "create table t (n int)", "select * from pg_class"])
+      expect(await early(query(sql)), sql).toContain("E ERROR 3D000");
+    expect((await logIn("shop_test"))[1]).toBe("E FATAL 3D000");
+    expect(await shop(query("alter database other rename to store"))).toContain("E ERROR 3D000");
+    expect(await shop(query("alter database shop rename to store"))).toContain("C ALTER DATABASE");
+    expect((await logIn("shop"))[1]).toBe("E FATAL 3D000");
+    expect(await (await logIn("store"))[0](query("select * from users"))).toContain("D ann");
+  }));
+
+test("tables without a stored name, as earlier releases wrote them, get the name of their first user", () =>
+  withServer({}, async ({ engine }) => {
+    await engine.connect().query("create table users (name text)");
+    await engine.connect({ database: "postgres" }).query("select * from pg_class");
+    await engine.connect({ database: "shop" }).query("select * from users");
+    const truncated = engine.connect({ database: "shop_test" }).query("truncate users");
+    await expect(truncated).rejects.toMatchObject({ code: "3D000", fields: { hint: /only the database "shop"/ } });
+  }));

@@ -1,4 +1,5 @@
 /** Accepts Postgres clients, and gives each a session. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Address, Host, KeepAliveOptions } from "../../../sim/host.ts";
 import { addressText } from "../../kit/single-port.ts";
 import { SqlError } from "../errors.ts";
@@ -36,7 +37,9 @@ export const HANDSHAKES_MAX = 1_024;
  * Listens on `port`, and serves the Postgres wire protocol with sessions of `engine`. Throws NetError if the port is in
  * use.
  */
-export function serveSql(host: Host, engine: SqlEngine, { port, authenticator }: SqlServerOptions): SqlServer {
+export function serveSql(host: Host, engine: SqlEngine, options: SqlServerOptions): SqlServer {
+  refuseUnknown("serveSql", options, { names: "port authenticator" });
+  const { port, authenticator } = options;
   const { limits } = engine;
   const links = new Map<Link, Promise<void>>();
   const sessions = new Map<number, { readonly session: Backend; readonly secret: number }>();
@@ -50,7 +53,7 @@ export function serveSql(host: Host, engine: SqlEngine, { port, authenticator }:
     }
     const { user, parameters } = startup;
     await authenticate(link, user, authenticator);
-    return engine.open({
+    const session = engine.open({
       user,
       client,
       database: parameters.get("database") || user,
@@ -58,6 +61,11 @@ export function serveSql(host: Host, engine: SqlEngine, { port, authenticator }:
       onNotice: (severity, notice) => link.output.report(severity, notice, ""),
       onFatal: (reason) => link.end(reason),
     });
+    await session.context.databaseName?.check().catch((error: unknown) => {
+      session.close();
+      throw error;
+    });
+    return session;
   };
 
   const serve = async (link: Link, client: string): Promise<void> => {
