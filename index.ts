@@ -17,7 +17,7 @@ export type { CampaignReport } from "./campaign/summary/campaign-report.ts";
 export type { PlannedRun } from "./campaign/runs/run-plan.ts";
 export { builtIn, type Cataloged, type ScenarioRef, type Selection, selectScenarios } from "./campaign/catalog.ts";
 export { UsageError } from "./runtime/command/errors.ts";
-export { execute, learnTiming, run } from "./run/execute.ts";
+export { checkedExecute as execute, learnTiming, run } from "./run/execute.ts";
 export { LATENCIES, type LatencyPreset } from "./run/definition/latencies.ts";
 export type { RunOptions } from "./run/run-options.ts";
 export { resolveInput } from "./run/resolve.ts";

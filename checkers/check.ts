@@ -1,4 +1,5 @@
 /** Implements `checkHistory`, which checks a recorded history against a named model and returns a verdict. */
+import { refuseUnknown } from "../sim/unknown-options.ts";
 import { applyChecker, requireCheckerOptions, emptyVerdict } from "./apply.ts";
 import type { Budget } from "./budget.ts";
 import { CheckUsageError, type HistoryChecker } from "./checker.ts";
@@ -34,6 +35,13 @@ export const CHECKERS: readonly HistoryChecker[] = [
  * writes but no write succeeded or was observed by a read.
  */
 export function checkHistory(history: RecordedHistory, request: CheckRequest = {}): Verdict {
+  refuseUnknown(
+    "checkHistory",
+    request,
+    { names: "model options budget isShrinking" },
+    (text) => new CheckUsageError(text),
+  );
+  refuseUnknown("options.budget", request.budget, { names: "stepsMax bytesMax" }, (text) => new CheckUsageError(text));
   return checkWith(checkerFor(history, request.model), history, request);
 }
 

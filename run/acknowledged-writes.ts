@@ -1,4 +1,5 @@
 /** A durability check: a service must not lose a write that it acknowledged. */
+import { refuseUnknown } from "../sim/unknown-options.ts";
 import { type Operation, pairOperations, type PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "./checks.ts";
@@ -21,6 +22,7 @@ export type RemembersOptions = {
  * or a possibly later one ("last"). The verdict is unknown if no read follows a write.
  */
 export function remembers(options: RemembersOptions): Check {
+  refuseUnknown("remembers", options, { names: "write read keeps" });
   return { name: "remembers", check: (run) => checkReads(run, options) };
 }
 

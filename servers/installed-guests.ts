@@ -1,4 +1,5 @@
 /** Provides the locally installed MongoDB and MySQL as servers for any scenario or workload. */
+import { refuseUnknown } from "../sim/unknown-options.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { keepingData } from "../runtime/guests/emulators.ts";
 import type { Program } from "../sim/host.ts";
@@ -29,8 +30,7 @@ export function mysql(options: InstalledServerOptions = {}): Program {
 }
 
 function programOf(name: string, server: RealServer, { argv = [], ...others }: InstalledServerOptions): Program {
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw new UsageError(`${name} has no option ${quoted(unknown)}. It takes only argv.`);
+  refuseUnknown(name, others, { names: "argv" }, (text) => new UsageError(text));
   if (!Array.isArray(argv) || argv.some((flag) => typeof flag !== "string"))
     throw new UsageError(`${name}: argv must be a list of strings, not ${quoted(argv)}.`);
   return keepingData(server.program(argv));

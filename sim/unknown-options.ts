@@ -28,7 +28,7 @@ export function refuseUnknown<T extends object, const Names extends string = "",
 
 /** Returns the message for the unknown option `name`, with the likely intended option or else a list of all. */
 export function unknownOptionText(owner: string, name: string, known: readonly string[]): string {
-  const guess = nearest(name, known) ?? known.find((each) => overlaps(each.toLowerCase(), name.toLowerCase()));
+  const guess = nearest(name, known) ?? overlapping(name, known);
   const step =
     guess === undefined
       ? `Remove it, or use one of: ${known.join(", ")}.`
@@ -36,8 +36,13 @@ export function unknownOptionText(owner: string, name: string, known: readonly s
   return `${owner} has no option ${JSON.stringify(name)}. ${known.length === 0 ? "Remove it." : step}`;
 }
 
-/** Returns true if one name abbreviates or extends the other, as "seq" does "sequence". */
-function overlaps(a: string, b: string): boolean {
-  const [short, long] = a.length < b.length ? [a, b] : [b, a];
-  return short.length >= 3 && (long.startsWith(short) || long.endsWith(short));
+/** Finds a name that abbreviates or extends `name`, as "sequence" does "seq". A shared start beats a shared end. */
+function overlapping(name: string, known: readonly string[]): string | undefined {
+  const own = name.toLowerCase();
+  const sharing = (side: "startsWith" | "endsWith"): string | undefined =>
+    known.find((each) => {
+      const other = each.toLowerCase();
+      return Math.min(own.length, other.length) >= 3 && (own[side](other) || other[side](own));
+    });
+  return sharing("startsWith") ?? sharing("endsWith");
 }

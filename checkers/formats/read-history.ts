@@ -4,6 +4,7 @@
  *
  * The input is an iterable of text chunks and is read once. The text of the whole file is never in memory.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { CheckUsageError } from "../checker.ts";
 import { type HistoryEvent, HistoryError, type Operation, type PlainJson, show } from "../history.ts";
 import { readHistoryJsonl } from "./history-jsonl.ts";
@@ -53,6 +54,7 @@ const HEAD_LENGTH = 4096;
  * format is unknown or cannot be detected.
  */
 export function readHistory(chunks: Iterable<string>, options: { readonly format?: string } = {}): RecordedHistory {
+  refuseUnknown("readHistory", options, { names: "format" });
   const { head, all } = readHead(normalizeText(chunks));
   if (head.trim() === "") throw new HistoryError(1, "a history", "an empty file");
   const format = options.format === undefined ? detectFormat(head) : formatNamed(options.format);

@@ -6,6 +6,7 @@
  * problem is NP-complete even for registers (Gibbons and Korach, 1997), so the check has a budget and may return
  * `unknown`.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { type Budget, BudgetSpent, DEFAULT_BUDGET, Meter } from "../budget.ts";
 import type { Operation } from "../history.ts";
 import { explainImpossible } from "./explain.ts";
@@ -34,6 +35,7 @@ export function checkLinearizability<S>(
   model: Model<S>,
   options: LinearizabilityOptions = {},
 ): Verdict {
+  refuseUnknown("checkLinearizability", options, { names: "budget isShrinking special" });
   return checkByKey(operations, model, options.budget ?? DEFAULT_BUDGET, (part, meter) => {
     const decide = (some: readonly Operation[]): Verdict =>
       checkPartition(some, model, meter, options.isShrinking ?? true);

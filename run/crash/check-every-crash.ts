@@ -1,4 +1,5 @@
 /** Exhaustive crash checking of a program that is written against `Host`. See docs/services/crash-check.md. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Host, PlainData } from "../../sim/host.ts";
 import { TaskFailure } from "./boot.ts";
@@ -61,6 +62,12 @@ export async function checkEveryCrash<System, Note extends PlainData = PlainData
   check: CrashCheck<System, Note>,
   options: CrashCheckOptions = {},
 ): Promise<CrashReport> {
+  refuseUnknown(
+    "checkEveryCrash",
+    options,
+    { names: "seed sectorBytes hasPowerLoss checksMax recoveryChecksMax" },
+    (text) => new UsageError(text),
+  );
   for (const name of ["program", "workload", "verify"] as const)
     if (typeof check?.[name] !== "function") throw new UsageError(`checkEveryCrash needs the function "${name}".`);
   const { program, workload, verify } = check;

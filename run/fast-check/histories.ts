@@ -1,6 +1,7 @@
 /**
  * Generates concurrent histories that are linearizable by construction, to test that a checker or a model accepts them.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Arbitrary } from "fast-check";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import { fastCheck } from "./library.ts";
@@ -32,6 +33,7 @@ const MARGIN_US_MAX = 3 * STEP_US;
  * have taken effect. Histories shrink towards fewer operations, less overlap and `ok` outcomes.
  */
 export function histories<State>(options: HistoriesOptions<State>): Arbitrary<HistoryEvent[]> {
+  refuseUnknown("histories", options, { names: "invocations initial apply operationsMax" });
   const fc = fastCheck();
   const { invocations, initial, apply, operationsMax = 20 } = options;
   const marginUs = fc.integer({ min: 1, max: MARGIN_US_MAX });

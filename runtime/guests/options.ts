@@ -2,6 +2,7 @@
  * Validates guest options at run time, because scenarios in plain JavaScript have no compiler to catch a misspelled
  * option.
  */
+import { unknownOptionText } from "../../sim/unknown-options.ts";
 import { quoted, UsageError } from "../command/errors.ts";
 import type { GuestOptions } from "./boot.ts";
 import { timeZoneOf } from "./time-zone.ts";
@@ -65,6 +66,5 @@ export function requireOptions(options: GuestOptions): void {
 
 export function requireKnown(given: object, known: readonly string[], owner: string): void {
   const unknown = Object.keys(given).find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw new UsageError(`${owner} has no option ${quoted(unknown)} (options are ${known.join(", ")}).`);
+  if (unknown !== undefined) throw new UsageError(unknownOptionText(owner, unknown, known));
 }

@@ -1,4 +1,5 @@
 /** Provides emulated S3 and SQS as a server for any scenario or workload (docs/servers/aws.md). */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { eventHooks } from "../../runtime/engine/event-hooks.ts";
 import { registerNames } from "../../runtime/guests/bindings/names.ts";
@@ -36,8 +37,7 @@ const services = new Map<string, Service>();
  * UsageError, with the install command, if the package `fauxqs` is missing.
  */
 export function aws({ queues = {}, ...others }: AwsOptions = {}): Program {
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw new UsageError(`aws() has no option ${quoted(unknown)}. It takes only queues.`);
+  refuseUnknown("aws()", others, { names: "queues" }, (text) => new UsageError(text));
   const isRecord = (value: unknown): boolean => typeof value === "object" && value !== null && !Array.isArray(value);
   if (!isRecord(queues) || !Object.values(queues).every(isRecord))
     throw new UsageError(`aws(): queues must be like { jobs: { VisibilityTimeout: 5 } }, not ${quoted(queues)}.`);

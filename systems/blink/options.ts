@@ -1,4 +1,5 @@
 /** The options and limits of a database. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { invalid } from "../storage/arguments.ts";
 
 export type BlinkOptions = {
@@ -73,9 +74,7 @@ export function checkInteger(name: string, value: number, min: number, max: numb
 
 export function settingsOf(options: BlinkOptions): Settings {
   if (typeof options !== "object" || options === null) throw invalid("The options must be an object.");
-  const known = [...Object.keys(RANGES), "writeThrough"];
-  for (const name of Object.keys(options))
-    if (!known.includes(name)) throw invalid(`Unknown option ${name}. Known: ${known.join(", ")}.`);
+  refuseUnknown("The store", options, { defaults: RANGES, names: "writeThrough" }, invalid);
   const { writeThrough = false } = options;
   if (typeof writeThrough !== "boolean") throw invalid(`writeThrough must be a boolean, not ${String(writeThrough)}.`);
   const entries = Object.entries(RANGES).map(([name, [initial, min, max]]) => [

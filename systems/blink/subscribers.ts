@@ -1,4 +1,5 @@
 /** The event queues of subscribers. A slow subscriber never delays a write: it ends with an overflow error instead. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { invalid } from "../storage/arguments.ts";
 import { checkInteger, LIMITS } from "./options.ts";
 import { keyOf, kindOf, PUT, newValueOf } from "./record.ts";
@@ -90,7 +91,8 @@ class Queue implements Subscriber {
 export class Subscribers {
   readonly #queues: Set<Queue> = new Set();
 
-  add(tree: number, prefix: Uint8Array, { queueBytes = QUEUE_BYTES }: SubscribeOptions): Subscriber {
+  add(tree: number, prefix: Uint8Array, { queueBytes = QUEUE_BYTES, ...rest }: SubscribeOptions): Subscriber {
+    refuseUnknown("subscribe", rest, { names: "queueBytes" }, invalid);
     if (this.#queues.size >= LIMITS.subscribers)
       throw invalid(`A database has at most ${LIMITS.subscribers} subscribers.`);
     return new Queue(this.#queues, tree, prefix, checkInteger("queueBytes", queueBytes, 1, QUEUE_BYTES_MAX));

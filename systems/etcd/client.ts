@@ -6,6 +6,7 @@
  * is lost may have taken effect, so it is retried only within a session (sessions.ts). The client sends one request at
  * a time, on one connection.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { EtcdAttempt } from "../../checkers/etcd/record.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import type { NodeId } from "../raft/message.ts";
@@ -97,6 +98,10 @@ export class EtcdClient {
   #session: Session | null = null;
 
   constructor(host: Host, options: EtcdClientOptions) {
+    refuseUnknown("EtcdClient", options, { names: "servers settings onAttempt" });
+    refuseUnknown("options.settings", options.settings, {
+      names: "attemptTimeoutUs requestTimeoutUs backoffUsMax sessionTtl",
+    });
     this.#host = host;
     this.#options = options;
     this.#commandUs = options.settings.attemptTimeoutUs;

@@ -5,6 +5,7 @@
  * Each datagram carries its cluster's name, its sender, and the virtual source and destination ports. The cluster's
  * name separates programs that were given each other's addresses by mistake. It does not authenticate anything.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { type Address, type Codec, type DatagramOptions, type Host, type Net, NetError } from "../../sim/host.ts";
 import { ByteWriter } from "./bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "./checksum.ts";
@@ -44,7 +45,8 @@ export function addressText({ host, port }: Address): string {
  * need no table of names. Its disk and clocks are unchanged. So are its connections, which cannot reach such names: a
  * Raft replica on this host needs `raft: { transport: "datagrams" }`.
  */
-export function onSinglePort(host: Host, { port, name, cluster }: SinglePortOptions): Host {
+export function onSinglePort(host: Host, { port, name, cluster, ...rest }: SinglePortOptions): Host {
+  refuseUnknown("onSinglePort", rest, { names: "port name cluster" });
   demandLike("options", { port, name, cluster }, { port: 0, name: "", cluster: "" });
   demand(readAddress(name) !== null, "options.name", "a host name or IPv4 address, a colon and a port", name);
   const ports = new Map<number, DatagramOptions<unknown>>();

@@ -10,13 +10,13 @@ const LARGE = "x".repeat(64);
 
 describe("arguments", () => {
   test.each([
-    [{ cacheSize: 1 }, /Unknown option "cacheSize"/],
+    [{ cacheSize: 1 }, /no option "cacheSize"/],
     [{ blockBytes: 15 }, /blockBytes must be an integer from 16/],
     [{ levelRatio: 2.5 }, /levelRatio must be an integer/],
     [{ paranoid: "yes" }, /paranoid must be a boolean/],
     [{ families: ["a"] }, /families must be an object/],
     [{ families: { "": {} } }, /name of a family/],
-    [{ families: { a: { ttl: 1 } } }, /Unknown option "ttl"/],
+    [{ families: { a: { ttl: 1 } } }, /no option "ttl"/],
     [{ families: { a: { merge: "append" } } }, /must be a function/],
     [{ families: Object.fromEntries(Array.from({ length: 255 }, (_, i) => [i, {}])) }, /at most 255 families/],
   ])("the options %j are refused before a file is created", async (options, message) => {

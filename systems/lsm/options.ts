@@ -1,4 +1,5 @@
 /** Options, their defaults, and the fixed limits. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { invalid } from "../storage/arguments.ts";
 import type { FamilyOptions } from "./types.ts";
 
@@ -79,7 +80,7 @@ const RANGES: { readonly [Name in keyof Tuning]: readonly [min: number, usual: n
 export function settingsOf(options: LsmOptions): Settings {
   if (typeof options !== "object" || options === null) throw invalid("The options must be an object.");
   const { families = {}, paranoid = false, ...given } = options;
-  for (const name of Object.keys(given)) if (!Object.hasOwn(RANGES, name)) throw invalid(`Unknown option "${name}".`);
+  refuseUnknown("The store", options, { defaults: RANGES, names: "families paranoid" }, invalid);
   if (typeof paranoid !== "boolean") throw invalid("The option paranoid must be a boolean.");
   checkFamilies(families);
   const tuning = Object.entries(RANGES).map(([name, [min, usual, max]]) => {
@@ -98,8 +99,8 @@ function checkFamilies(families: Settings["families"]): void {
     if (name.length === 0 || name.length > FAMILY_NAME_LENGTH_MAX)
       throw invalid(`The name of a family must have 1 to ${FAMILY_NAME_LENGTH_MAX} characters.`);
     if (typeof family !== "object" || family === null) throw invalid(`The family "${name}" must be an object.`);
+    refuseUnknown(`The family "${name}"`, family, { names: "merge filter" }, invalid);
     for (const [option, value] of Object.entries(family)) {
-      if (option !== "merge" && option !== "filter") throw invalid(`Unknown option "${option}" of family "${name}".`);
       if (value !== undefined && typeof value !== "function")
         throw invalid(`The option ${option} of family "${name}" must be a function.`);
     }

@@ -1,4 +1,5 @@
 /** Starts all layers of membership on one node, from the bottom up. */
+import { PING_DEFAULTS, SWIM_DEFAULTS } from "./detector/options.ts";
 import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Host } from "../../sim/host.ts";
 import { withFolders } from "../kit/demands.ts";
@@ -40,6 +41,10 @@ export async function startMembership(host: Host, options: MembershipOptions): P
   refuseUnknown("options.kv", options.kv, { defaults: sample.kv, names: "pageConfirmUs" });
   for (const layer of ["overlay", "gm", "probe", "routes", "multicast"] as const)
     refuseUnknown(`options.${layer}`, options[layer], { defaults: sample[layer] });
+  const { detector } = options;
+  refuseUnknown("options.detector", detector, { names: "kind ping swim" });
+  if (detector.kind === "ping") refuseUnknown("options.detector.ping", detector.ping, { defaults: PING_DEFAULTS });
+  else refuseUnknown("options.detector.swim", detector.swim, { defaults: SWIM_DEFAULTS });
   return await withFolders(host, checked.folders, () => orExit(host, () => startLayers(host, checked.options)));
 }
 

@@ -1,4 +1,5 @@
 /** The options of membership, grouped by layer. The defaults are lashup's, where it has one. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { demand, demandLike, withOverrides } from "../kit/demands.ts";
 import { DETECTOR_DEFAULTS, type DetectorOptions, SWIM_DEFAULTS } from "./detector/options.ts";
 import { GM_DEFAULTS, type GmOptions } from "./gm/options.ts";
@@ -42,6 +43,9 @@ export type MembershipOverrides = {
  * 120 s, and one lost ping can cause a false suspicion.
  */
 export function membershipOptions(overrides: MembershipOverrides): MembershipOptions {
+  refuseUnknown("membershipOptions", overrides, {
+    names: "contacts tags overlay detector gm probe routes multicast kv",
+  });
   const { contacts, tags } = overrides;
   return {
     overlay: withOverrides({ ...OVERLAY_DEFAULTS, contacts }, overrides.overlay),

@@ -1,6 +1,7 @@
 /**
  * The MySQL manager: runs operations step by step, and stores each step's completion so that any manager can resume.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Driver, TopologyStore } from "./driver.ts";
 import { checkRequest } from "./format.ts";
 import { Job, type ManagerHost, type Tools } from "./job.ts";
@@ -68,6 +69,7 @@ function reportOf({ topology, operation }: Job): Report {
 }
 
 export function createManager(host: ManagerHost, options: ManagerOptions): Manager {
+  refuseUnknown("createManager", options, { names: "driver store publish onStep chunkRows pollUs catchUpUs" });
   const { driver, chunkRows = 2_000, pollUs = 10_000, catchUpUs = 60_000_000 } = options;
   for (const [name, value] of Object.entries({ chunkRows, pollUs, catchUpUs }))
     if (!Number.isSafeInteger(value) || value < 1) throw new RangeError(`${name} must be an integer from 1.`);

@@ -2,6 +2,7 @@
  * Manages a device's sync connections: it accepts incoming connections, and reconnects to each configured peer whenever
  * a connection ends.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { type Address, type Connection, type Host, type Listener, NetError } from "../../sim/host.ts";
 import type { ChangeLog } from "./change-log.ts";
 import { Link, type LinkHost, SILENT_PINGS_MAX } from "./link.ts";
@@ -44,6 +45,7 @@ export class Sync {
 
   /** Starts listening and connecting to the peers. Throws NetError if the port is in use. */
   constructor(host: SyncHost, log: ChangeLog, options: SyncOptions) {
+    refuseUnknown("Sync", options, { names: "port peers pingUs batchBytes" });
     const { port, peers = [], pingUs = 5_000_000, batchBytes = 262_144 } = options;
     this.#host = host;
     this.#log = log;

@@ -1,10 +1,11 @@
 /** The options and limits of range store nodes and clients. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { readAddress } from "../kit/single-port.ts";
 import type { Checksum } from "../lsm/files.ts";
 import type { Tuning } from "../lsm/options.ts";
-import { checkRaftOptions, RAFT_DEFAULTS, type RaftOptions } from "../raft/options.ts";
+import { checkRaftOptions, RAFT_DEFAULTS, type RaftOptions, OPTIONAL_NAMES } from "../raft/options.ts";
 import type { AnyService } from "./service.ts";
 
 /** Options shared by nodes and clients of the range store. */
@@ -163,10 +164,15 @@ export const PORT_DEFAULT = 7_400;
 /** Maximum number of node names that a cluster can record, including nodes that have left. */
 export const NODES_MAX = 1_024;
 
+const OPTION_NAMES = `nodes port cluster offsetUsMax timeoutUs attemptUs hasBackOff name services initialSplits isNew
+  hasDirectPath hasEarlyElections engine limits raft`;
+
 export type RouterSettings = { readonly offsetUsMax: number; readonly timeoutUs: number; readonly attemptUs: number };
 
 /** Validates a router's options and fills in the defaults. Throws RangeError for the first invalid option. */
 export function routerSettingsOf(host: Pick<Host, "clock">, options: RouterOptions): RouterSettings {
+  // A client may be given the same object as the nodes.
+  refuseUnknown("The range store", options as RangeNodeOptions, { names: OPTION_NAMES });
   const { nodes, port = PORT_DEFAULT, timeoutUs = 5_000_000, attemptUs = 250_000 } = options;
   const { offsetUsMax = host.clock.offsetUsMax ?? 250_000 } = options;
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
@@ -186,9 +192,9 @@ export function checkNodeName(name: string): void {
 
 /** The limits with their defaults. Throws RangeError for the first one that is invalid. */
 export function limitsOf(options: Pick<RangeNodeOptions, "limits">): RangeLimits {
+  refuseUnknown("options.limits", options.limits, { defaults: RANGE_LIMITS });
   const limits = { ...RANGE_LIMITS, ...options.limits };
   for (const [name, value] of Object.entries(limits)) {
-    if (!Object.hasOwn(RANGE_LIMITS, name)) throw new RangeError(`There is no limit ${name}.`);
     if (name !== "isBalancing") checkInteger(name, value, /^(mergeBytes|splitRequestsPerSecond)$/.test(name) ? 0 : 1);
   }
   if (limits.mergeBytes > limits.splitBytes)
@@ -198,6 +204,7 @@ export function limitsOf(options: Pick<RangeNodeOptions, "limits">): RangeLimits
 
 /** Raft's options with their defaults. Throws RangeError for the first one that is invalid. */
 export function raftOptionsOf(options: Pick<RangeNodeOptions, "raft" | "engine">): RaftOptions {
+  refuseUnknown("options.raft", options.raft, { defaults: RAFT_DEFAULTS, names: OPTIONAL_NAMES });
   const defaults = { ...RANGE_RAFT_DEFAULTS, ...(options.engine === undefined ? {} : ENGINE_RAFT_DEFAULTS) };
   const raft: RaftOptions = { ...defaults, ...options.raft, transport: "connections", hasRepair: false };
   checkRaftOptions(raft);

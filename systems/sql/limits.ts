@@ -1,6 +1,7 @@
 /**
  * The configurable limits of a SQL front end. docs/systems/serve-sql.md describes what happens when each is exceeded.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { checkInteger } from "../ranges/options.ts";
 
 export type SqlLimits = {
@@ -46,9 +47,9 @@ export const SQL_LIMITS: SqlLimits = {
 
 /** Returns the default limits, overridden by `given`. Throws RangeError for an unknown or invalid limit. */
 export function sqlLimitsOf(given: Partial<SqlLimits> = {}): SqlLimits {
+  refuseUnknown("options.limits", given, { defaults: SQL_LIMITS });
   const limits = { ...SQL_LIMITS, ...given };
   for (const [name, value] of Object.entries(limits)) {
-    if (!Object.hasOwn(SQL_LIMITS, name)) throw new RangeError(`There is no limit ${name}.`);
     checkInteger(name, value, 1);
   }
   return limits;

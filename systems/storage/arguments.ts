@@ -1,6 +1,7 @@
 /**
  * Validates the objects that callers pass to a store. Unknown fields are errors, so a misspelt option is not ignored.
  */
+import { unknownOptionText } from "../../sim/unknown-options.ts";
 import { type KeyRange, StorageError, type WriteOptions } from "./store.ts";
 
 const WRITE_OPTIONS = ["sync"];
@@ -18,7 +19,7 @@ export function checkFields(object: object, known: readonly string[], what: stri
   if (typeof object !== "object" || object === null) throw invalid(`${what} must be an object.`);
   for (const name in object)
     if (!known.includes(name) && object[name as keyof object] !== undefined)
-      throw invalid(`${what} cannot have the field ${JSON.stringify(name)}. Known: ${known.join(", ")}.`);
+      throw invalid(unknownOptionText(what, name, known));
 }
 
 function flagOf(name: string, value: boolean | undefined): boolean {
@@ -28,7 +29,7 @@ function flagOf(name: string, value: boolean | undefined): boolean {
 
 export function asksForSync(options: WriteOptions | undefined): boolean {
   if (options === undefined) return false;
-  checkFields(options, WRITE_OPTIONS, "The options of a write");
+  checkFields(options, WRITE_OPTIONS, "The last argument of a write");
   return flagOf("sync", options.sync);
 }
 

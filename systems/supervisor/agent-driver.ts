@@ -1,4 +1,5 @@
 /** The Driver for machines that run `etcdAgent`. Each request for a member is sent to its agent, and names its task. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import type { Driver, Task } from "./driver.ts";
 import { AGENT_PORT, MANAGER_PORT, openCaller, peerUrlOf } from "./protocol.ts";
@@ -10,7 +11,8 @@ export type AgentDriverOptions = {
   readonly timeoutUs?: number;
 };
 
-export function agentDriver(host: Host, { manager, timeoutUs = 2_000_000 }: AgentDriverOptions): Driver {
+export function agentDriver(host: Host, { manager, timeoutUs = 2_000_000, ...rest }: AgentDriverOptions): Driver {
+  refuseUnknown("agentDriver", rest, { names: "manager timeoutUs" });
   const call = openCaller(host, timeoutUs);
   const at = ({ agent }: Task): Address => ({ host: agent, port: AGENT_PORT });
   return {

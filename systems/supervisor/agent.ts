@@ -5,6 +5,7 @@
  *
  * Observations: "supervisor.started" (checkers/supervisor/record.ts), and those of its nested hosts.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { DiskError, type Host, type Program } from "../../sim/host.ts";
 import { EtcdError } from "../etcd/errors.ts";
 import { make } from "../etcd/messages.ts";
@@ -28,7 +29,9 @@ export function etcdAgent({
   manager,
   reportEveryUs = 500_000,
   settings = productionSettings(),
+  ...rest
 }: AgentOptions): Program {
+  refuseUnknown("etcdAgent", rest, { names: "manager reportEveryUs settings" });
   return async (host) => {
     const agent = new Agent(host, settings);
     const socket = host.net.open({

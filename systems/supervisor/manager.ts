@@ -2,6 +2,7 @@
  * The resource manager keeps the last report received from each agent, in memory. It guarantees neither that reports
  * are fresh nor that they are complete.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Program } from "../../sim/host.ts";
 import type { AgentReport } from "./driver.ts";
 import { MANAGER_PORT, supervisorCodec } from "./protocol.ts";
@@ -13,7 +14,8 @@ export type ManagerOptions = {
   readonly silenceUs?: number;
 };
 
-export function resourceManager({ silenceUs = 3_000_000 }: ManagerOptions = {}): Program {
+export function resourceManager({ silenceUs = 3_000_000, ...rest }: ManagerOptions = {}): Program {
+  refuseUnknown("resourceManager", rest, { names: "silenceUs" });
   return (host) => {
     const latest = new Map<string, { readonly report: AgentReport; readonly atUs: number }>();
     const socket = host.net.open({

@@ -5,6 +5,7 @@
  * It acts only on its stored state and on the replies of the same round, so it may be killed at any point.
  * Observations: "supervisor.decided" before each change of the state (checkers/supervisor/record.ts).
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Host } from "../../sim/host.ts";
 import { orExit } from "../kit/files.ts";
 import type { Driver, MemberStatus, Task } from "./driver.ts";
@@ -92,6 +93,12 @@ export async function startScheduler(host: Host, given: SchedulerOptions): Promi
 }
 
 function withDefaults({ driver, size, ...given }: SchedulerOptions): Options {
+  refuseUnknown(
+    "The scheduler",
+    given,
+    { names: "driver size roundUs reseedTimeoutUs replaceTimeoutUs fenceTimeoutUs" },
+    (text) => new SupervisorError(text),
+  );
   if (!Number.isInteger(size) || size < 1 || size > SIZE_MAX)
     throw new SupervisorError(`The size must be an integer from 1 to ${SIZE_MAX}, not ${size}.`);
   const timing = {

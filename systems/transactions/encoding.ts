@@ -1,4 +1,5 @@
 /** Validates the application's keys, values and scan options, and converts them to and from bytes. */
+import { unknownOptionText } from "../../sim/unknown-options.ts";
 import { type Bytes, bytesOfText, textOfBytes } from "../kit/byte-string.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { intersection, type Span } from "../ranges/keys.ts";
@@ -55,7 +56,7 @@ export function decodeText(bytes: Bytes, encoding: Encoding): string {
  */
 export function spanOfScan(options: ScanOptions, encoding: Encoding): Span {
   const unknown = Object.keys(options).find((name) => !SCAN_OPTIONS.includes(name));
-  if (unknown !== undefined) throw new TransactionUsageError(`A scan has no option ${unknown}.`);
+  if (unknown !== undefined) throw new TransactionUsageError(unknownOptionText("A scan", unknown, SCAN_OPTIONS));
   const { start = "", end, prefix = "", limit = 0 } = options;
   if (!Number.isSafeInteger(limit) || limit < 0)
     throw new TransactionUsageError(`The limit of a scan is ${limit}: it has to be an integer from 0.`);

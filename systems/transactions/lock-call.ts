@@ -2,6 +2,7 @@
  * One call that acquires locks. It locks its keys in ascending order and waits for one key at a time. If it fails, it
  * releases all locks that it acquired.
  */
+import { unknownOptionText } from "../../sim/unknown-options.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { WaitDeadline } from "./coordinator.ts";
@@ -39,7 +40,8 @@ export function checkMode(mode: LockMode): void {
 /** Throws TransactionUsageError if the options of a lock call are invalid. */
 export function checkWaiting(waiting: Waiting): void {
   for (const name in waiting)
-    if (!WAITING_OPTIONS.includes(name)) throw new TransactionUsageError(`A lock has no option ${name}.`);
+    if (!WAITING_OPTIONS.includes(name))
+      throw new TransactionUsageError(unknownOptionText("A lock", name, WAITING_OPTIONS));
   if (!WAITS.includes(waiting.wait)) throw new TransactionUsageError('wait must be "wait", "nowait" or "skip".');
   const { timeoutUs = 1, deadlockUs = 1 } = waiting;
   if (!(timeoutUs > 0 && deadlockUs > 0)) throw new TransactionUsageError("timeoutUs and deadlockUs must be positive.");

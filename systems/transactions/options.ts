@@ -1,4 +1,5 @@
 /** The limits of the transaction service and of its clients, with their defaults. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { checkInteger } from "../ranges/options.ts";
 import { TRANSACTION_LIMITS } from "./protocol.ts";
 
@@ -61,11 +62,13 @@ const HEARTBEAT_US_MAX = 60_000_000;
 
 /** Validates the service's limits and fills in the defaults. Throws RangeError for an unknown or invalid limit. */
 export function serviceLimitsOf(options: Partial<ServiceLimits>): ServiceLimits {
+  refuseUnknown("transactionService", options, { defaults: SERVICE_LIMITS });
   return withDefaults(SERVICE_LIMITS, options);
 }
 
 /** Validates a client's limits and fills in the defaults. Throws RangeError for an unknown or invalid limit. */
 export function clientLimitsOf(options: Partial<ClientLimits>): ClientLimits {
+  refuseUnknown("The transaction client", options, { defaults: CLIENT_LIMITS, names: "encoding" });
   const limits = withDefaults(CLIENT_LIMITS, options);
   if (limits.readBytesMax > READ_BYTES_MAX) throw new RangeError(`readBytesMax must not exceed ${READ_BYTES_MAX}.`);
   if (limits.requestBytesMax > CLIENT_LIMITS.requestBytesMax)
@@ -77,7 +80,6 @@ export function clientLimitsOf(options: Partial<ClientLimits>): ClientLimits {
 function withDefaults<Limits extends object>(defaults: Limits, options: Partial<Limits>): Limits {
   const limits = { ...defaults, ...options };
   for (const [name, value] of Object.entries(limits)) {
-    if (!Object.hasOwn(defaults, name)) throw new RangeError(`There is no option ${name}.`);
     checkInteger(name, value, 1);
   }
   return limits;

@@ -2,6 +2,7 @@
  * Implements a session: an owner of locks that runs one transaction at a time, and may hold session-level locks across
  * transactions.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import { ignoreExpected } from "../ranges/errors.ts";
 import { decodeText, type Encoding, encodeKey } from "./encoding.ts";
@@ -32,8 +33,12 @@ export class LockingSession implements Session {
   #isClosed = false;
 
   constructor(client: Client, id: Bytes, encoding: Encoding, { onLockLost, recoversLocks, ...others }: SessionOptions) {
-    if (Object.keys(others).length > 0)
-      throw new TransactionUsageError("The only options of a session are onLockLost and recoversLocks.");
+    refuseUnknown(
+      "A session",
+      others,
+      { names: "onLockLost recoversLocks" },
+      (text) => new TransactionUsageError(text),
+    );
     this.locker = new Locker(client, id, () => this.#confirm());
     this.encoding = encoding;
     // An embedded store needs no lock recovery, because no other node can take over its ranges.

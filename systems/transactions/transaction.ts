@@ -19,6 +19,7 @@
  *   writer aborts the owner, and an older reader pushes it to a later timestamp. Any reader may push an owner that
  *   needs no refresh. Otherwise the younger transaction waits, so there is no deadlock.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Bytes } from "../kit/byte-string.ts";
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import { spanOf } from "../ranges/keys.ts";
@@ -219,7 +220,8 @@ export class Attempt implements Transaction {
  * an unknown level or option.
  */
 export function isolationOf(options: { readonly isolation?: Isolation }): Isolation {
-  const { isolation = "serializable", ...others } = options;
-  if (Object.keys(others).length === 0 && ISOLATIONS.includes(isolation)) return isolation;
-  throw new TransactionUsageError(`The only option of a transaction is isolation: ${ISOLATIONS.join(", ")}.`);
+  refuseUnknown("A transaction", options, { names: "isolation" }, (text) => new TransactionUsageError(text));
+  const { isolation = "serializable" } = options;
+  if (ISOLATIONS.includes(isolation)) return isolation;
+  throw new TransactionUsageError(`isolation must be one of ${ISOLATIONS.join(", ")}.`);
 }

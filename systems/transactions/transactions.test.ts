@@ -253,7 +253,7 @@ describe("bad input", () => {
       expect(() => txn.delete("é".repeat(513))).toThrow("A key has 1026 bytes");
       expect(() => txn.put("a", 1 as never)).toThrow(TransactionUsageError);
       await expect(txn.scan({ limit: -1 })).rejects.toThrow(TransactionUsageError);
-      await expect(txn.scan({ reverse: true } as never)).rejects.toThrow("no option reverse");
+      await expect(txn.scan({ reverse: true } as never)).rejects.toThrow('no option "reverse"');
       await expect(txn.get("binary")).rejects.toThrow("not UTF-8");
       const read = txn.get("a");
       await expect(txn.commit()).rejects.toThrow("Await every read");
@@ -266,7 +266,7 @@ describe("bad input", () => {
     const stage = new Stage(system);
     expect(() => stage.client().begin({ isolation: "repeatable-read" as never })).toThrow(TransactionUsageError);
     expect(() => stage.client({ heartbeatUs: 0 })).toThrow(RangeError);
-    expect(() => system.transactionService({ ttl: 1 } as never)).toThrow("no option ttl");
+    expect(() => system.transactionService({ ttl: 1 } as never)).toThrow('no option "ttl"');
   });
 
   test("from the network never enters the log", () =>

@@ -4,9 +4,10 @@
  *
  * Anything that was not checked is listed in `notChecked`, and makes the verdict "unknown" unless it is "failed".
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { describeError, type Span, type TlaError } from "../errors.ts";
 import type { Surroundings } from "../eval/machine.ts";
-import { createModel, type Model, type ModelSource } from "../eval/model.ts";
+import { createModel, SOURCE_OPTIONS, type Model, type ModelSource } from "../eval/model.ts";
 import { idleProcesses } from "./algorithm-processes.ts";
 import { type Checks, createChecks, demandBehaviour, failedAssumption, inState, NO_STATE } from "./checks.ts";
 import { type Counterexample, counterexampleOf, counterexampleOfLasso } from "./counterexample.ts";
@@ -85,6 +86,12 @@ export type CheckResult = {
  * errors are in the result.
  */
 export function checkSpecification(options: CheckOptions): CheckResult {
+  refuseUnknown("checkSpecification", options, {
+    names: `${SOURCE_OPTIONS} budget onProgress order continueAfterViolation`,
+  });
+  refuseUnknown("options.budget", options.budget, {
+    names: "distinctMax generatedMax depthMax memoryBytesMax shouldStop",
+  });
   const source: ModelSource = options;
   const model = createModel(source);
   const checks = createChecks(model);

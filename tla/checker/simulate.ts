@@ -4,9 +4,10 @@
  *
  * It proves nothing, but finds deep errors in models that are too large to explore. The same seed gives the same walks.
  */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { describeError, fail, type TlaError } from "../errors.ts";
 import { drawBelow, undo } from "../eval/machine.ts";
-import { createModel, type Generator, type Model, type ModelSource } from "../eval/model.ts";
+import { createModel, SOURCE_OPTIONS, type Generator, type Model, type ModelSource } from "../eval/model.ts";
 import type { Value } from "../values/types.ts";
 import { type Checks, createChecks, demandBehaviour, failedAssumption, inState, inStep } from "./checks.ts";
 import { algorithmSteps } from "./algorithm-steps.ts";
@@ -38,6 +39,7 @@ type Outcome = { readonly values: Value[]; readonly label: number };
 
 /** Takes random walks through a specification. Throws TlaError (syntax, resolve, config) for invalid input. */
 export function simulateSpecification(options: SimulationOptions): SimulationResult {
+  refuseUnknown("simulateSpecification", options, { names: `${SOURCE_OPTIONS} walks depthMax seed shouldStop` });
   const model = createModel(options);
   const checks = createChecks(model);
   demandBehaviour(model, checks);

@@ -47,6 +47,9 @@ export type ModelSource = {
   readonly onAlgorithm?: ((status: TranslationStatus) => void) | undefined;
 };
 
+/** The names of the options in `ModelSource`. */
+export const SOURCE_OPTIONS = "load spec config configName surroundings onAlgorithm";
+
 /**
  * Loads a specification, resolves its names and applies the configuration. Throws TlaError (syntax, resolve or config).
  */

@@ -141,7 +141,8 @@ function behaviour(
 }
 
 function simulate(mode: SimulateMode): Omit<EngineReport, "scope"> {
-  const result = simulateSpecification({ ...source, ...mode, shouldStop: stopReason });
+  const { kind: _, ...walking } = mode;
+  const result = simulateSpecification({ ...source, ...walking, shouldStop: stopReason });
   const { violation } = result;
   return {
     verdict: result.verdict,

@@ -6,6 +6,7 @@
  * contains the updates that `catchUpPeers` peers first reported to this boot. If a peer crashes and loses updates that
  * it had reported, waiting for them would never end, so the report of that peer's next boot replaces the first.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Host } from "../../../sim/host.ts";
 import type { Clock } from "../causal/clock.ts";
 import type { Trimming } from "../crdt.ts";
@@ -38,6 +39,7 @@ type TrimmableOptions<S, O> = BaseOptions<S, O> & { readonly trimming?: Trimming
 export function checkTrimmable<S, O>({ type, trimming, peers }: TrimmableOptions<S, O>): void {
   if (trimming === undefined) return;
   if (type.trimming === undefined) throw new RangeError(`${type.name} keeps no history that could be trimmed`);
+  refuseUnknown("options.trimming", trimming, { names: "everyRounds catchUpPeers" });
   integerOf("trimming.everyRounds", trimming?.everyRounds, [1, Number.MAX_SAFE_INTEGER]);
   integerOf("trimming.catchUpPeers", trimming.catchUpPeers, [0, peers.length]);
 }

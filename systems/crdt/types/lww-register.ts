@@ -6,6 +6,7 @@
  * so a slow or backward clock cannot lose a write that has seen the current value. A fast clock would win forever, so
  * validation rejects timestamps more than `aheadUsMax` ahead of the local clock, and `write` refuses to overwrite one.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
@@ -51,6 +52,7 @@ export type LwwRegisterType<T> = CrdtType<LwwRegister<T>, LwwOp<T>> & {
 
 /** A last-writer-wins register. The actor name breaks ties between equal timestamps. */
 export function lwwRegister<T>(options: LwwOptions<T>): LwwRegisterType<T> {
+  refuseUnknown("lwwRegister", options, { names: "codec nowUs aheadUsMax" });
   const { codec } = options;
   if (typeof options.nowUs !== "function" || typeof options.aheadUsMax !== "number" || !(options.aheadUsMax >= 0))
     throw new RangeError("lwwRegister needs a codec, a function nowUs, and a number aheadUsMax of at least 0.");

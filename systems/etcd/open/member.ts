@@ -2,6 +2,7 @@
  * A member of an open cluster, which is configured as in etcd: members are located by URLs in the store, any host can
  * be added, and every member serves every request. `seedbed serve etcd` runs this.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Host, Program } from "../../../sim/host.ts";
 import { orExit } from "../../kit/files.ts";
 import { membersOf } from "../../raft/configuration.ts";
@@ -92,6 +93,9 @@ const PUBLISH_EVERY_US = 500_000;
  * start, is removed, or is replaced by another disk.
  */
 export function etcdMember(options: MemberOptions & { readonly clientPort: number }): Program {
+  refuseUnknown("etcdMember", options, {
+    names: "name peerPort clientPort clientURLs initialCluster isJoining token settings backup bumpRevision",
+  });
   return async (host) => {
     try {
       const { server, gateway, dismissed } = await startMember(host, options);

@@ -1,4 +1,5 @@
 /** The settings of a member in production. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { RAFT_DEFAULTS } from "../../raft/options.ts";
 import type { EtcdServerSettings } from "../server.ts";
 
@@ -58,6 +59,7 @@ function onDisk(settings: EtcdServerSettings): EtcdServerSettings {
  * Returns the settings of a member in production. The other timeouts are derived from the election timeout, as in etcd.
  */
 export function productionSettings(tuning: Partial<Tuning> = {}): EtcdServerSettings {
+  refuseUnknown("productionSettings", tuning, { defaults: DEFAULT_TUNING });
   const defaults = tuning.isOnDisk === true ? DISK_TUNING : DEFAULT_TUNING;
   const { heartbeatUs, electionTimeoutUs, snapshotCount, isOnDisk, ...limits } = { ...defaults, ...tuning };
   const settings: EtcdServerSettings = {

@@ -1,4 +1,5 @@
 /** A simulated MariaDB server with one table of ids and values, in one replication domain. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { ServerRecord, Transaction } from "../../../checkers/mysql/record.ts";
 import type { Host, Program } from "../../../sim/host.ts";
 import { crc32 } from "../../kit/checksum.ts";
@@ -53,6 +54,7 @@ function sumOf(rows: ReadonlyMap<number, string>): Sum {
 }
 
 export function mysqlServer(options: ServerOptions): Program {
+  refuseUnknown("mysqlServer", options, { names: "id lagUsMax stall" });
   return async (host) => serveCalls(host, methodsOf(host, await Data.open(host), options));
 }
 

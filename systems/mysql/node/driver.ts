@@ -1,4 +1,5 @@
 /** The manager's driver for real MariaDB and MySQL servers, on `mysql2`. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { importPackage, requirePackages } from "../../../runtime/packages/packages.ts";
 import { type Driver, ServerError, type Target } from "../driver.ts";
@@ -34,11 +35,16 @@ const REPLICATION_PASSWORD_BYTES_MAX = { MariaDB: 96, MySQL: 32 } as const;
 /** How long pending commits may wait for a replica's acknowledgement while their server is being made read-only. */
 const GRACE_MS = 500;
 
+export const DRIVER_OPTIONS = "account replicationAccount database shardKey shardKeys timeoutMs";
+
 /**
  * Creates a driver for real servers, which detects whether they are MariaDB or MySQL. Rejects with RangeError for
  * invalid options, and with an error that names the install command if `mysql2` is missing.
  */
 export async function mariadbDriver(options: MariadbOptions): Promise<MariadbDriver> {
+  refuseUnknown("mariadbDriver", options, { names: DRIVER_OPTIONS });
+  for (const name of ["account", "replicationAccount"] as const)
+    refuseUnknown(`options.${name}`, options[name], { names: "user password" });
   const { account, replicationAccount, database, timeoutMs = 60_000 } = options;
   if (RESERVED_DATABASES.includes(database.toLowerCase()))
     throw new RangeError(`The database ${database} belongs to the server or the manager, and cannot be sharded.`);

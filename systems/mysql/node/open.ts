@@ -1,9 +1,10 @@
 /** A manager for real servers, with its topology and routing configuration in files. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { openClientHost } from "../../../runtime/real/host.ts";
 import type { Driver } from "../driver.ts";
 import { createManager, type Manager, type ManagerOptions } from "../manager.ts";
 import { accessOf } from "./access.ts";
-import { type MariadbOptions, mariadbDriver } from "./driver.ts";
+import { type MariadbOptions, DRIVER_OPTIONS, mariadbDriver } from "./driver.ts";
 import { fileStore, routingFile } from "./file-store.ts";
 import { withPreflight } from "./preflight.ts";
 
@@ -26,13 +27,16 @@ export type OpenManager = Manager & {
  * Rejects with the same errors as `mariadbDriver`.
  */
 export async function openManager(options: OpenManagerOptions): Promise<OpenManager> {
-  const driver = await mariadbDriver(options);
+  refuseUnknown("openManager", options, { names: `${DRIVER_OPTIONS} store routing onStep chunkRows pollUs catchUpUs` });
+  const { account, replicationAccount, database, shardKey, shardKeys, timeoutMs, routing, ...ofManager } = options;
+  const { store, routing: _, onStep, chunkRows, pollUs, catchUpUs, ...ofDriver } = options;
+  const driver = await mariadbDriver(ofDriver);
   const opened = await openClientHost({});
-  const files = { store: fileStore(options.store), publish: routingFile(options.routing, options.store) };
+  const files = { store: fileStore(store), publish: routingFile(routing, store) };
   const close = async (): Promise<void> => {
     driver.close();
     await opened.close();
   };
-  const manager = createManager(opened.host, { ...options, ...files, driver });
+  const manager = createManager(opened.host, { ...ofManager, ...files, driver });
   return { ...withPreflight(manager, driver, await accessOf(options)), driver, close };
 }

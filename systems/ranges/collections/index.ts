@@ -1,4 +1,5 @@
 /** The key-value, object and log collections: the services that run on the nodes, and their clients. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { AnyService } from "../service.ts";
 import { kvService } from "./kv-service.ts";
 import { type LogServiceOptions, logService } from "./log-service.ts";
@@ -23,5 +24,6 @@ export type CollectionOptions = ObjectServiceOptions & LogServiceOptions;
  * option.
  */
 export function collectionServices(options: CollectionOptions = {}): AnyService[] {
+  refuseUnknown("collectionServices", options, { names: "archiveUs keepUs tailBytes uploadUs" });
   return [kvService(), objectService(options), logService(options)];
 }

@@ -1,4 +1,5 @@
 /** The client of the key-value collection. */
+import { unknownOptionText } from "../../../sim/unknown-options.ts";
 import { arrayOfBytes, type Bytes, textOfBytes } from "../../kit/byte-string.ts";
 import { RangesError } from "../errors.ts";
 import { KEY_BYTES_MAX } from "../keys.ts";
@@ -80,6 +81,5 @@ function requireScan(scan: KvScan): void {
   if (typeof scan !== "object" || scan === null)
     throw new RangesError("invalid", `A scan takes an object with the options ${options}.`);
   const unknown = Object.keys(scan).find((name) => !SCAN_OPTIONS.includes(name));
-  if (unknown !== undefined)
-    throw new RangesError("invalid", `A scan has no option ${unknown}. Options are ${options}.`);
+  if (unknown !== undefined) throw new RangesError("invalid", unknownOptionText("A scan", unknown, SCAN_OPTIONS));
 }

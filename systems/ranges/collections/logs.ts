@@ -1,4 +1,5 @@
 /** The client of the log collection. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { arrayOfBytes, type Bytes } from "../../kit/byte-string.ts";
 import { RangesError } from "../errors.ts";
 import type { Router } from "../service.ts";
@@ -76,6 +77,7 @@ type Send = (key: Bytes, request: LogRequest) => Promise<LogResponse>;
  * be below the router's `attemptUs`.
  */
 export function logCollection(router: Router, options: { readonly waitUs?: number } = {}): LogCollection {
+  refuseUnknown("logCollection", options, { names: "waitUs" });
   const waitUs = requireInteger("waitUs", options.waitUs ?? 200_000, 1, 1_000_000);
   const send: Send = async (key, request) => (await router.send(LOG_PROTOCOL, key, request)).response;
   const stemOf = (name: string): Bytes => stemOfName(bytesOfName(name, LOG_NAME_BYTES_MAX));

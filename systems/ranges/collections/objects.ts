@@ -1,4 +1,5 @@
 /** The client of the object collection. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { arrayOfBytes, type Bytes } from "../../kit/byte-string.ts";
 import { concatenate } from "../../kit/bytes.ts";
 import { crc32 } from "../../kit/checksum.ts";
@@ -65,6 +66,7 @@ type Send = (key: Bytes, request: ObjectRequest) => Promise<ObjectResponse>;
  * KiB).
  */
 export function objectCollection(router: Router, options: { readonly chunkBytes?: number } = {}): ObjectCollection {
+  refuseUnknown("objectCollection", options, { names: "chunkBytes" });
   const chunkBytes = requireInteger("chunkBytes", options.chunkBytes ?? 32_768, 1, VALUE_BYTES_MAX);
   const send: Send = async (key, request) => (await router.send(OBJECT_PROTOCOL, key, request)).response;
   const keyOf = (name: string): Bytes => HEAD + bytesOfName(name, KEY_BYTES_MAX - HEAD.length);

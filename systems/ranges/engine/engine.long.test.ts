@@ -155,7 +155,7 @@ test("invalid options of the engine are refused", () =>
   withCluster({ nodes: ["n1"] }, async ({ ask }) => {
     const refusalOf = async (wrong: object) =>
       (await ask(({ host }) => startRangeNode(host, { nodes: ["client"], services: [], engine: wrong }))).message;
-    expect(await refusalOf({ cache: 1 })).toBe("The engine has no option cache.");
+    expect(await refusalOf({ cache: 1 })).toContain(`The engine has no option "cache". Did you mean "cacheBytes"?`);
     expect(await refusalOf({ unsavedBytes: 0 })).toBe("unsavedBytes is 0: it has to be an integer from 1.");
     expect(await refusalOf({ lsm: { blockBytes: 1 } })).toMatch(/^In engine.lsm: The option blockBytes/);
   }));

@@ -1,4 +1,5 @@
 /** The options of a node's storage engine, with their defaults. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { Host } from "../../../sim/host.ts";
 import { crc32OfRange } from "../../kit/checksum.ts";
 import { settingsOf } from "../../lsm/options.ts";
@@ -20,8 +21,7 @@ const DEFAULTS: EngineSettings = {
 /** Validates the engine's options and fills in the defaults. Throws RangeError for the first invalid option. */
 export function engineSettingsOf({ disk }: Pick<Host, "disk">, options: EngineOptions): EngineSettings {
   if (typeof options !== "object" || options === null) throw new RangeError("The option engine must be an object.");
-  const unknown = Object.keys(options).find((name) => !Object.hasOwn(DEFAULTS, name));
-  if (unknown !== undefined) throw new RangeError(`The engine has no option ${unknown}.`);
+  refuseUnknown("The engine", options, { defaults: DEFAULTS });
   if (disk.readSync === undefined) throw new RangeError("The option engine needs a disk with readSync.");
   const settings = { ...DEFAULTS, ...options, lsm: { ...DEFAULTS.lsm, ...options.lsm } };
   checkInteger("cacheBytes", settings.cacheBytes, 0);

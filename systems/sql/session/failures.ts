@@ -30,8 +30,8 @@ export function sqlErrorOf(error: unknown): SqlError | null {
   }
   if (error instanceof AmbiguousCommitError)
     return new SqlError("40003", "statement completion unknown", { detail: error.message });
-  if (error instanceof ClockOffsetError) return new SqlError("58000", error.message);
   if (error instanceof TransactionLimitError) return new LimitError(error.message);
+  if (error instanceof ClockOffsetError) return new SqlError("58000", error.message);
   if (error instanceof RangeError && error.message === "Maximum call stack size exceeded")
     return new LimitError("stack depth limit exceeded", "54001");
   return null;
