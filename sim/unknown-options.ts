@@ -3,6 +3,9 @@ import { nearest } from "./suggest.ts";
 
 type Unlisted<Key, Names> = Key extends string ? (Names extends `${string}${Key}${string}` ? never : Key) : never;
 
+/** An optional key can be missing from an object of defaults, so it has to be listed by name. */
+type RequiredKeys<T> = { [Key in keyof T]-?: object extends Pick<T, Key> ? never : Key }[keyof T];
+
 /** The options that exist: the words of `names`, and the keys of `defaults`. */
 type KnownOptions<Names, Defaults> = { readonly names?: Names; readonly defaults?: Defaults };
 
@@ -12,7 +15,7 @@ type KnownOptions<Names, Defaults> = { readonly names?: Names; readonly defaults
  * `known` covers every key of `T`.
  */
 export function refuseUnknown<T extends object, const Names extends string = "", Defaults extends object = object>(
-  owner: [Unlisted<Exclude<keyof T, keyof Defaults>, Names>] extends [never] ? string : "an option is not listed",
+  owner: [Unlisted<Exclude<keyof T, RequiredKeys<Defaults>>, Names>] extends [never] ? string : "an option is not listed",
   given: T | undefined,
   known: KnownOptions<Names, Defaults>,
   errorOf: (message: string) => Error = (message) => new RangeError(message),

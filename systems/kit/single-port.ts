@@ -45,8 +45,9 @@ export function addressText({ host, port }: Address): string {
  * need no table of names. Its disk and clocks are unchanged. So are its connections, which cannot reach such names: a
  * Raft replica on this host needs `raft: { transport: "datagrams" }`.
  */
-export function onSinglePort(host: Host, { port, name, cluster, ...rest }: SinglePortOptions): Host {
-  refuseUnknown("onSinglePort", rest, { names: "port name cluster" });
+export function onSinglePort(host: Host, options: SinglePortOptions): Host {
+  refuseUnknown("onSinglePort", options, { names: "port name cluster" });
+  const { port, name, cluster } = options;
   demandLike("options", { port, name, cluster }, { port: 0, name: "", cluster: "" });
   demand(readAddress(name) !== null, "options.name", "a host name or IPv4 address, a colon and a port", name);
   const ports = new Map<number, DatagramOptions<unknown>>();

@@ -59,7 +59,7 @@ function onDisk(settings: EtcdServerSettings): EtcdServerSettings {
  * Returns the settings of a member in production. The other timeouts are derived from the election timeout, as in etcd.
  */
 export function productionSettings(tuning: Partial<Tuning> = {}): EtcdServerSettings {
-  refuseUnknown("productionSettings", tuning, { defaults: DEFAULT_TUNING });
+  refuseUnknown("productionSettings", tuning, { defaults: DEFAULT_TUNING, names: "isOnDisk" });
   const defaults = tuning.isOnDisk === true ? DISK_TUNING : DEFAULT_TUNING;
   const { heartbeatUs, electionTimeoutUs, snapshotCount, isOnDisk, ...limits } = { ...defaults, ...tuning };
   const settings: EtcdServerSettings = {
