@@ -1,5 +1,5 @@
 /** Formulas whose levels do not fit are refused before the search, as SANY does; and what fits is not. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { describeError, TlaError } from "../errors.ts";
 import { checkText } from "../testing.fixture.ts";
 
@@ -69,6 +69,22 @@ describe("levels within a specification", () => {
   ])("%s is accepted", (text) => {
     expect(answer(text, "SPECIFICATION Spec")).toBe("held");
   });
+});
+
+it("a bound variable is a constant, also if a later state variable has its name", () => {
+  const text = String.raw`f[l \in {1}] == l
+ASSUME SelectSeq(<<1>>, LAMBDA l : l = 1) = f /\ \A l \in {1} : l = 1
+VARIABLE l`;
+  expect(checkText(text, "").verdict).toBe("held");
+});
+
+it("a definition that loads a file is evaluated once", () => {
+  const text = `Log == SelectSeq(JsonDeserialize("log.json"), LAMBDA l : l > 0)
+VARIABLE l
+Spec == l = 1 /\\ [][l' = Log[l]]_l`;
+  const readText = vi.fn(() => "[2, 3, 1]");
+  const { distinct } = checkText(text, "SPECIFICATION Spec", { surroundings: { readText } });
+  expect([distinct, readText.mock.calls.length]).toEqual([3, 1]);
 });
 
 describe("levels of what the configuration names", () => {

@@ -8,7 +8,7 @@
  */
 import { type Span, TlaError } from "../errors.ts";
 import type { Node, NodeOf, Unit } from "../syntax/ast.ts";
-import { boundSets, childrenOf } from "../syntax/walk.ts";
+import { boundNames, boundSets, childrenOf, namesBoundBy } from "../syntax/walk.ts";
 import type { Library } from "./modules.ts";
 import { type DefinitionEntity, type Entity, lookup, type Scope } from "./scope.ts";
 
@@ -54,7 +54,7 @@ function operatorOf(operators: Operators, entity: DefinitionEntity): Operator {
   const made = operatorFrom(
     name,
     entity.params.map((param) => param.name),
-    { scope, locals: new Map() },
+    withBound(boundNames(bounds), { scope, locals: new Map() }),
     [...boundSets(bounds), body],
   );
   operators.set(entity, made);
@@ -108,9 +108,17 @@ function levelIn(operators: Operators, node: Node, within: LevelScope): number {
     case "and":
     case "or":
       return joined(node.items, inside);
-    default:
-      return Math.max(0, ...childrenOf(node).map(inside));
+    default: {
+      const inner = withBound(namesBoundBy(node), within);
+      return Math.max(0, ...childrenOf(node).map((child) => levelIn(operators, child, inner)));
+    }
   }
+}
+
+/** Adds bound variables, which are constants. One may have the name of a state variable that is declared later. */
+function withBound(names: readonly string[], within: LevelScope): LevelScope {
+  if (names.length === 0) return within;
+  return { scope: within.scope, locals: new Map([...within.locals, ...names.map((name) => [name, 0] as const)]) };
 }
 
 function demand(node: Node, limit: number, expected: string, inside: (node: Node) => number, result: number): number {

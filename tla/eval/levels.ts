@@ -6,8 +6,16 @@
  * state are detected at evaluation (`Universe.nextReads`). Otherwise the result may be too high, but never too low.
  */
 import type { Node, NodeOf } from "../syntax/ast.ts";
-import { childrenOf, boundSets } from "../syntax/walk.ts";
-import { childScope, type DefinitionEntity, type Entity, type LetEntity, lookup, type Scope } from "./scope.ts";
+import { childrenOf, boundSets, namesBoundBy } from "../syntax/walk.ts";
+import {
+  childScope,
+  type DefinitionEntity,
+  type Entity,
+  type LetEntity,
+  lookup,
+  lookupInInstance,
+  type Scope,
+} from "./scope.ts";
 
 export function levelOf(node: Node, scope: Scope): number {
   switch (node.kind) {
@@ -31,12 +39,22 @@ export function levelOf(node: Node, scope: Scope): number {
       return level;
     }
     default: {
-      const inside = node.kind === "let" ? letScope(node, scope) : scope;
+      const inside = node.kind === "let" ? letScope(node, scope) : binderScope(node, scope);
       let level = 0;
       for (const child of childrenOf(node)) level = Math.max(level, levelOf(child, inside));
       return level;
     }
   }
+}
+
+/** Returns the scope inside a quantifier or LAMBDA, whose variables hide any state variables that are declared later. */
+function binderScope(node: Node, scope: Scope): Scope {
+  const hiding = namesBoundBy(node).filter((name) => lookup(scope, name)?.kind === "variable");
+  if (hiding.length === 0) return scope;
+  const inside = childScope(scope);
+  for (const name of hiding)
+    inside.names.set(name, { kind: "bound", name, layout: { up: undefined, size: 0 }, slot: 0, arity: 0 });
+  return inside;
 }
 
 const letScopes = new WeakMap<Node, WeakMap<Scope, Scope>>();
@@ -95,7 +113,7 @@ function resolve(prefix: readonly { readonly name: string }[], name: string, sco
     if (entity === undefined || entity.kind !== "instance") return entity;
     inside = entity.names();
   }
-  return lookup(inside, name);
+  return prefix.length === 0 ? lookup(inside, name) : lookupInInstance(inside, name);
 }
 
 export function entityLevel(entity: Entity | undefined): number {

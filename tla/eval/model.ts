@@ -110,7 +110,8 @@ function configure(config: Config, library: Library, scope: Scope, m: Machine): 
       else redirect(target, requireEntity(scope, { name: setting.operator!, span: setting.span }));
     }
   }
-  for (const entity of scope.names.values()) {
+  for (const entity of [...scope.names.values()]) {
+    if (entity.kind === "definition" && isReplaced(entity)) replaceInInstances(library, entity);
     if (entity.kind === "constant" && entity.value === undefined && entity.override === undefined) {
       // `defaultInitValue` needs no setting, because the official PlusCal translator would add this model value to the
       // configuration.
@@ -128,6 +129,27 @@ function configure(config: Config, library: Library, scope: Scope, m: Machine): 
 function findTargets(library: Library, scope: Scope, name: string, inModule: string | undefined): Entity[] {
   const scopes = inModule === undefined ? [scope] : (library.scopesOf.get(inModule) ?? []);
   return scopes.flatMap((inside) => inside.names.get(name) ?? []);
+}
+
+function isReplaced({ override, value }: DefinitionEntity): boolean {
+  return override !== undefined || value !== undefined;
+}
+
+/**
+ * Makes the instances of a module use the replacement of one of its definitions, as in TLC. So `Send <- MCSend` also
+ * applies inside `I!Next`, while `MCSend` can call `I!Send`. An instance that substitutes anything keeps its own
+ * definition, because the replacement refers to the constants and variables of the specification.
+ */
+function replaceInInstances(library: Library, replaced: DefinitionEntity): void {
+  const declared = [...replaced.scope.names].filter(([, { kind }]) => kind === "constant" || kind === "variable");
+  for (const scope of library.scopesOf.get(replaced.module) ?? []) {
+    const copy = scope.names.get(replaced.name);
+    if (copy?.kind !== "definition" || copy.body !== replaced.body || isReplaced(copy)) continue;
+    if (!declared.every(([name, entity]) => scope.names.get(name) === entity)) continue;
+    scope.originals ??= new Map();
+    scope.originals.set(replaced.name, copy);
+    scope.names.set(replaced.name, replaced);
+  }
 }
 
 function give(target: Entity, value: Value, span: Span): void {

@@ -84,6 +84,15 @@ describe("INSTANCE", () => {
   });
 });
 
+it("an override applies inside an instance of the same module, whose own name for it keeps the definition", () => {
+  const others = { In: "CONSTANT c\nInner == <<c>>\nOuter == Inner" };
+  const text = `I == INSTANCE In
+J == INSTANCE In WITH c <- 2
+Wrapped == <<I!Inner, x>>
+P == I!Outer = <<<<1>>, 0>> /\\ Outer = I!Outer /\\ J!Outer = <<2>>`;
+  expect(answer("EXTENDS In", text, others, "CONSTANT c = 1 Inner <- Wrapped\nINVARIANT P")).toBe("held");
+});
+
 describe("a circle of modules is refused by name", () => {
   it.each([
     ["EXTENDS M", {}, "M, M"],

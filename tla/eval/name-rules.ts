@@ -8,8 +8,8 @@
  * resolved.
  */
 import { describeSpan, type Span, TlaError } from "../errors.ts";
-import type { Bound, Module, Node, Pattern, Unit } from "../syntax/ast.ts";
-import { childrenOf, namesOf } from "../syntax/walk.ts";
+import type { Bound, Module, Node, Unit } from "../syntax/ast.ts";
+import { boundNames, childrenOf, namesOf } from "../syntax/walk.ts";
 
 /** The names that a module inherits from the modules that it extends or is nested in. */
 export type InheritedNames = {
@@ -109,13 +109,9 @@ function bind(names: Names, added: readonly string[], span: Span, isVariable: bo
   return { ...names, bound };
 }
 
-function patternsOf(bounds: readonly Bound[]): string[] {
-  return bounds.flatMap(({ patterns }) => patterns.flatMap((pattern: Pattern) => pattern.names));
-}
-
 function visitBounds(names: Names, bounds: readonly Bound[], inside: readonly Node[], span: Span): void {
   for (const { set } of bounds) visit(names, set);
-  const inner = bind(names, patternsOf(bounds), span, true);
+  const inner = bind(names, boundNames(bounds), span, true);
   for (const node of inside) visit(inner, node);
 }
 

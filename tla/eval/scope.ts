@@ -13,6 +13,8 @@ import type { Action, Evaluate } from "./machine.ts";
 export type Layout = { readonly up: Layout | undefined; size: number };
 
 export type Scope = {
+  /** In an instance, the definitions that the configuration has replaced. `I!Name` still refers to them. */
+  originals?: Map<string, Entity>;
   readonly names: Map<string, Entity>;
   readonly parent: Scope | undefined;
   /** Only in a module's scope: its LOCAL names, which other modules cannot see. */
@@ -127,7 +129,7 @@ export function lookup(scope: Scope, name: string): Entity | undefined {
 
 /** Looks up the name after `I!` in the instance's scope. It ignores LOCAL names and enclosing scopes. */
 export function lookupInInstance(scope: Scope, name: string): Entity | undefined {
-  const found = scope.hidden?.has(name) === true ? undefined : scope.names.get(name);
+  const found = scope.hidden?.has(name) === true ? undefined : (scope.originals?.get(name) ?? scope.names.get(name));
   return found && follow(found);
 }
 

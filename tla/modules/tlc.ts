@@ -252,8 +252,9 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
       ToJson: pure(1, (m, args) => m.u.string(JSON.stringify(toJson(m, args[0]!)))),
       ToJsonArray: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonArray(m, args[0]!)))),
       ToJsonObject: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonObject(m, args[0]!)))),
-      JsonDeserialize: impure(1, (m, args) => readJson(m, args[0]!, false)),
-      ndJsonDeserialize: impure(1, (m, args) => readJson(m, args[0]!, true)),
+      // Files and the environment are constants, as in TLC, so a definition that loads a trace is evaluated once.
+      JsonDeserialize: pure(1, (m, args) => readJson(m, args[0]!, false)),
+      ndJsonDeserialize: pure(1, (m, args) => readJson(m, args[0]!, true)),
       JsonSerialize: refuseWriting,
       ndJsonSerialize: refuseWriting,
     },
@@ -261,14 +262,14 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
   },
   IOUtils: {
     natives: {
-      IOEnv: impure(0, (m) =>
+      IOEnv: pure(0, (m) =>
         m.u.fcnOf(
           Object.entries(m.surroundings.environment).map(
             ([name, text]) => [m.u.string(name), m.u.string(text)] as const,
           ),
         ),
       ),
-      IOEnvGet: impure(1, (m, args) => {
+      IOEnvGet: pure(1, (m, args) => {
         const { environment } = m.surroundings;
         const name = asString(args[0], "IOEnvGet");
         return m.u.string(Object.hasOwn(environment, name) ? environment[name]! : "");

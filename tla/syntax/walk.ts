@@ -58,6 +58,19 @@ export function childrenOf(node: Node): readonly Node[] {
   }
 }
 
+/** Returns the variables that a quantifier, a CHOOSE, a LAMBDA or a similar expression binds in its body. */
+export function namesBoundBy(node: Node): readonly string[] {
+  if ("bounds" in node) return boundNames(node.bounds);
+  if (node.kind === "filter") return boundNames([node.bound]);
+  if (node.kind === "choose") return node.pattern.names;
+  if (node.kind === "unboundedQuantifier") return node.names;
+  return node.kind === "lambda" ? node.params : [];
+}
+
+export function boundNames(bounds: readonly Bound[]): string[] {
+  return bounds.flatMap(({ patterns }) => patterns.flatMap((pattern) => pattern.names));
+}
+
 export function boundSets(bounds: readonly Bound[]): Node[] {
   return bounds.map((bound) => bound.set);
 }
