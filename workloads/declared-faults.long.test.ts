@@ -78,7 +78,6 @@ describe.each(Object.entries(WAYS))("%s", (_, define) => {
     let fitted = await learnTiming(define(kinds));
     expect(kindWarnings(fitted, {}).sort()).toEqual([
       `${OUTSIDE_KINDS.join(", ")} cannot be tested on the nodes: only an application calls outside services`,
-      expect.stringMatching(/^kill-child, pause-child cannot be tested on the nodes: a program may start children/),
     ]);
     let missing = kinds.filter((kind) => ![...OUTSIDE_KINDS, ...CHILD_KINDS].includes(kind));
     for (let seed = 1; seed <= SEEDS && missing.length > 0; seed++) {
