@@ -1,4 +1,5 @@
 /** The first step of `seedbed explain`: shrinks an unshrunk failure, so that its explanation has fewer steps. */
+import { ignoreInGit } from "../runtime/files/git-ignore.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { failureRepro, hashJson, Provenance, readRepro } from "../campaign/failures/repro.ts";
@@ -36,7 +37,10 @@ export async function explainShrunk(
     return null;
   };
   try {
-    if (!number) fs.mkdirSync(FOLDER, { recursive: true });
+    if (!number) {
+      fs.mkdirSync(FOLDER, { recursive: true });
+      ignoreInGit(FOLDER);
+    }
     fs.accessSync(path.dirname(out ?? String(given)), fs.constants.W_OK);
     if (!isFile) fs.writeFileSync(out!, JSON.stringify(repro));
   } catch (error) {

@@ -1,4 +1,5 @@
 /** Writes the story file of `seedbed explain`, which lists every step of a run. */
+import { ignoreInGit } from "../runtime/files/git-ignore.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { hashJson } from "../campaign/failures/repro.ts";
@@ -34,6 +35,7 @@ export function writeStory(recording: Recording, repro: string | undefined, show
   const follow = word === undefined ? [] : [`Follow a value, key or operation: ${show} --follow ${shellWord(word)}`];
   try {
     fs.mkdirSync(path.dirname(file), { recursive: true });
+    ignoreInGit(path.dirname(file));
     const lines = [heading, `Digest ${result.digest}. Columns: ${COLUMNS}.`, ...story];
     writeWhole(file, escapeControls(`${lines.join("\n")}\n`));
   } catch (error) {

@@ -2,6 +2,7 @@
  * Finds the part of a program's output that explains a failed start. That is usually its first error, since later ones
  * follow from it.
  */
+import { secretMask } from "../runtime/text/secrets.ts";
 import { stripVTControlCharacters } from "node:util";
 import { escapeControls } from "../runtime/text/printable.ts";
 
@@ -25,7 +26,7 @@ export function isErrorLine(line: string): boolean {
  */
 export function excerptOf(output: readonly string[], count: number): string[] {
   const lines = output
-    .flatMap((text) => stripVTControlCharacters(text).split(/[\r\n]+/))
+    .flatMap((text) => secretMask("all")(stripVTControlCharacters(text)).split(/[\r\n]+/))
     .filter((line, i, all) => line.trim() !== "" && !(FRAME.test(line) && FRAME.test(all[i - 1] ?? "")));
   const first = lines.findIndex(isErrorLine);
   const last = Math.max(0, lines.length - count);

@@ -6,20 +6,10 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../runtime/command/errors.ts";
 import { ancestorsOf } from "../runtime/files/paths.ts";
+import { loadedSecrets, revealed, SECRET } from "../runtime/text/secrets.ts";
 
-/**
- * Matches the placeholder of a secret. With `.number`, a string that consists of this placeholder becomes a JSON
- * number.
- */
-export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;
 /** The folder that stores the values of secrets, with one file for each variable. */
 export const SECRETS_FOLDER: string = path.join(".seedbed", "secrets");
-
-/**
- * The values of the secrets by name. They are loaded before a run, because simulated clients cannot read the
- * environment or files.
- */
-export const loadedSecrets: Map<string, string> = new Map();
 
 /**
  * Returns a secret from the environment, or else from the nearest secrets folder. An empty value counts as missing,
@@ -58,11 +48,6 @@ export function loadSecrets(value: unknown, user: string, folder?: string): void
       `${user} needs ${missing.join(", ")} in the environment. Where the file was written, ${SECRETS_FOLDER} has each value.`,
     );
   for (const [name, secret] of found) loadedSecrets.set(name, secret!);
-}
-
-/** Replaces the placeholders of secrets in a text by their values. Call `loadSecrets` first. */
-export function revealed(text: string): string {
-  return text.replace(SECRET, (whole, name: string) => loadedSecrets.get(name) ?? whole);
 }
 
 /**

@@ -2,6 +2,7 @@
  * Saves the failures that a search for a catalogued bug found: one repro for each seed prefix. The repro names the bug,
  * so that `replay` applies its patch again.
  */
+import { ignoreInGit } from "../../runtime/files/git-ignore.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { makeRepro, Provenance } from "../failures/repro.ts";
@@ -30,6 +31,7 @@ export function keepRepros({ bug, patchHash }: Mutant, result: HuntResult): Kept
     if (failure === null) return null;
     const ref = { name: bug.scenario, file: null };
     fs.mkdirSync(REPROS_FOLDER, { recursive: true });
+    ignoreInGit(REPROS_FOLDER);
     const repro = makeRepro(ref, failure, provenance, { id: bug.id, patch: patchHash });
     writeWhole(file, `${JSON.stringify(repro, null, 2)}\n`);
     return file;

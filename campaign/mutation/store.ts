@@ -1,4 +1,5 @@
 /** Stores a mutation test in a folder: its options, and a log line for each unmutated run and each finished mutant. */
+import { ignoreInGit } from "../../runtime/files/git-ignore.ts";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -97,6 +98,7 @@ export class MutationStore {
     this.#unlock = withUsageError(folder, () => {
       makeFolder(folder);
       if (config !== null) demandEmpty(folder);
+      ignoreInGit(folder);
       const unlock = lockFolder(folder);
       fs.rmSync(this.scratch, { recursive: true, force: true });
       return unlock;

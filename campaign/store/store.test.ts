@@ -117,7 +117,7 @@ test("one process at a time goes on with a campaign; a lock that a dead process 
   Store.resume(folder, () => {}).store.close();
   fs.writeFileSync(path.join(folder, "lock"), JSON.stringify({ ...dead, pid: process.pid }));
   Store.resume(folder, () => {}).store.close(); // the number of a process that started at another time
-  expect(fs.readdirSync(folder).sort()).toEqual(["campaign.json", "results.jsonl"]);
+  expect(fs.readdirSync(folder).sort()).toEqual([".gitignore", "campaign.json", "results.jsonl"]);
 });
 
 test("a lock of another machine is kept, and the message names the file", () => {

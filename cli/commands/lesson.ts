@@ -2,6 +2,7 @@
  * `seedbed lesson`: a tour of the workflow. It finds a failure in a deliberately faulty system, shrinks it, explains it
  * and writes its report, and shows the command for each step.
  */
+import { ignoreInGit } from "../../runtime/files/git-ignore.ts";
 import * as path from "node:path";
 import { makeRepro, Provenance } from "../../campaign/failures/repro.ts";
 import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
@@ -59,6 +60,7 @@ export async function lessonCommand(args: { readonly color?: boolean | undefined
   const { result, verdicts, faultWindows } = await firstFailure(scenario);
   const repro = new StoredFailure(FOLDER).path("repro");
   makeFolder(FOLDER);
+  ignoreInGit(FOLDER);
   writeWhole(repro, `${JSON.stringify(makeRepro(ref, result, new Provenance()), null, 1)}\n`);
   const failure = formatFailure(
     {

@@ -1,4 +1,5 @@
 /** Manages the folder that stores the results of a `seedbed live` run. */
+import { ignoreInGit } from "../../runtime/files/git-ignore.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { HistoryEvent } from "../../checkers/history.ts";
@@ -20,7 +21,10 @@ export class LiveFolder {
     try {
       fs.mkdirSync(out ?? RUNS, { recursive: true });
       this.path = out ?? fs.mkdtempSync(path.join(RUNS, `${stamp}-${name}-`));
-      if (fs.readdirSync(this.path).length === 0) return;
+      if (fs.readdirSync(this.path).length === 0) {
+        ignoreInGit(this.path);
+        return;
+      }
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       throw new UsageError(`${out ?? RUNS} cannot be used as a folder: ${code}. Choose another one with --out.`);

@@ -2,6 +2,7 @@
  * Executes a run with a trace, and also records what a trace omits: the nested fields of observations, repeated
  * observations, and marks. Recording only listens, so it changes no digest.
  */
+import { withoutSecrets } from "../../run/without-secrets.ts";
 import { CALLS_RETURN, CALLS_SUCCEED, describeCall } from "../../run/calls/accounting.ts";
 import { type CallLog, callLogOf } from "../../run/calls/call-log.ts";
 import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
@@ -138,7 +139,8 @@ export async function record(
   const all = new Set([...kinds, ...kindsIn(outcome)]);
   if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
   const blamed = callLog && blamedIn(callLog, outcome);
-  return { outcome, reports, blamed, sites, libraryCalls: calls, ...files, waiting, latencies, ...tapped };
+  const recorded = withoutSecrets({ reports, blamed, sites, libraryCalls: calls, ...files, waiting, ...tapped });
+  return { ...recorded, outcome, latencies };
 }
 
 function blamedIn({ all, errors }: CallLog, { verdicts }: RunOutcome): BlamedCall | undefined {

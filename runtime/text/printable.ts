@@ -2,6 +2,7 @@
  * Makes text from a program under test, a seed or a file name safe to print. Every escape has the form \uXXXX, so a
  * JSON document stays valid and keeps its value.
  */
+import { secretMask } from "./secrets.ts";
 
 /**
  * Matches control characters other than tab and line feed, Unicode line separators, and bidirectional formatting
@@ -29,7 +30,7 @@ const SLASHED_PASSWORD = /(:\/\/[^\s"\\/:[@]{0,256}:)(?!\d*\/)[^\s"\\@]{1,1024}(
 const QUERY_PASSWORD = /([?&](?:\w{0,16}password|passwd|pwd)=)[^\s"'\\&#]+/gi;
 
 /**
- * Makes text safe for a terminal or a CI log: escapes control characters and CI commands, and masks passwords in URLs.
+ * Makes text safe for a terminal or a CI log: escapes control characters and CI commands, and masks declared secrets and passwords in URLs.
  */
 export function printable(text: string): string {
   return escapeCommands(maskPasswords(text));
@@ -49,7 +50,10 @@ export function escapeControls(text: string): string {
 }
 
 export function maskPasswords(text: string): string {
-  return text.replace(SLASHED_PASSWORD, "$1***").replace(URL_PASSWORD, "$1***").replace(QUERY_PASSWORD, "$1***");
+  return secretMask("distinct")(text)
+    .replace(SLASHED_PASSWORD, "$1***")
+    .replace(URL_PASSWORD, "$1***")
+    .replace(QUERY_PASSWORD, "$1***");
 }
 
 /**

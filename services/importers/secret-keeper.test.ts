@@ -1,9 +1,13 @@
-import { expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { flowsText, parseFlows } from "../flows/file.ts";
 import { Session } from "../flows/session.ts";
 import { Placeholders } from "../project/placeholders.ts";
-import { loadSecrets, revealed } from "../secret-variables.ts";
+import { loadedSecrets, revealed } from "../../runtime/text/secrets.ts";
+import { loadSecrets } from "../secret-variables.ts";
 import { SecretKeeper } from "./secret-keeper.ts";
+
+// Quick tests share their process, and a loaded secret would be masked in the output of the others.
+afterAll(() => loadedSecrets.clear());
 
 const keeper = (): SecretKeeper => new SecretKeeper(new Placeholders());
 

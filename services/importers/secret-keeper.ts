@@ -5,12 +5,13 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
+import { loadedSecrets, SECRET } from "../../runtime/text/secrets.ts";
 import type { Flow, Step } from "../flows/flow.ts";
 import { unescaped, valuesIn } from "../flows/html.ts";
 import { isSecretName } from "../project/harmless.ts";
 import { looksRandom, PEM_KEY, Placeholders } from "../project/placeholders.ts";
 import { withoutPasswords } from "../project/secrets.ts";
-import { loadedSecrets, lookUpSecret, SECRET, SECRETS_FOLDER, secretNamesIn } from "../secret-variables.ts";
+import { lookUpSecret, SECRETS_FOLDER, secretNamesIn } from "../secret-variables.ts";
 import { type Field, mapFields, PROTOCOL_HEADER } from "./fields.ts";
 import { REFERENCES, Secrets } from "./secrets.ts";
 

@@ -1,0 +1,93 @@
+/**
+ * Keeps declared secrets out of what a run returns, and so out of every report and file that is made from it. The run
+ * itself, its checks and its digest use the real values.
+ */
+import { loadedSecrets, revealed, secretMask } from "../runtime/text/secrets.ts";
+import type { RunInput, RunOutcome } from "./result.ts";
+
+/** Changes a string, a number or bytes. `field` is the name of the property that holds the value. */
+type Change = (value: unknown, field: string | null) => unknown;
+
+/**
+ * The fields that hold names, which other code looks up. In these and in the keys of objects, a secret such as "test"
+ * is taken for a coincidence.
+ */
+const NAMES: ReadonlySet<string> = new Set(
+  `action host hosts from to kind type verdict name f key scenario seed digest observed check accept pair subject route
+  routes missed effective writing failing leftOut`.split(/\s+/),
+);
+
+/** Returns the outcome with references in place of secrets. Its input still repeats the run. */
+export function outcomeWithoutSecrets(outcome: RunOutcome): RunOutcome {
+  if (loadedSecrets.size === 0) return outcome;
+  const { input, ...result } = outcome.result;
+  // A number can be a secret only in what the program returned, and not in a time or a count.
+  const history = outcome.history.map((event) =>
+    event.type === "invoke" ? event : { ...event, value: mapLeaves(event.value, withoutNumber) },
+  );
+  const masked = withoutSecrets({ ...outcome, history, result });
+  return { ...masked, result: { ...masked.result, input: mapInput(input, secretMask("exact")) } };
+}
+
+/** Returns a stored input with the values of the secrets that it refers to. */
+export function inputWithSecrets(input: RunInput): RunInput {
+  return loadedSecrets.size === 0 ? input : mapInput(input, revealed);
+}
+
+/** Returns plain data with references in place of secrets. In bytes, asterisks replace them, so that offsets stay. */
+export function withoutSecrets<T>(data: T): T {
+  if (loadedSecrets.size === 0) return data;
+  const inText = secretMask("all");
+  const inName = secretMask("distinct");
+  const inBytes = secretMask("all", (_reference, length) => "*".repeat(length));
+  return mapLeaves(data, (value, field) => {
+    if (typeof value === "string") return field === null || NAMES.has(field) ? inName(value) : inText(value);
+    if (!(value instanceof Uint8Array)) return value;
+    const text = Buffer.from(value).toString("latin1");
+    const masked = inBytes(text);
+    return masked === text ? value : Uint8Array.from(Buffer.from(masked, "latin1"));
+  });
+}
+
+function withoutNumber(value: unknown): unknown {
+  const name = typeof value === "number" && [...loadedSecrets].find(([, secret]) => secret === String(value))?.[0];
+  return name ? `{{${name}.number}}` : value;
+}
+
+/** Changes the parts of an input that can hold a secret: the arguments of operations, and the names in triggers. */
+function mapInput<Input extends RunInput>(input: Input, change: (text: string) => string): Input {
+  const { workload, plan } = input;
+  const inName = secretMask("distinct");
+  const inArgument: Change = (value) => (typeof value === "string" ? change(value) : value);
+  // A plan consists of names, so a secret that may be a coincidence stays.
+  const inPlan: Change = (value) =>
+    typeof value === "string" && inName(revealed(value)) !== revealed(value) ? change(value) : value;
+  const operations = Array.isArray(workload)
+    ? {
+        workload: workload.map((op) =>
+          op?.value === undefined ? op : { ...op, value: mapLeaves(op.value, inArgument) },
+        ),
+      }
+    : {};
+  return { ...input, ...operations, ...(plan === undefined ? {} : { plan: mapLeaves(plan, inPlan) }) };
+}
+
+/**
+ * Applies `change` to the leaves of nested arrays, maps and plain objects, and to the objects' keys, whose field is
+ * null. An object that occurs twice is copied once, so that it can still be compared by identity.
+ */
+function mapLeaves<T>(data: T, change: Change): T {
+  const copies = new Map<object, unknown>();
+  const copyOf = (value: object, field: string): unknown => {
+    if (Array.isArray(value)) return value.map((item) => visit(item, field));
+    if (value instanceof Map) return new Map([...value].map(([key, item]) => [key, visit(item, field)]));
+    if (Object.prototype.toString.call(value) !== "[object Object]") return change(value, field);
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [change(key, null), visit(item, key)]));
+  };
+  const visit = (value: unknown, field: string): unknown => {
+    if (typeof value !== "object" || value === null) return change(value, field);
+    if (!copies.has(value)) copies.set(value, copyOf(value, field));
+    return copies.get(value);
+  };
+  return visit(data, "") as T;
+}

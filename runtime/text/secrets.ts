@@ -1,0 +1,148 @@
+/**
+ * Replaces the values of declared secrets by their references, `{{SEEDBED_SECRET_NAME}}`. It also finds a value in the
+ * encodings that protocols give it, and the part that is left where a text was shortened.
+ */
+
+/**
+ * Matches the reference to a secret. With `.number`, a string that consists of this reference becomes a JSON number.
+ */
+export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;
+
+/**
+ * The values of the secrets by name. They are loaded before a run, because simulated clients cannot read the
+ * environment or files. Those of the environment count from the start, since a scenario can also read them itself.
+ */
+export const loadedSecrets: Map<string, string> = new Map(
+  Object.entries(process.env).flatMap(([name, value]) =>
+    /^SEEDBED_SECRET_\w+$/.test(name) && value ? [[name, value] as const] : [],
+  ),
+);
+
+/** One way in which a secret can be written. A form that is not distinct matches only as a whole word. */
+type Form = { readonly text: string; readonly reference: string; readonly isDistinct: boolean };
+type Match = { readonly start: number; readonly end: number; readonly reference: string };
+
+/** The shortest part of a secret that is recognized next to an ellipsis, and at the start or end of a line. */
+const PART_MIN = { ellipsis: 4, edge: 8 };
+/** A shorter encoding of a secret, in hexadecimal or base64, could occur by chance. */
+const ENCODED_MIN = 6;
+/** Matches the end of a text after which a word can start: an escape such as \n or %20, or no letter or digit. */
+const BEFORE_WORD = /(?:^|[^\p{L}\d]|\\[nrt]|%[\dA-F]{2})$/u;
+
+let cached: { readonly key: string; readonly forms: readonly Form[] } = { key: "", forms: [] };
+
+/** False for a secret that may well occur by chance in Seedbed's own output, such as a PIN or a short word. */
+export function isDistinct(secret: string): boolean {
+  return !/^(?:.{0,5}|[a-z]{0,9}|\d{0,11})$/s.test(secret);
+}
+
+/** Replaces the references to secrets in a text by their values. */
+export function revealed(text: string): string {
+  return text.replace(SECRET, (whole, name: string) => loadedSecrets.get(name) ?? whole);
+}
+
+/**
+ * Returns a function that masks the secrets loaded so far. With "distinct", it leaves those that may occur by chance,
+ * which suits text with Seedbed's own names and numbers. With "exact", `revealed` undoes the change. `fill` returns the
+ * replacement of a match.
+ */
+export function secretMask(
+  which: "all" | "distinct" | "exact",
+  fill: (reference: string, length: number) => string = (reference) => reference,
+): (text: string) => string {
+  const forms =
+    which === "exact"
+      ? [...loadedSecrets].map(([name, text]) => ({ text, reference: `{{${name}}}`, isDistinct: isDistinct(text) }))
+      : currentForms().filter((form) => which === "all" || form.isDistinct);
+  return (text) => {
+    const matches = forms.flatMap((form) => [
+      ...wholeMatches(text, form),
+      ...(which !== "exact" && form.isDistinct ? partMatches(text, form) : []),
+    ]);
+    if (matches.length === 0) return text;
+    const references = [...text.matchAll(SECRET)].map(({ index, 0: whole }) => [index, index + whole.length] as const);
+    let masked = "";
+    let at = 0;
+    for (const { start, end, reference } of matches.sort((a, b) => a.start - b.start || b.end - a.end)) {
+      if (end <= at || (which === "exact" && start < at)) continue;
+      if (references.some(([from, to]) => start >= from && end <= to)) continue;
+      masked += text.slice(at, start) + fill(reference, end - Math.max(at, start));
+      at = end;
+    }
+    return masked + text.slice(at);
+  };
+}
+
+function currentForms(): readonly Form[] {
+  const key = [...loadedSecrets].join();
+  if (key !== cached.key) cached = { key, forms: [...loadedSecrets].flatMap(([name, value]) => formsOf(name, value)) };
+  return cached.forms;
+}
+
+function formsOf(name: string, secret: string): Form[] {
+  const inJson = (text: string): string => JSON.stringify(text).slice(1, -1);
+  const bytes = Buffer.from(secret);
+  const written = [
+    secret,
+    inJson(secret),
+    inJson(inJson(secret)),
+    bytes.toString("latin1"),
+    encodeURIComponent(bytes.toString()),
+    encodeURI(bytes.toString()),
+    new URLSearchParams({ a: secret }).toString().slice("a=".length),
+    secret.replaceAll("'", "''"),
+    secret.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;"),
+    // The lines of a key are often printed one by one. The first and last lines of a PEM file are the same in all.
+    ...secret.split(/\r?\n/).filter((line) => line.length >= 2 * PART_MIN.edge && !line.startsWith("-----")),
+  ];
+  // Base64 encodes groups of three bytes, so the text depends on where in a group the secret starts, as in Basic
+  // authentication. Only the digits that no neighbouring byte affects are known.
+  const inBase64 = [0, 1, 2].flatMap((before) =>
+    (["base64", "base64url"] as const).map((encoding) =>
+      Buffer.concat([Buffer.alloc(before), bytes])
+        .toString(encoding)
+        .slice(Math.ceil((4 * before) / 3), Math.floor((4 * (before + bytes.length)) / 3)),
+    ),
+  );
+  const encoded = [bytes.toString("hex"), ...inBase64].filter((text) => text.length >= ENCODED_MIN);
+  const reference = `{{${name}}}`;
+  return [
+    ...[...new Set(written)].map((text) => ({ text, reference, isDistinct: isDistinct(secret) })),
+    ...[...new Set(encoded)].map((text) => ({ text, reference, isDistinct: true })),
+  ];
+}
+
+function positionsOf(text: string, part: string): number[] {
+  const positions: number[] = [];
+  for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + 1)) positions.push(at);
+  return positions;
+}
+
+function wholeMatches(text: string, form: Form): Match[] {
+  const isWord = ({ start, end }: Match): boolean =>
+    BEFORE_WORD.test(text.slice(Math.max(0, start - 3), start)) && !/[\p{L}\d]/u.test(text[end] ?? "");
+  return positionsOf(text, form.text)
+    .map((start) => ({ start, end: start + form.text.length, reference: form.reference }))
+    .filter((match) => form.isDistinct || isWord(match));
+}
+
+/** Finds the start of a secret that is followed by a cut, and the end of a secret that follows a cut. */
+function partMatches(text: string, { text: secret, reference }: Form): Match[] {
+  const matches: Match[] = [];
+  const isCut = (length: number, beside: string, ellipsis: RegExp, edge: RegExp): boolean =>
+    ellipsis.test(beside) || (length >= PART_MIN.edge && edge.test(beside));
+  for (const start of positionsOf(text, secret.slice(0, PART_MIN.ellipsis))) {
+    let end = start;
+    while (end - start < secret.length && text[end] === secret[end - start]) end++;
+    if (isCut(end - start, text.slice(end, end + 3), /^ ?(?:…|\.\.)/, /^(?:\n|$)/))
+      matches.push({ start, end, reference });
+  }
+  for (const at of positionsOf(text, secret.slice(-PART_MIN.ellipsis))) {
+    const end = at + PART_MIN.ellipsis;
+    let start = end;
+    while (end - start < secret.length && text[start - 1] === secret.at(start - end - 1)) start--;
+    if (isCut(end - start, text.slice(Math.max(0, start - 3), start), /(?:…|\.\.) ?$/, /(?:^|\n)$/))
+      matches.push({ start, end, reference });
+  }
+  return matches;
+}
