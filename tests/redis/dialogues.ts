@@ -30,6 +30,13 @@ export const DIALOGUES: { readonly [name: string]: string } = {
     a evalsha_ro 63143b6f8007b98c53ca2149822777b3566f9241 0; a eval_ro redis.call('del','k') 0`,
   "the default user needs no password": `a auth default x; a auth other x; a auth a b c; a hello 3 auth other x; a ping
     a hello 3 auth default; a hello 3 setname n nonsense; a client getname; a info nonsense`,
+  "bits are set and counted": `a setbit k 9 1; a setbit k 9 1; a setbit k 30 0; a setbit k 0 1; a getbit k 9; a getbit k 99
+    a setbit k 1 2; a setbit k -1 1; a getbit k x; a bitcount k; a bitcount k 1 -1; a bitcount k -1 -2; a bitcount k 1 9 bit
+    a bitcount k -99 0; a bitcount k 1; a bitcount k 0 1 x; a bitcount no; a setbit k 9 0; a rpush l x; a getbit l 0`,
+  "distinct elements are counted": `a pfadd h; a pfadd h; a pfadd h a b a; a pfadd h b; a pfadd g b c; a pfcount h; a type h
+    a pfcount h g no; a pfmerge m h g; a pfcount m; a set k v; a pfadd k a; a rpush l x; a pfcount l; a del h g m`,
+  "a standalone server has no cluster": "a cluster info; a asking; a readonly; a readwrite",
+  "a missing command is misused": "a dump; a object nonsense k; a xinfo groups; a nonsense k",
   "clients have names and settings": `a client getname; a client setname x; a client getname; a client nonsense; a auth x
     a hello 4; a config set appendfsync no; a config get appendfsync; a role`,
 };

@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import * as net from "node:net";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { COMMANDS } from "../../servers/redis/emulator/commands/index.ts";
+import { COMMANDS, CONTAINERS } from "../../servers/redis/emulator/commands/index.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { contentsOf, withSortedJobs } from "./answers.ts";
 import { recordBullmq } from "./bullmq-session.ts";
@@ -77,12 +77,34 @@ test("WAIT without a replica, with valid and invalid arguments", () =>
     return answers;
   }));
 
+test("every command of Redis is either implemented or refused by name", async () => {
+  const connection = new Connection(redis);
+  const names = (await connection.ask("command", "list")).slice(1).map((name) => name.slice(1));
+  await connection.quit();
+  expect(names).toContain("object|encoding");
+  const isKnown = (name: string): boolean => [name, name.split("|")[0]!].some((each) => COMMANDS.has(each));
+  expect(names.filter((name) => !isKnown(name) && !CONTAINERS.has(name))).toEqual([]);
+});
+
+test("HyperLogLog gives the estimates of Redis", () =>
+  expectSame(async (connection) => {
+    const answers: Answer[] = [];
+    for (let round = 0; round < 40; round++) {
+      const elements = Array.from({ length: 2 * round * round }, (_, i) => `${"é".repeat(i % 9)}${round}/${i}`);
+      await connection.ask("pfadd", `h${round % 2}`, ...elements);
+      answers.push(await connection.ask("pfcount", "h0"), await connection.ask("pfcount", "h0", "h1"));
+    }
+    return [...answers, await connection.ask("del", "h0", "h1")];
+  }));
+
 test("every command is compared, but those that describe the process, its clients or the time", () => {
   const steps = Object.values(DIALOGUES).flatMap((dialogue) => dialogue.split(/; |\n */).map((step) => step.slice(2)));
   const forms = [...FORMS, ...steps, "quit", "wait"].map((form) => form.split(" ").map((word) => word.split("|")));
   const isUsed = (name: string): boolean =>
     forms.some((form) => name.split("|").every((word, i) => form[i]?.includes(word)));
-  const others = [...COMMANDS.keys()].filter((name) => !isUsed(name));
+  const others = [...COMMANDS].flatMap(([name, { flags }]) =>
+    isUsed(name) || flags.includes("unsupported") ? [] : name,
+  );
   // Clients send these when they connect, and Redis 7.0 lacks two of them.
   const accepted = ["client|no-evict", "client|no-touch", "client|setinfo"];
   expect(others.sort()).toEqual(["client|id", "client|info", "client|list", ...accepted, "time"]);

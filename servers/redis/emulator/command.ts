@@ -11,8 +11,9 @@ import type { Reply } from "./reply.ts";
  * - `immediate`: after MULTI, it runs at once instead of being queued.
  * - `subscribed`: it is allowed while the client is subscribed to channels.
  * - `noauth`: it is allowed before authentication.
+ * - `unsupported`: Redis has it, and this emulator refuses it.
  */
-export type Flag = "write" | "noscript" | "immediate" | "subscribed" | "noauth";
+export type Flag = "write" | "noscript" | "immediate" | "subscribed" | "noauth" | "unsupported";
 
 export type Command = {
   /** The number of words in the command, including its name. A negative arity -n means at least n. */

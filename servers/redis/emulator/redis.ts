@@ -5,6 +5,7 @@
 import { Client } from "./client.ts";
 import type { Call, Command, Wait } from "./command.ts";
 import { COMMANDS, CONTAINERS } from "./commands/index.ts";
+import { moduleCommand } from "./commands/unsupported.ts";
 import { Database, type Listener } from "./database.ts";
 import { RedisError, wrongArity } from "./errors.ts";
 import type { Scripts } from "./lua/scripts.ts";
@@ -26,11 +27,14 @@ export type RedisParts = {
   readonly onWrite?: (client: Client) => void;
   readonly onTimeToLive?: (ms: number) => void;
   readonly onExpire?: (key: string) => void;
+  /** Called when a client needs something that Redis has, and this emulator lacks. */
+  readonly onRefusal?: (what: string, remedy: string) => void;
   /** The table of supported commands. Default: all commands of a standalone server. */
   readonly commands?: ReadonlyMap<string, Command>;
 };
 
 const DATABASES = 16;
+const REMEDY = "Turn that feature of the program off for the test. docs/servers/guests-redis.md lists what is missing.";
 
 export class Redis implements Listener {
   readonly databases: readonly Database[] = Array.from({ length: DATABASES }, (_, i) => new Database(i, this));
@@ -76,6 +80,12 @@ export class Redis implements Listener {
 
   onTimeToLive(ms: number): void {
     if (!this.isLoading) this.#parts.onTimeToLive?.(ms);
+  }
+
+  /** Reports a feature of Redis that this emulator lacks, which ends a simulated run. Throws RedisError. */
+  refuse(what: string, remedy: string = REMEDY): never {
+    this.#parts.onRefusal?.(what, remedy);
+    throw new RedisError(`ERR Seedbed's Redis does not support ${what}. ${remedy}`);
   }
 
   disconnect(client: Client): void {
@@ -147,7 +157,7 @@ export class Redis implements Listener {
         throw new RedisError(`ERR unknown subcommand '${second.slice(0, 128)}'. Try ${name.toUpperCase()} HELP.`);
       return checkArity(command, `${id}|${second.toLowerCase()}`, words);
     }
-    const command = commands.get(id);
+    const command = commands.get(id) ?? moduleCommand(id);
     if (command !== undefined) return checkArity(command, id, words);
     const args = words.slice(1).map((arg) => `'${arg.slice(0, 128)}' `);
     throw new RedisError(

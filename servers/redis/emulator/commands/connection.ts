@@ -66,8 +66,11 @@ export const CONNECTION: Commands = {
   "client|no-touch": reads(3, onOrOff, "noscript"),
   "client|info": reads(2, ({ client }) => ({ kind: "verbatim", text: describe(client) }), "noscript"),
   "client|list": reads(
-    2,
-    ({ redis }) => ({ kind: "verbatim", text: [...redis.clients].map(describe).join("") }),
+    -2,
+    ({ redis }, filters) => {
+      if (filters.length > 0) redis.refuse("CLIENT LIST with a filter");
+      return { kind: "verbatim", text: [...redis.clients].map(describe).join("") };
+    },
     "noscript",
   ),
 };

@@ -1,7 +1,9 @@
 /** The table of all Redis commands, by name. */
 import type { Command } from "../command.ts";
+import { BITMAPS } from "./bitmaps.ts";
 import { CONNECTION } from "./connection.ts";
 import { HASHES } from "./hashes.ts";
+import { HYPERLOGLOG } from "./hyperloglog.ts";
 import { KEYS } from "./keys.ts";
 import { LISTS } from "./lists.ts";
 import { PUBLISHING } from "./publishing.ts";
@@ -17,11 +19,15 @@ import { STREAM_READS } from "./stream-reads.ts";
 import { STREAMS } from "./streams.ts";
 import { STRINGS } from "./strings.ts";
 import { TRANSACTIONS } from "./transactions.ts";
+import { CLUSTER, UNSUPPORTED } from "./unsupported.ts";
 
 export const COMMANDS: ReadonlyMap<string, Command> = new Map(
   [
+    BITMAPS,
+    CLUSTER,
     CONNECTION,
     HASHES,
+    HYPERLOGLOG,
     KEYS,
     LISTS,
     PUBLISHING,
@@ -37,6 +43,7 @@ export const COMMANDS: ReadonlyMap<string, Command> = new Map(
     STREAMS,
     STRINGS,
     TRANSACTIONS,
+    UNSUPPORTED,
   ].flatMap((commands) => Object.entries(commands)),
 );
 

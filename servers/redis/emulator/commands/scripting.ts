@@ -13,7 +13,7 @@ export const SCRIPTING: Commands = {
   eval_ro: evaluating("source", true),
   evalsha: evaluating("hash", false),
   evalsha_ro: evaluating("hash", true),
-  "script|load": reads(3, (call, [source]) => scriptsOf(call).load(source!), "noscript"),
+  "script|load": reads(3, (call, [source]) => load(call, source!), "noscript"),
   "script|exists": reads(-3, (call, hashes) => hashes.map((hash) => Number(scriptsOf(call).has(hash))), "noscript"),
   "script|flush": reads(
     -2,
@@ -32,7 +32,11 @@ export const needsLua = ([name]: readonly string[]): boolean => /^(?:eval|script
 
 function scriptsOf({ redis }: Call): Scripts {
   if (redis.scripts !== null) return redis.scripts;
-  throw new RedisError("ERR Scripts need a Lua engine, which is not installed: npm install --save-dev wasmoon-lua5.1");
+  return redis.refuse("scripts without a Lua engine", "Install it: npm install --save-dev wasmoon-lua5.1");
+}
+
+function load(call: Call, source: string): string {
+  return source.startsWith("#!lua") ? call.redis.refuse("scripts that begin with #!lua") : scriptsOf(call).load(source);
 }
 
 function evaluating(given: "source" | "hash", isReadOnly: boolean): Command {
@@ -41,7 +45,7 @@ function evaluating(given: "source" | "hash", isReadOnly: boolean): Command {
     if (count > args.length) throw new RedisError("ERR Number of keys can't be greater than number of args");
     if (count < 0) throw new RedisError("ERR Number of keys can't be negative");
     const scripts = scriptsOf(call);
-    const hash = given === "source" ? scripts.load(script!) : script!;
+    const hash = given === "source" ? load(call, script!) : script!;
     return scripts.run(hash, { call, keys: args.slice(0, count), args: args.slice(count), isReadOnly });
   };
   return reads(-3, run, "noscript");
