@@ -17,7 +17,7 @@ export function addBrowserGlobals(boot: Boot, globals: Internal, builtin: (id: s
   for (const name of ["window", "self"]) define(name, () => globals);
   const { location = "http://localhost/" } = boot.options;
   const undici = (): Internal => builtin("internal/deps/undici/undici");
-  define("WebSocket", () => makeWebSocket(boot, undici(), location));
+  define("WebSocket", () => makeWebSocket(boot, undici(), builtin("diagnostics_channel"), location));
   for (const name of ["CloseEvent", "MessageEvent"]) define(name, () => undici()[name]);
   define("location", () => makeLocation(location));
   // Node's fetch resolves relative URLs against this global origin.

@@ -66,3 +66,28 @@ test("a WebSocket has the states and events of the standard", async () => {
   const { lines } = await simulate(programs, (control) => control.run(20_000_000));
   expect(lines).toEqual(CASES.map(([, , expected]) => expected));
 });
+
+/** It sends the first frames of its path at once, and the second as its reply. It never closes the TCP connection. */
+const LINGERING = SERVER.replace(
+  /else socket.write.*/s,
+  `const [first, reply] = url.slice(1).split("/").map((hex) => Buffer.from(hex, "hex"));
+  socket.write(first);
+  socket.on("data", () => socket.write(reply));
+});`,
+);
+
+test("a closing handshake has the time limits of a browser", async () => {
+  const long = `827e0100${"88".repeat(256)}`;
+  const page = write({
+    "main.mjs": `for (const [path, closes] of [["/${BYE}/", false], ["/${long}/${BYE}", true], ["/${long}/", true]]) {
+      const socket = new WebSocket("ws://n1" + path);
+      const startMs = Date.now();
+      socket.onopen = () => closes && socket.close();
+      socket.onclose = ({ code }) => console.log(code, Math.floor((Date.now() - startMs) / 1000));
+    }
+    setInterval(() => {}, 100_000);`,
+  });
+  const programs = { n1: guest(write({ "main.js": LINGERING })), c1: guest(page, { isBrowser: true }) };
+  const { lines } = await simulate(programs, (control) => control.run(70_000_000));
+  expect(lines).toEqual(["4000 2", "4000 2", "1006 60"]);
+});
