@@ -13,7 +13,7 @@ import type { NodeParts } from "./scopes.ts";
 const COUNT = 0;
 
 export function abandonEvent(parts: NodeParts): void {
-  const session = new Session();
+  const session = runAs(null, () => new Session());
   runAs(null, () => session.connect());
   eventHooks().afterRun.push(() => session.disconnect());
   prepareToAbandon(parts);

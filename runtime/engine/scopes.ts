@@ -1,5 +1,6 @@
 /** Obtains Node's internals through the inspector, so that no process has to be started with --expose-internals. */
 import { Session } from "node:inspector";
+import { runAs } from "../guards/kit.ts";
 
 /** One of Node's native bindings or internal modules, as an untyped object. */
 // biome-ignore lint/suspicious/noExplicitAny: Node's internals have no types, and each use names what it takes
@@ -17,7 +18,7 @@ const BRIDGE_KEY = "seedbed internals";
  * Returns the variables with the given names from the closure of the function `from`. Finds only objects and functions.
  */
 export function takeFromScopes(from: unknown, names: readonly string[]): { [name: string]: unknown } {
-  const session = new Session();
+  const session = runAs(null, () => new Session());
   session.connect();
   const taken: { [name: string]: unknown } = {};
   const bridge = { from, take: (name: string, value: unknown) => (taken[name] = value) };

@@ -15,21 +15,12 @@ import {
   type Replace,
   runAs,
 } from "./kit.ts";
-import { DISK, NET, SURFACES, words } from "./surface.ts";
-
-const WHOLE_MODULES: readonly (readonly [string, Advice])[] = [
-  ["node:fs", DISK],
-  ["node:fs/promises", DISK],
-  ["node:dns/promises", NET],
-  ["node:zlib", "use the synchronous function of node:zlib."],
-  ["node:cluster", "a simulated host has no processes: give each its own host."],
-  ["node:sqlite", DISK],
-];
+import { FORBIDDEN_MODULES, SURFACES, words } from "./surface.ts";
 
 /**
- * Matches the constructors that open files or resolve DNS names. The other classes of the forbidden modules do no I/O.
+ * Matches the constructors that open files, resolve DNS names or reach the real process. The other classes of the forbidden modules do no I/O.
  */
-const OPENING = /^(File)?(Read|Write)Stream$|^Utf8Stream$|^Resolver$|^DatabaseSync$/;
+const OPENING = /^(File)?(Read|Write)Stream$|^Utf8Stream$|^Resolver$|^DatabaseSync$|^Session$|^WASI$/;
 
 export function guardOutside(replace: Replace): void {
   for (const { label, find, forbidden = [] } of SURFACES) {
@@ -51,7 +42,8 @@ export function guardOutside(replace: Replace): void {
         return own === undefined ? forbidden.apply(this, args) : (own[member] as AnyFunction)(...args);
       }, forbidden),
     );
-  for (const [name, instead] of WHOLE_MODULES) guardModule(replace, name, instead);
+  for (const [names, instead] of FORBIDDEN_MODULES)
+    for (const name of words(names)) guardModule(replace, name.replace(/^(?:node:)?/, "node:"), instead);
   guardLoading(replace);
 }
 
@@ -65,6 +57,8 @@ function guardModule(replace: Replace, name: string, instead: Advice): void {
   }
   for (const key of Object.keys(module)) {
     const isPure = name === "node:zlib" && (key.endsWith("Sync") || key === "crc32");
+    // Packages call it to check whether a debugger is attached.
+    if (name.startsWith("node:inspector") && key === "url") continue;
     const { value } = Object.getOwnPropertyDescriptor(module, key)!;
     const isForbidden = typeof value === "function" ? !/^[A-Z]/.test(key) || OPENING.test(key) : OPENING.test(key);
     if (isForbidden && !isPure) replace(module, key, forbid(`${name} ${key}`, instead));

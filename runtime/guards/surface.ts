@@ -495,13 +495,23 @@ export const SURFACES: readonly Surface[] = [
   },
 ];
 
+/** The modules that simulated code must not use at all, with advice. The guards forbid each of their functions. */
+export const FORBIDDEN_MODULES: readonly (readonly [names: string, instead: Advice])[] = [
+  ["fs fs/promises node:sqlite", DISK],
+  ["dns/promises", NET],
+  ["zlib", "use the synchronous function of node:zlib."],
+  ["cluster", "a simulated host has no processes: give each its own host."],
+  ["inspector inspector/promises trace_events node:sea", "it works on the process that simulates all hosts."],
+  ["wasi node:ffi", "its native code reaches the real machine."],
+];
+
 /** All built-in modules of Node, grouped by how the guards treat them. A test fails if a module is missing here. */
 export const MODULES = {
   listed:
     "buffer timers timers/promises perf_hooks crypto process os util sys async_hooks vm worker_threads net dgram dns child_process tls http https http2 v8",
-  /** Modules that simulated code must not use at all. */
-  forbidden:
-    "fs fs/promises dns/promises zlib cluster node:sea node:sqlite node:test node:test/reporters node:ffi inspector inspector/promises repl trace_events wasi",
+  forbidden: FORBIDDEN_MODULES.map(([names]) => names).join(" ") as string,
+  /** Tools that no program under test uses. They have no guards, because merely loading them changes the process. */
+  unguarded: "node:test node:test/reporters repl",
   /** Modules that need no guards, because they build on guarded modules or use no time, randomness or I/O. */
   harmless:
     "_http_agent _http_client _http_common _http_incoming _http_outgoing _http_server _stream_duplex _stream_passthrough _stream_readable _stream_transform _stream_wrap _stream_writable _tls_common _tls_wrap assert assert/strict console constants diagnostics_channel domain events module path path/posix path/win32 punycode querystring readline readline/promises stream stream/consumers stream/promises stream/web string_decoder tty url util/types",

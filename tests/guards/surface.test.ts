@@ -41,7 +41,7 @@ test.each(
 });
 
 test("every module of this Node is classified, each once", () => {
-  const listed = [MODULES.listed, MODULES.forbidden, MODULES.harmless].flatMap(words);
+  const listed = [MODULES.listed, MODULES.forbidden, MODULES.unguarded, MODULES.harmless].flatMap(words);
   expect(new Set(listed).size).toBe(listed.length);
   const known = new Set(listed);
   expect(builtinModules.filter((name) => !known.has(name) && !known.has(`node:${name}`))).toEqual([]);
@@ -104,6 +104,17 @@ test("every forbidden member throws an error with its name in an event, and work
   expect(error).toBe(null);
   expect(value).toEqual([]);
   expect(process.memoryUsage().rss).toBeGreaterThan(0);
+});
+
+test.each([
+  ["node:inspector", "Session"],
+  ["node:inspector/promises", "open"],
+  ["node:trace_events", "createTracing"],
+  ["node:wasi", "WASI"],
+  ["node:sea", "getAsset"],
+])("%s %s is forbidden in an event", async (id, member) => {
+  const module = process.getBuiltinModule(id);
+  expect(String((await simulated(() => module[member]())).error)).toContain(`${member} was called by code on host n1`);
 });
 
 test("the sweep sees a member that is not listed", () => {
