@@ -26,6 +26,8 @@ export type EsHooks = {
    * live.
    */
   follow(specifier: string, namespace: Internal, setter: Setter): void;
+  /** True if importing a name that another ES module does not export is an error, as in Node. */
+  readonly checksNames: boolean;
   /** The CommonJS `module` object, if the source is compiled code that also uses `exports` or `module.exports`. */
   readonly commonJs: { readonly exports: Internal } | undefined;
 };
@@ -135,8 +137,21 @@ export class EsModule {
   #evaluateDependency(index: number, path: EsModule[]): Promise<void> | undefined {
     const dependency = this.#hooks.dependency(this.#specifiers[index]!);
     const pending = dependency instanceof EsModule ? dependency.evaluate(path) : undefined;
+    // The names of a module are complete only once it has run.
+    if (this.#hooks.checksNames && dependency instanceof EsModule && pending === undefined && !dependency.#isInCycle)
+      this.#checkNames(index, importedFrom(dependency));
     this.#link(index, dependency);
     return pending;
+  }
+
+  /** Throws Node's error if a name is imported that `namespace` lacks. The setter reads each from its parameter. */
+  #checkNames(index: number, namespace: Internal): void {
+    const [, parameter, body = ""] = /\(([\w$]+)\)(.*)/s.exec(String(this.#declared.setters[index])) ?? [];
+    for (const [, object, name] of body.matchAll(/([\w$]+)\.([\p{ID_Continue}$]+)/gu))
+      if (object === parameter && !(name! in namespace))
+        throw new SyntaxError(
+          `The requested module '${this.#specifiers[index]}' does not provide an export named '${name}'`,
+        );
   }
 
   /**

@@ -31,6 +31,23 @@ test("an unresolved require or import() throws when it runs, each time", async (
   ]);
 });
 
+test("an ES module that Node could not run fails here too", async () => {
+  const lines = await printedBy({
+    "main.mjs": `for (const name of ["./missing.mjs", "./folder.mjs", "./fine.mjs"])
+      await import(name).then(() => console.log("loaded"), (error) => console.log(String(error)));`,
+    "missing.mjs": 'import { late, absent } from "./lib.mjs"; console.log(late, absent);',
+    "folder.mjs": "console.log(__dirname);",
+    "fine.mjs":
+      'import f, { late, sep, other } from "./lib.mjs"; export { late } from "./lib.mjs"; f(late, sep, other);',
+    "lib.mjs": 'export let late; export * from "path"; export * as other from "fs"; export default () => {};',
+  });
+  expect(lines).toEqual([
+    "SyntaxError: The requested module './lib.mjs' does not provide an export named 'absent'",
+    "ReferenceError: __dirname is not defined",
+    "loaded",
+  ]);
+});
+
 test("the folders of the program's own files exist and are writable", async () => {
   const lines = await printedBy({
     "todo/server.js":

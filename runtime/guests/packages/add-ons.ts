@@ -16,6 +16,7 @@ const ADVICE: readonly (readonly [packages: RegExp, instead: string])[] = [
   [/prisma/, 'use Prisma 7, or engineType = "client" with a driver adapter in Prisma 6.16 or later.'],
   [/bcrypt/, "use the package bcrypt or bcryptjs, which both work."],
   [/argon2/, "use the package argon2, which works."],
+  [/^sodium-native$/, 'set the guest option replace: { "sodium-native": "sodium-javascript" }, as browser builds do.'],
   [/^(?:pg-native|libpq)$/, "use the JavaScript client of pg."],
 ];
 
