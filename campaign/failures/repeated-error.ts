@@ -4,6 +4,7 @@
  */
 import { SETUP_US } from "../../run/timeline.ts";
 import { UNANSWERED } from "../../run/verdict/connections.ts";
+import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
 import { SCENARIO_PROPERTY } from "../../run/verdict/run-error.ts";
 import { isKnown } from "./kinds.ts";
 import type { RunLine } from "../store/run-line.ts";
@@ -43,6 +44,8 @@ function hasNoSuccess(line: RunLine): boolean {
   const { operations, verdict, faults, properties, episodes } = line;
   // A program that throws while it loads ends its run before the first fault.
   const cannotStart = line.virtualUs <= SETUP_US && properties.some(({ name }) => name === "no-uncaught-error");
+  if (operations.ok === 0 && episodes === undefined && properties.some(({ name }) => name === UNSUPPORTED_PROPERTY))
+    return true;
   if (operations.ok > 0 || (operations.fail + operations.info === 0 && !cannotStart) || episodes !== undefined)
     return false;
   if (verdict !== "unknown") return verdict === "failed" && !isKnown(line);

@@ -34,3 +34,9 @@ test("a campaign that stops at a failure says what it still does", () => {
   progress.add({ type: "run", line: line("kv", "1", "failed"), done: 1, total: 200, isStopping: true });
   expect(progress.text(9000)).toContain("1 failed, finishing the last runs, and repeating failures for their traces");
 });
+
+test("unknown runs are counted", () => {
+  const progress = new CampaignProgress();
+  progress.add({ type: "run", line: line("kv", "1", "unknown"), done: 1, total: 20 });
+  expect(progress.text(1000)).toBe("1 of 20 runs, 0 failed, 1 unknown");
+});

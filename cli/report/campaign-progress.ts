@@ -21,6 +21,7 @@ export class CampaignProgress {
     wallMs: 0,
   };
   #failed = 0;
+  #unknown = 0;
   #isStopping = false;
   #seeds = 0;
   #seedsMs = 0;
@@ -40,6 +41,7 @@ export class CampaignProgress {
     const { line } = event;
     this.#isStopping ||= event.isStopping === true;
     if (line.verdict === "failed" && !isKnown(line)) this.#failed++;
+    if (line.verdict === "unknown") this.#unknown++;
     if (line.isCorpus) return;
     this.#seeds++;
     this.#seedsMs += line.wallMs;
@@ -62,6 +64,7 @@ export class CampaignProgress {
         ? [`${counted(entriesToReplay, "corpus entry", "corpus entries")} left to replay`]
         : near),
       `${grouped(this.#failed)} failed`,
+      ...(this.#unknown > 0 ? [`${grouped(this.#unknown)} unknown`] : []),
       ...this.#left(elapsedMs),
     ].join(", ");
   }

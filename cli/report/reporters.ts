@@ -4,6 +4,7 @@ import type { CampaignEvent } from "../../campaign/campaign-options.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { isKnown, kindsOfLine, knownReason } from "../../campaign/failures/kinds.ts";
 import { CampaignProgress } from "./campaign-progress.ts";
+import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
 import { runAs } from "../../runtime/guards/kit.ts";
 import { type FailedRun, failureLines } from "./failure.ts";
 import { progressPrinter } from "./progress.ts";
@@ -136,11 +137,12 @@ function dotReporter(terminal: Terminal): Reporter {
 }
 
 /**
- * Returns an event handler that prints notices, nondeterminism, and one line for each new kind of failure. It calls
- * `before` ahead of each message.
+ * Returns an event handler that prints notices, nondeterminism, the first refusal of each scenario, and one line for
+ * each new kind of failure. It calls `before` ahead of each message.
  */
 function announcer({ err, style, isQuiet }: Terminal, before: () => void): Reporter["onEvent"] {
   const announced = new Set<string>();
+  const refused = new Set<string>();
   const print = (text: string): void => {
     before();
     err(`${text}\n`);
@@ -155,6 +157,11 @@ function announcer({ err, style, isQuiet }: Terminal, before: () => void): Repor
     // of failure.
     if (event.type !== "run" || isQuiet || (event.line.episodes?.findings.length ?? 0) > 0) return;
     const { line } = event;
+    const refusal = line.properties.find(({ name }) => line.happened?.wasRefused || name === UNSUPPORTED_PROPERTY);
+    if (refusal !== undefined && !refused.has(line.scenario)) {
+      refused.add(line.scenario);
+      print(`${style.yellow("refused")} in ${line.scenario}: ${refusal.reason.split("\n", 1)[0]}`);
+    }
     for (const kind of kindsOfLine(line)) {
       const text = `${line.scenario}: ${kind}`;
       if (announced.has(text) || announced.size >= ANNOUNCED_MAX || knownReason(line, kind) !== undefined) continue;

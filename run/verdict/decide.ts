@@ -69,7 +69,7 @@ type Evidence = Checkable & {
   readonly stuck?: readonly Stuck[];
   /** The calls and exits of the run, for deciding whether a refused API caused a failure. Absent in a live run. */
   readonly activity?: RunActivity;
-  /** The reason why the run can get no verdict, if any. The run is then unknown, and no other property is reported. */
+  /** The reason why the run can get no verdict, if any. The run is then unknown, unless it had failed before. */
   readonly undecided?: Undecided | undefined;
 };
 
@@ -98,6 +98,8 @@ export function decideVerdict(evidence: Evidence): Decision {
   const undecided = evidence.undecided ?? refusal ?? reportSharedFunctions(evidence.properties, hasFailed);
   if (undecided !== undefined) {
     const { property: name, cause, remedy } = undecided;
+    const earlier = named.filter(({ verdict }) => violationUs(verdict, evidence) < (undecided.sinceUs ?? 0));
+    if (earlier.length > 0) return { ...combineVerdicts(earlier), counts, sometimes };
     const verdict = unknownVerdict(name, history.length, `${cause}\n${remedy}`);
     return { ...combineVerdicts([{ name, verdict, monitor: false }]), counts, sometimes };
   }
@@ -127,6 +129,14 @@ export function decideVerdict(evidence: Evidence): Decision {
 /** The sort key that puts broken design rules (checkers/design-rule.ts) last, in the order of their times. */
 function departureUs({ verdict }: NamedVerdict): number {
   return verdict.kind === "invalid" && isDeparture(verdict) ? (verdict.evidence.timeUs ?? Number.MAX_VALUE) : -1;
+}
+
+/** Returns the time by which a safety property was violated. Infinity for other verdicts, and if that time is not known. */
+function violationUs(verdict: Verdict, { history }: Evidence): number {
+  if (verdict.kind !== "invalid" || verdict.evidence.sort === "liveness") return Infinity;
+  const { timeUs, entry = -1, proof } = verdict.evidence;
+  const last = Math.max(entry, ...proof.map((each) => (each.isPending ? each.call : each.return)));
+  return timeUs ?? history.find(({ index }) => index === last)?.timeUs ?? Infinity;
 }
 
 /** Returns why the run is unknown, if its failures come from an API or an add-on that cannot be simulated. */

@@ -70,7 +70,8 @@ export function testedPartsOf(run: Run, facts: Facts): TestedParts {
   const writes = isHeld ? writesOf(facts.history, floors?.writes) : null;
   const searched = (): Happened =>
     script?.search === false ? {} : { ...monitorActivity(run, facts), ...faultReach(run), ...leftOutParts(run, facts) };
-  const happened: Happened = facts.findings.undecided === undefined ? searched() : { wasRefused: true };
+  const isRefused = facts.findings.undecided !== undefined && facts.verdict === "unknown";
+  const happened: Happened = isRefused ? { wasRefused: true } : searched();
   return {
     ...(writes?.hasSucceeded === false && { failedWrites: writes.invoked }),
     ...(exits.length > 0 && { restarts: Object.fromEntries(countsOf(exits.map(({ host }) => host))) }),

@@ -19,7 +19,7 @@ export function watchUndecided(control: Control, stop: () => void): () => Undeci
   let first: Undecided | undefined;
   const properties = new Map<string, string>();
   control.world.onObservation(UNDECIDED, (_host, _incarnation, record) => {
-    first ??= record as Undecided;
+    first ??= { ...(record as Undecided), sinceUs: control.nowUs };
     stop();
   });
   control.world.onObservation(WITHOUT_DISK, (host, _incarnation, property) => properties.set(host, property as string));

@@ -10,6 +10,8 @@ export type Undecided = {
   readonly cause: string;
   /** What the user can do to get a verdict. */
   readonly remedy: string;
+  /** The time of the refusal. A safety violation before it still fails the run. If absent, no violation does. */
+  readonly sinceUs?: number | undefined;
 };
 
 /** Name of the property that is reported as unknown if Seedbed's SQL engine refuses a statement, or fails. */
