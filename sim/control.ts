@@ -276,16 +276,19 @@ export class Control {
   /** Kills the running program of a host after an error that it did not catch, and records the error. */
   #crash(incarnation: Incarnation, error: unknown): void {
     const { world } = this;
-    const event = { timeUs: world.nowUs, eventIndex: world.eventCount };
     const name = error instanceof Error ? error.name : typeof error;
     world.noteText(name);
     const text = error instanceof Error ? (error.stack ?? `${error.name}: ${error.message}`) : String(error);
     const machine = this.#machines[incarnation.hostIndex]!;
-    const isRefusal = machine.crashes.mayRefuse();
-    if (!isRefusal)
-      world.properties.recordUncaught({ host: machine.name, incarnation: incarnation.number, ...event, error: text });
-    machine.end("kill", `uncaught ${name}`, { error: text.split("\n", 1)[0]!, ...(isRefusal && { isRefusal }) });
-    this.#exited(machine, `uncaught ${name}`, false, text);
+    const crash = (): void => {
+      const event = { timeUs: world.nowUs, eventIndex: world.eventCount };
+      const isRefusal = machine.crashes.mayRefuse();
+      if (!isRefusal)
+        world.properties.recordUncaught({ host: machine.name, incarnation: incarnation.number, ...event, error: text });
+      machine.end("kill", `uncaught ${name}`, { error: text.split("\n", 1)[0]!, ...(isRefusal && { isRefusal }) });
+      this.#exited(machine, `uncaught ${name}`, false, text);
+    };
+    if (machine.sharing?.delaysCrash(crash) !== true) crash();
   }
 
   /** Records that a program has ended, and schedules its restart. `isAsked` is true for an exit after SIGTERM. */
@@ -298,6 +301,7 @@ export class Control {
     const delayUs = this.#options.supervisorDelayUs ?? null;
     if (delayUs === null || !this.#isSupervising || !this.#supervised.has(machine)) return;
     const incarnation = machine.incarnationNumber;
+    machine.awaitsRestart = true;
     this.world.schedule(this.nowUs + machine.crashes.restartDelayUs(delayUs), () => {
       // If a fault has booted the machine in the meantime, or holds it down, the supervisor leaves it alone.
       if (

@@ -5,6 +5,9 @@ import { MID_JOB } from "../nemesis/draw/job-kills.ts";
 import { callLogOf } from "../run/calls/call-log.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
+import { current } from "../runtime/guards/kit.ts";
+import { childFunctions } from "../runtime/guest-bridge/child-functions.ts";
+import type { Host } from "../sim/host.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
 import { JOB_KILLS, NO_JOB_KILL, workFor } from "./job-kills.ts";
@@ -204,16 +207,15 @@ function invoker(
   names: readonly Name[],
   jobUs: number,
 ): Client["invoke"] {
-  const { host } = participant;
-  const report = (job: string, stage: Event["stage"], queue: Name): void =>
+  const report = (host: Host, job: string, stage: Event["stage"], queue: Name): void =>
     host.observe("job", () => ({ job, stage, ...(queue && { queue }) }));
-  const handle = async (queue: Name, given: unknown): Promise<void> => {
+  const handle = async (host: Host, queue: Name, given: unknown): Promise<void> => {
     const json = toJson(given);
     const job = typeof json === "string" ? json : JSON.stringify(json).slice(0, 80);
-    report(job, "started", queue);
+    report(host, job, "started", queue);
     if (job.split("-")[0] === HANGING && !hung.has(context)) {
       hung.add(context);
-      report(job, "hangs", queue);
+      report(host, job, "hangs", queue);
       await new Promise(() => {});
     }
     // Workers that keep up fill a journal with finished jobs. Workers that fall behind (`hasBacklog`) leave more jobs
@@ -222,19 +224,25 @@ function invoker(
       Math.ceil(250_000 / (context.settings["hasBacklog"] === true ? 1 : loadOf(context))),
     );
     await workFor(host, context, host.random.below(isLong ? jobUs : Math.ceil(jobUs / 20)));
-    report(job, "finished", queue);
+    report(host, job, "finished", queue);
   };
+  // This function runs in the first event of the participant's boot.
+  childFunctions.set(current()!, (child) => ({
+    handle: (job: unknown, queue: Name = names[0]) => handle(child, queue, job),
+  }));
   for (const queue of names)
     void participant.ready.then((functions) =>
-      participant.orRestart("work", () => functions.work(handle.bind(null, queue), ...argumentOf(queue))),
+      participant.orRestart("work", () =>
+        functions.work(handle.bind(null, participant.host, queue), ...argumentOf(queue)),
+      ),
     );
   return ({ key, value }) =>
     participant.write(async (functions) => {
       const job = participant.unique(value);
       const queue = nameOf(names, key);
-      report(job, "offered", queue);
+      report(participant.host, job, "offered", queue);
       const result = await functions.enqueue(job, ...argumentOf(queue));
-      report(job, result === "refused" ? "refused" : "enqueued", queue);
+      report(participant.host, job, result === "refused" ? "refused" : "enqueued", queue);
       return result === "refused" ? result : null;
     });
 }

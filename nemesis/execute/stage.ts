@@ -2,6 +2,7 @@
  * Defines the interface through which the nemesis acts on the system under test. This file implements it for the
  * simulator, and run/live for real processes.
  */
+import { isBetweenBoots } from "../kinds/process.ts";
 import type { Control } from "../../sim/control.ts";
 import { scale } from "../../sim/hash.ts";
 import type { PlainData } from "../../sim/host.ts";
@@ -29,6 +30,8 @@ export type FaultStage = {
   nowUs(): number;
   schedule(atUs: number, callback: () => void): void;
   stateOf(host: string): MachineState;
+  /** True if the host is down only until its supervisor restarts the program. */
+  isBetweenBoots?(host: string): boolean;
   /**
    * Returns the name of the host's machine, which is the same for all hosts that share a disk and a clock. The method
    * is absent if no hosts share them.
@@ -93,6 +96,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
     nowUs: () => world.nowUs,
     schedule: (atUs, callback) => void world.schedule(atUs, callback),
     stateOf: (host) => control.stateOf(host),
+    isBetweenBoots: (host) => isBetweenBoots(control.host(host)),
     machineOf: (host) => control.host(host).firstOfMachine.name,
     versionOf: (host) => control.host(host).installedVersion,
     canAct: (host, name) =>

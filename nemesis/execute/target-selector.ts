@@ -119,7 +119,8 @@ export class TargetSelector {
 
   #canInject(fault: Fault, host: string): boolean {
     const { hostStates } = KINDS[fault.kind];
-    if (hostStates !== undefined && !hostStates.includes(this.#stage.stateOf(host))) return false;
+    const hasPower = fault.kind === "power-loss" && this.#stage.isBetweenBoots?.(host) === true;
+    if (hostStates !== undefined && !hostStates.includes(this.#stage.stateOf(host)) && !hasPower) return false;
     if (fault.kind === "action" && this.#stage.canAct?.(host, fault.name) !== true) return false;
     if (fault.kind === "upgrade") return this.#stage.versionOf?.(host) === (fault.to === "old" ? "new" : "old");
     const resource = this.#resourceKeyOf(fault, host);

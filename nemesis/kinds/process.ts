@@ -139,6 +139,11 @@ export const processKinds: RecordsOf<ProcessFaults> = {
   },
 };
 
+/** True if the program has exited by itself and will be restarted. Its machine is still on, and can lose power. */
+export function isBetweenBoots({ awaitsRestart, isHeldDown }: Machine): boolean {
+  return awaitsRestart && !isHeldDown;
+}
+
 function takeDown(how: "kill" | "power-loss" | "wipe"): Executor<CommonFields> {
   return (_fault, { hosts }, active, cluster) => {
     const downed = hosts.map((name) => end(name, how, active, cluster)).filter((machine) => machine !== null);
@@ -159,7 +164,7 @@ function end(
   { control }: SimulatedCluster,
 ): Machine | null {
   const machine = control.host(name);
-  if (machine.state === "down") return null;
+  if (machine.state === "down" && (how !== "power-loss" || !isBetweenBoots(machine))) return null;
   // Mark the host as held down before crashing it, so that its supervisor does not restart it during the fault.
   machine.isHeldDown = true;
   if (how === "kill") control.kill(name, "fault");

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { application } from "../../services/index.ts";
 import { explained } from "../../tests/explanations/small.fixture.ts";
-import { workload } from "../../workloads/index.ts";
+import { queue, workload } from "../../workloads/index.ts";
 import { execute, run } from "../execute.ts";
 
 const pool = (MODE, more) =>
@@ -50,6 +50,22 @@ test("children are hit only if the test allows it, by the kind or by a rate", as
   expect(await verdictsOf(pool("racy", { faults }))).toEqual(new Set(["held"]));
   const oneMachine = { childKillsPerMillion: 200_000 };
   expect(await verdictsOf(pool("racy", { faults, oneMachine }))).toContain("failed");
+});
+
+const sandboxed = (MODE) =>
+  queue({
+    participant: { file: new URL("fixtures/sandbox.cjs", import.meta.url), env: { MODE } },
+    participants: 1,
+    limits: { loopStepsMax: 200_000 },
+  });
+
+test.each([
+  ["correct", "held", ""],
+  ["forgets", "failed", "no worker started it"],
+  ["computes", "unknown", "n1.1002 loops in"],
+])("a queue follows its jobs into a child process (%s)", async (mode, verdict, text) => {
+  const result = await run(sandboxed(mode), { seed: "1", settings: { hasFaults: false } });
+  expect([result.verdict, JSON.stringify(result.properties)]).toEqual([verdict, expect.stringContaining(text)]);
 });
 
 const helper = (participants, more) =>

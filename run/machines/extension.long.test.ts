@@ -117,6 +117,8 @@ test.each(["spin", "spin-until"])("a correct program that waits with %s is unkno
   expect(results.map(problemsOf).join()).toMatch(
     /blocking-wait: n\d waits in a synchronous loop for \/tmp\/lock, which n\d/,
   );
+  if (lock === "spin-until")
+    expect(results.map(problemsOf).join()).toMatch(/The run then violated calls-succeed, .* never free/);
 });
 
 test("different calls on the file of another process are no wait, so a failure after them counts", async () => {
@@ -158,8 +160,39 @@ test("a loop that waits for no other process still fails", async () => {
   expect(problemsOf(await run(probe("loop", { limits: LIMITS }), { seed: "1" }))).toMatch(/^endless-loop/);
 });
 
-test("as the manual says, two single callbacks never each see the other's flag", async () => {
-  expect(await verdictsOf(probe("flags", { participants: 2 }), 4)).toEqual(new Set(["held"]));
+test("two single callbacks can each see the other's flag", async () => {
+  expect(await verdictsOf(probe("flags", { participants: 2 }))).toContain("failed");
+});
+
+const sweeper = (MODE) =>
+  workload({
+    ...COMMON,
+    participant: fixture("sweeper", { MODE }),
+    writes: { save: () => [], sweep: () => [] },
+    calls: 30,
+  });
+
+test.each([
+  ["sync", /calls-succeed: .*ENOENT.*rename/],
+  ["async", /calls-succeed: .*ENOENT.*rename/],
+  ["uncaught", /no-uncaught-error: .*ENOENT.*rename/s],
+])("a clean-up removes a file that another process creates and renames in one callback (%s)", async (mode, problem) => {
+  const failed = (await runsOf(sweeper(mode), 6)).find(({ verdict }) => verdict === "failed");
+  expect(problemsOf(failed)).toMatch(problem);
+  const { result, trace } = await execute(sweeper(mode), failed.input, { isTracing: true });
+  expect(result.digest).toBe(failed.digest);
+  const stopped = await execute(sweeper(mode), failed.input, { isTracing: true, untilUs: failed.virtualUs - 1 });
+  expect(stopped.trace).toEqual(trace.slice(0, stopped.trace.length));
+});
+
+test("a writer that tries again after the clean-up holds, in both orders", async () => {
+  expect(await verdictsOf(sweeper("retry"))).toEqual(new Set(["held"]));
+});
+
+test("a run whose calls cannot be put in the other order is unknown, and names them", async () => {
+  expect((await runsOf(sweeper("statfs"), 6)).map(problemsOf).join()).toMatch(
+    /file-race: the run could not be repeated with the unlink of \S+ by n\d before the rename of \S+ by n\d/,
+  );
 });
 
 test("a database that two processes open is refused by name", async () => {

@@ -8,6 +8,7 @@ import { collectGarbage } from "../../runtime/processes/garbage.ts";
 import { type LongStepHandler, onLongStep } from "../../runtime/engine/long-events.ts";
 import { longEvents, progress } from "../../runtime/processes/progress.ts";
 import { MIB } from "../../runtime/files/text-file.ts";
+import { machinesOf } from "../../runtime/guests/machines/machines.ts";
 import { callsOf } from "../place.ts";
 import type { RunResult } from "../result.ts";
 import type { Run } from "../run.ts";
@@ -139,6 +140,8 @@ function fail(run: Run, host: string, why: string, stacks: readonly Error[]): vo
   ];
   traceRecords.splice(traceRecords.findLastIndex(({ event }) => event < eventCount) + 1 + RECORDS_MAX);
   run.control.world.trace("host.log", host, { message: `a loop never waits, in ${calls[0] ?? "a callback"}` });
+  const self = machinesOf(run.control)?.processOf(host);
+  self?.machine.waits.explainsLoop(self, calls[0] ?? "a callback");
   run.error = { property: ENDLESS_LOOP_PROPERTY, lines, place: functionOf(calls[0] ?? ""), isOfSeed: false };
   run.stopEarly();
 }

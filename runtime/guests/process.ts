@@ -356,8 +356,12 @@ function output({ print, process: self }: Boot, name: "stdout" | "stderr", fd: n
   const stream = new Writable({
     decodeStrings: false,
     write: (chunk: string | Uint8Array, _encoding, done) => {
-      print(name, chunk);
-      done();
+      if (!print(name, chunk, done)) done();
+    },
+    // As in Node, the stream stays usable after an error.
+    destroy(error, done) {
+      done(error);
+      if (error) Reflect.get(this, "_undestroy").call(this);
     },
   });
   // At the end of its source, `pipe` closes any destination except the real standard streams. This simulated stream

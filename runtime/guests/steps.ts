@@ -56,7 +56,8 @@ export function countSteps(watch: LoopWatch, internals: Internals): void {
       const { frames, outermost = "a callback" } = guestCalls();
       if (frames.length === 0 && steps < watch.stepsMax + STACK_STEPS) return;
       isReported = true;
-      if (currentProcess()?.machine.waits.explainsLoop() !== true)
+      const self = currentProcess();
+      if (self?.machine.waits.explainsLoop(self, frames[0] ?? outermost) !== true)
         watch.report({ frames, place: outermost, isBlocking: true, ageUs: 0 });
     }
     abandonEvent(internals);

@@ -79,6 +79,8 @@ export type SystemCall<T> = {
 export type CallScheduler = {
   /** Returns how long the process waits for a processor before the operation. */
   preemptionUs(operation: Operation): number;
+  /** True if a rerun has fixed the time of this host's next call, or of any host's. That call needs no latency. */
+  isForeseen(host?: string): boolean;
   /** Returns the call's result at once, and performs the call on `files` when its time has come. */
   place<T>(operation: Operation, call: SystemCall<T>, files: SystemFiles): T;
   /** Performs all calls that still wait. The disk calls this before it is read or changed in any other way. */

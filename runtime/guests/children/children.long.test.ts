@@ -25,7 +25,7 @@ async function play(file, seed = "1", forUs = 20_000_000) {
 
 test("children, pipes, clusters and threads behave as under real Node, and repeat exactly", async () => {
   const real = execFileSync(process.execPath, [FAMILY], { encoding: "utf8", timeout: 100_000 }).trimEnd().split("\n");
-  expect(real).toHaveLength(23);
+  expect(real).toHaveLength(27);
   for (const seed of ["1", "2", "3", "4"]) expect((await play(FAMILY, seed)).lines).toEqual(real);
   expect((await play(FAMILY)).digest).toBe((await play(FAMILY)).digest);
 }, 200_000);

@@ -1,7 +1,7 @@
 /** The standard streams and the IPC channel of a child process: what its parent connects them to, and its own side. */
 import { Readable } from "node:stream";
 import type { PipeHandle } from "../bindings/pipe.ts";
-import type { Boot } from "../boot.ts";
+import type { Boot, WriteCallback } from "../boot.ts";
 import { refusedCall } from "../errors.ts";
 import { defineLazily } from "../globals.ts";
 import type { Internal } from "../internals.ts";
@@ -66,11 +66,11 @@ export function connectStdio(
  */
 export function openStdio(stdio: Stdio): { readonly options: Boot["options"]; prepare(realm: Realm): void } {
   let realm: Realm;
-  // As on Linux, a write to a standard stream is synchronous. A pipe's buffer has no limit here, so it never blocks.
-  const output = (name: "stdout" | "stderr", target: Target) => (chunk: string | Uint8Array) => {
-    if (target instanceof LocalEnd) target.write(Buffer.from(chunk));
-    else if (target === "log") realm.boot.log(name, chunk);
+  const output = (name: "stdout" | "stderr", target: Target) => (chunk: string | Uint8Array, done?: WriteCallback) => {
+    if (target instanceof LocalEnd) return writeToPipe(realm.boot, target, Buffer.from(chunk), done);
+    if (target === "log") realm.boot.log(name, chunk);
     else if ("path" in target) realm.load("fs")["appendFileSync"](target.path, chunk);
+    return false;
   };
   const [input = NOTHING, stdout = NOTHING, stderr = NOTHING] = stdio;
   const text = typeof input === "object" && "text" in input ? input.text : undefined;
@@ -95,6 +95,31 @@ export function openStdio(stdio: Stdio): { readonly options: Boot["options"]; pr
         defineLazily(realm.process, "stdin", () => (stdin ??= Object.assign(open(), { isTTY: false })));
     },
   };
+}
+
+/**
+ * Writes a child's output to a pipe, and returns true if it will call `done`. As in Node, a write that waits for the
+ * reader keeps the process running, and a write to a closed pipe fails with EPIPE.
+ */
+function writeToPipe({ waiting, systemError }: Boot, end: LocalEnd, bytes: Uint8Array, done?: WriteCallback): boolean {
+  const broken = (): Error => Object.assign(systemError("EPIPE", "write"), { message: "write EPIPE" });
+  if (done === undefined) {
+    if (end.isBroken) throw systemError("EPIPE", "write");
+    end.writeBlocking(bytes);
+    return false;
+  }
+  if (end.isBroken) {
+    done(broken());
+    return true;
+  }
+  const write = { hasRef: () => true };
+  const finish = (isSent: boolean): void => {
+    waiting.delete(write);
+    done(isSent ? undefined : broken());
+  };
+  if (end.offer(bytes, finish)) return false;
+  waiting.add(write);
+  return true;
 }
 
 /** Returns `process.stdin` for a pipe. As in Node, it keeps the process running only while the program reads from it. */

@@ -29,6 +29,8 @@ export const DIRECT_BYTES = 512;
 export class Descriptors {
   /** The byte range of the most recent write to any file, which a synchronous write then syncs. */
   written: readonly [start: number, end: number] = [0, 0];
+  /** The number of files and directories that this boot has created. Their inode numbers are derived from it. */
+  createdCount = 0;
   readonly #open: Map<number, Descriptor> = new Map();
 
   constructor(stdin?: Uint8Array) {
@@ -77,14 +79,16 @@ export class Descriptors {
     return closed;
   }
 
-  /** Returns a function that restores the open descriptors and their positions to what they are now. */
+  /** Returns a function that restores the open descriptors, their positions and `createdCount` to what they are now. */
   save(): () => void {
     const saved = [...this.#open].map(([number, descriptor]) => ({
       number,
       descriptor,
       position: descriptor.position,
     }));
+    const { createdCount } = this;
     return () => {
+      this.createdCount = createdCount;
       this.#open.clear();
       for (const { number, descriptor, position } of saved)
         this.#open.set(number, Object.assign(descriptor, { position }));

@@ -10,7 +10,7 @@ import type { MachineProcess } from "./process.ts";
 const listeners = new WeakMap<Control, (child: MachineProcess) => void>();
 
 /** Returns the process of the scenario from which a child or a thread descends. */
-function rootOf(process: MachineProcess): MachineProcess {
+export function rootOf(process: MachineProcess): MachineProcess {
   return process.parent === null ? process : rootOf(process.parent);
 }
 

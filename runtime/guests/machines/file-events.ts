@@ -20,9 +20,14 @@ export type FileWatch = {
   readonly report: (event: FileEvent, name: string) => void;
 };
 
+/** What has changed about a file. inotify has a type of event for each, and `fs.watch` reports both as "change". */
+type Change = "contents" | "metadata";
+
 export class FileEvents {
   readonly watches: Set<FileWatch> = new Set();
   readonly #machine: SharedMachine;
+  /** For each watch, the latest event, as long as its process has not read it. */
+  readonly #unread: WeakMap<FileWatch, { readonly name: string; readonly change: Change | undefined }> = new WeakMap();
 
   constructor(machine: SharedMachine) {
     this.#machine = machine;
@@ -60,32 +65,32 @@ export class FileEvents {
       ...{ rename: naming(disk.rename, true), unlink: naming(disk.unlink), rmdir: naming(disk.rmdir) },
       write: (file, offset, bytes) => {
         disk.write(file, offset, bytes);
-        if (bytes.length > 0) this.#changed(file.node);
+        if (bytes.length > 0) this.#changed(file.node, "contents");
       },
       truncate: (file: OpenFile, length) => {
         // Linux does not truncate a file that `open` has just created. Such a file has no timestamps yet.
         const isNew = file.node.times === undefined && file.node.data.size === 0;
         disk.truncate(file, length);
-        if (!isNew) this.#changed(file.node);
+        if (!isNew) this.#changed(file.node, "contents");
       },
       touch: (of, times) => {
         disk.touch(of, times);
         // Report only `utimes`, `chmod` and `chown`. The other calls that change metadata are reported above.
         const isAsked =
           (times.accessedMs ?? times.mode ?? times.uid ?? times.gid) !== undefined && !("bornMs" in times);
-        if (isAsked) this.#changed(typeof of === "string" ? names.node("stat", of) : of.node);
+        if (isAsked) this.#changed(typeof of === "string" ? names.node("stat", of) : of.node, "metadata");
       },
     };
   }
 
   /** Reports a change of a file to the watches of that file, and to the watches of the directories that contain it. */
-  #changed(node: Node): void {
+  #changed(node: Node, change: Change): void {
     // inotify marks each event of a directory with IN_ISDIR, and libuv takes that flag for a rename.
     const event = node.isDirectory ? "rename" : "change";
     for (const watch of this.watches) {
-      if (watch.node === node) this.#send(watch, event, watch.name);
+      if (watch.node === node) this.#send(watch, event, watch.name, change);
       else if (watch.node.isDirectory)
-        for (const [name, entry] of watch.node.entries) if (entry === node) this.#send(watch, event, name);
+        for (const [name, entry] of watch.node.entries) if (entry === node) this.#send(watch, event, name, change);
     }
   }
 
@@ -93,8 +98,14 @@ export class FileEvents {
     for (const watch of this.watches) if (watch.node === node) this.#send(watch, event, name ?? watch.name);
   }
 
-  #send(watch: FileWatch, event: FileEvent, name: string): void {
+  /** Sends an event, unless it repeats the latest unread one. inotify merges such events. */
+  #send(watch: FileWatch, event: FileEvent, name: string, change?: Change): void {
+    const latest = this.#unread.get(watch);
+    if (change !== undefined && latest?.change === change && latest.name === name) return;
+    const sent = { name, change };
+    this.#unread.set(watch, sent);
     watch.owner.receive(() => {
+      if (this.#unread.get(watch) === sent) this.#unread.delete(watch);
       // If too many file calls are pending, the oldest are applied before their simulated time. The watcher must not
       // hear of the change before that time.
       watch.owner.waitUntil(this.#machine.timeline!.doneUs);

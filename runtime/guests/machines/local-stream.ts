@@ -2,8 +2,11 @@
 import { type Address, type Connection, type ConnectionHandlers, NetError } from "../../../sim/host.ts";
 import { currentProcess, type MachineProcess } from "./process.ts";
 
-/** The unread bytes at which a writer must wait: about Linux's default buffer of a Unix socket. */
-const BUFFER_BYTES = 200 * 1024;
+/**
+ * The limits of the unread bytes that the kernel holds for one direction of a stream. They are Linux's defaults for a
+ * pipe and for a Unix socket, and the seed chooses between them for each stream.
+ */
+const BUFFER_BYTES = { min: 64 * 1024, max: 208 * 1024 };
 /** The size of the buffer with which Node reads. A longer message arrives in parts. */
 const READ_BYTES = 64 * 1024;
 
@@ -19,6 +22,14 @@ type Data = { readonly bytes: Uint8Array; readonly attachment: object | undefine
  * stream.
  */
 type Input = Data | "end" | "reset";
+
+/** The part of a write that the buffer has not taken yet. It is in the memory of the writing process. */
+type Pending = {
+  bytes: Uint8Array;
+  attachment: object | undefined;
+  readonly writer: MachineProcess;
+  readonly onDone: (isSent: boolean) => void;
+};
 
 /** Returns the two ends of a new stream, one for each of the given owners. */
 export function localStream(one: MachineProcess, other: MachineProcess): [LocalEnd, LocalEnd] {
@@ -40,9 +51,12 @@ export class LocalEnd implements Connection {
   #input: Input[] = [];
   /** The bytes that this end has written and the other end has not read. */
   #unreadBytes = 0;
+  readonly #bufferBytes: number;
+  #backlog: Pending[] = [];
   #isWaitingForRoom = false;
   #isPaused = false;
   #hasEnded = false;
+  #hasSentEnd = false;
   #isClosed = false;
   #isScheduled = false;
   /** True if the last read has filled its buffer. libuv then reads on before it handles other events, such as an exit. */
@@ -53,6 +67,7 @@ export class LocalEnd implements Connection {
     this.remote = this.local;
     this.#owner = owner;
     this.#peer = peer ?? this;
+    this.#bufferBytes = peer ? peer.#bufferBytes : owner.machine.random.between(BUFFER_BYTES.min, BUFFER_BYTES.max);
     if (peer !== null) peer.#peer = this;
     this.shareWith(owner);
   }
@@ -73,6 +88,7 @@ export class LocalEnd implements Connection {
   release(process: MachineProcess): void {
     if (!this.#holders.delete(process)) return;
     process.ends.delete(this);
+    this.#backlog = this.#backlog.filter(({ writer }) => writer !== process);
     const [next = process] = this.#holders;
     if (this.#owner === process) this.#moveTo(next);
     if (this.#holders.size === 0) this.close();
@@ -91,23 +107,40 @@ export class LocalEnd implements Connection {
   /** Sends bytes, and with them an optional object such as a handle. Returns false if the writer should wait. */
   write(bytes: Uint8Array, attachment?: object): boolean {
     if (this.#hasEnded) return false;
-    if (bytes.length > 0 && !this.isBroken) {
-      this.#unreadBytes += bytes.length;
-      this.#send({ bytes, attachment });
-    }
-    this.#isWaitingForRoom ||= this.#unreadBytes > BUFFER_BYTES;
+    this.#isWaitingForRoom = !this.offer(bytes, () => this.#wake(), attachment) || this.#isWaitingForRoom;
     return !this.#isWaitingForRoom;
   }
 
+  /**
+   * Sends as many bytes as the buffer takes, and returns true if those are all. Otherwise the rest waits in the running
+   * process, and is lost if that process ends or closes the stream. `onDone` is then called in an event of that process,
+   * when the rest has been sent or the other end has closed.
+   */
+  offer(bytes: Uint8Array, onDone: (isSent: boolean) => void, attachment?: object): boolean {
+    if (bytes.length === 0 || this.isBroken) return true;
+    const writer = this.#writer;
+    const pending = { bytes, attachment, writer, onDone };
+    if (!this.#hasBacklog(writer) && this.#sendPart(pending)) return true;
+    this.#backlog.push(pending);
+    return false;
+  }
+
+  /** Sends all bytes at once, beyond the limit of the buffer. It stands for a call that blocks until they are read. */
+  writeBlocking(bytes: Uint8Array): void {
+    this.#unreadBytes += bytes.length;
+    if (bytes.length > 0) this.#send({ bytes, attachment: undefined });
+  }
+
   end(): void {
-    if (!this.#hasEnded) this.#send("end");
+    if (!this.#hasEnded && this.#backlog.length === 0) this.#sendEnd("end");
     this.#hasEnded = true;
   }
 
   /** Closes this end. As on Linux, the other end's read fails with ECONNRESET if this end leaves bytes unread. */
   close(): void {
     if (this.#isClosed) return;
-    if (!this.#hasEnded) this.#send(this.#input.some((each) => typeof each === "object") ? "reset" : "end");
+    this.#backlog = [];
+    this.#sendEnd(this.#input.some((each) => typeof each === "object") ? "reset" : "end");
     this.#hasEnded = true;
     this.#isClosed = true;
     this.#handlers = null;
@@ -115,6 +148,7 @@ export class LocalEnd implements Connection {
     this.#owner.ends.delete(this);
     this.#owner.output(() => {
       this.#peer.isBroken = true;
+      this.#peer.#wakeWriters();
       this.#peer.#wake();
     });
   }
@@ -141,10 +175,50 @@ export class LocalEnd implements Connection {
     this.#isScheduled = false;
   }
 
+  get #writer(): MachineProcess {
+    const running = currentProcess();
+    return running !== undefined && this.#holders.has(running) ? running : this.#owner;
+  }
+
+  #hasBacklog(process: MachineProcess): boolean {
+    return this.#backlog.some(({ writer }) => writer === process);
+  }
+
+  /** Moves as much of a write into the buffer as fits. Returns true if nothing is left. */
+  #sendPart(pending: Pending): boolean {
+    const { bytes, attachment } = pending;
+    const part = bytes.subarray(0, Math.max(0, this.#bufferBytes - this.#unreadBytes));
+    if (part.length === 0) return false;
+    this.#unreadBytes += part.length;
+    this.#send({ bytes: part, attachment });
+    Object.assign(pending, { bytes: bytes.subarray(part.length), attachment: undefined });
+    return part.length === bytes.length;
+  }
+
+  /** Lets each process with a backlog go on writing. A process that is paused or busy does so only later. */
+  #wakeWriters(): void {
+    for (const process of new Set(this.#backlog.map(({ writer }) => writer)))
+      process.receive(() => {
+        const done: Pending[] = [];
+        for (const pending of this.#backlog.filter(({ writer }) => writer === process)) {
+          if (!this.isBroken && !this.#sendPart(pending)) break;
+          done.push(pending);
+        }
+        const finished = new Set(done);
+        this.#backlog = this.#backlog.filter((pending) => !finished.has(pending));
+        if (this.#hasEnded && this.#backlog.length === 0) this.#sendEnd("end");
+        for (const { onDone } of done) onDone(!this.isBroken);
+      });
+  }
+
+  #sendEnd(input: "end" | "reset"): void {
+    if (!this.#hasSentEnd) this.#send(input);
+    this.#hasSentEnd = true;
+  }
+
   #send(input: Input): void {
     const peer = this.#peer;
-    const running = currentProcess();
-    (running !== undefined && this.#holders.has(running) ? running : this.#owner).output(() => {
+    this.#writer.output(() => {
       if (!peer.#isClosed) peer.#input.push(input);
       peer.#wake();
     });
@@ -155,7 +229,7 @@ export class LocalEnd implements Connection {
   }
 
   get #hasWork(): boolean {
-    const mayWrite = this.#isWaitingForRoom && (this.isBroken || this.#unreadBytes <= BUFFER_BYTES);
+    const mayWrite = this.#isWaitingForRoom && (this.isBroken || !this.#hasBacklog(this.#owner));
     return this.#handlers !== null && (mayWrite || (!this.#isPaused && this.#input.length > 0));
   }
 
@@ -189,7 +263,7 @@ export class LocalEnd implements Connection {
     const bytes = this.#read(first);
     this.#isReadingOn = bytes.length === READ_BYTES;
     this.#peer.#unreadBytes -= bytes.length;
-    this.#peer.#wake();
+    this.#peer.#wakeWriters();
     if (first.attachment !== undefined) handlers.onAttachment?.(first.attachment);
     void handlers.onData(bytes);
   }

@@ -14,6 +14,7 @@ import type { Random } from "../../../sim/random.ts";
 import { FileEvents } from "./file-events.ts";
 import type { LocalEnd } from "./local-stream.ts";
 import { MachineProcess, type Origin } from "./process.ts";
+import type { Reordering } from "./reordering.ts";
 import { Timeline } from "./timeline.ts";
 import { Waits } from "./waits.ts";
 
@@ -68,6 +69,9 @@ export class SharedMachine {
   timeline: Timeline | null = null;
   readonly #hosts: Machine[] = [];
   readonly #preemptPerMillion: number;
+  /** The stream for preemptions before file calls. It is separate, so that more calls in a rerun delay no message. */
+  readonly #fileRandom: Random;
+  readonly #reordering: Reordering;
   /**
    * The packets and other output of processes whose own time is ahead of the simulation's. Each entry is released at
    * `atUs`, and the list is sorted by that time.
@@ -83,7 +87,9 @@ export class SharedMachine {
   #nextPid: number = FIRST_PID;
   #nextInode = 1;
 
-  constructor(control: Control, name: string) {
+  constructor(control: Control, name: string, reordering: Reordering) {
+    this.#reordering = reordering;
+    this.#fileRandom = control.random(`machine/${name}/files`);
     this.control = control;
     this.name = name;
     this.random = control.random(`machine/${name}`);
@@ -99,11 +105,11 @@ export class SharedMachine {
   }
 
   /**
-   * Returns an inode number that no file has had. It is above 2^32, because the project's files use 32-bit hashes of
-   * their paths as inode numbers.
+   * Returns the first of 2^32 inode numbers that no file has had. The lowest such range is left out, because the
+   * project's files use 32-bit hashes of their paths as inode numbers.
    */
   newInode(): number {
-    return 2 ** 32 + this.#nextInode++;
+    return 2 ** 32 * this.#nextInode++;
   }
 
   /** Registers the process of a host that has just booted. */
@@ -133,7 +139,7 @@ export class SharedMachine {
     this.timeline = this.#hosts[0]!.disk.scheduleCalls(
       (files, isFaultless) =>
         new Timeline({
-          ...{ world, files, isFaultless },
+          ...{ world, files, isFaultless, reordering: this.#reordering },
           preemptionUs: (operation) => this.#preemptionBefore(operation),
           waitUntil: (owner, atUs) => processOf(owner)?.waitUntil(atUs),
           watched: (disk) => this.fileEvents.watched(disk, files.names),
@@ -145,8 +151,7 @@ export class SharedMachine {
   }
 
   /** Draws how long a process waits for a processor: mostly 0, else 30 us to 30 ms with all magnitudes equally likely. */
-  preemptionUs(): number {
-    const { random } = this;
+  preemptionUs(random: Random = this.random): number {
     if (this.#hosts.length === 1 || !random.chance(this.#preemptPerMillion)) return 0;
     return random.between(30, 60) << random.below(10);
   }
@@ -231,6 +236,8 @@ export class SharedMachine {
     host.sharing = {
       isSystemUp: () => this.#hosts.length > 1 && this.#cut === null,
       delaysExit: (exit) => this.processOn(host)?.delaysExit(exit) === true,
+      // The other processes must get the time for the calls whose effects this one has already seen.
+      delaysCrash: (crash) => this.timeline?.isForeseen() === true && this.processOn(host)?.delaysExit(crash) === true,
       suspends: (forUs) => {
         if (this.timeline !== null) this.processOn(host)?.waitUntil(this.control.nowUs + forUs);
         return this.timeline !== null;
@@ -256,8 +263,8 @@ export class SharedMachine {
 
   #preemptionBefore({ kind, path, incarnation }: Operation): number {
     const maker = REMOVALS.includes(kind.name) ? this.waits.changerOf(path) : undefined;
-    const isAimed =
-      maker !== undefined && maker !== incarnation && this.#hosts.length > 1 && this.random.chance(500_000);
-    return isAimed ? this.random.between(10_000, 100_000) : this.preemptionUs();
+    const random = this.#fileRandom;
+    const isAimed = maker !== undefined && maker !== incarnation && this.#hosts.length > 1 && random.chance(500_000);
+    return isAimed ? random.between(10_000, 100_000) : this.preemptionUs(random);
   }
 }

@@ -3,6 +3,7 @@ import type { Control } from "../../../sim/control.ts";
 import type { Machine } from "../../../sim/machine.ts";
 import { SharedMachine } from "./machine.ts";
 import type { MachineProcess } from "./process.ts";
+import { Reordering } from "./reordering.ts";
 
 /** The hosts of each machine, by the machine's name. A host that is not listed has a machine of its own. */
 export type MachineLayout = { readonly [machine: string]: readonly string[] };
@@ -14,6 +15,7 @@ export function machinesOf(control: Control): Machines | undefined {
 }
 
 export class Machines {
+  readonly reordering: Reordering;
   readonly #control: Control;
   readonly #layout: MachineLayout;
   readonly #onEndlessWait: (wait: string) => void;
@@ -24,7 +26,13 @@ export class Machines {
    * Create this object before the first host, and create each host with the result of `sharesWith(name)`.
    * `onEndlessWait` is called if a process waits for another process in a synchronous loop that never ends.
    */
-  constructor(control: Control, layout: MachineLayout, onEndlessWait: (wait: string) => void) {
+  constructor(
+    control: Control,
+    layout: MachineLayout,
+    onEndlessWait: (wait: string) => void,
+    reordering: Reordering = new Reordering(),
+  ) {
+    this.reordering = reordering;
     this.#onEndlessWait = onEndlessWait;
     this.#control = control;
     this.#layout = layout;
@@ -69,7 +77,7 @@ export class Machines {
       this.#byHost.get(host) ??
       this.all.find(({ nextOrigin }) => nextOrigin !== null) ??
       this.#byName.get(name) ??
-      new SharedMachine(this.#control, name);
+      new SharedMachine(this.#control, name, this.reordering);
     machine.waits.onEndless = this.#onEndlessWait;
     this.#byHost.set(host, machine);
     this.#byName.set(machine.name, machine);

@@ -68,6 +68,8 @@ export class MachineProcess {
    */
   #seenUs = 0;
   #threadCount = 0;
+  /** The signals that have been sent to this process, and that it has not handled yet. */
+  readonly #pendingSignals: Set<string> = new Set();
   #hasStarted: boolean;
   #inbox: (() => void)[] = [];
   #inboxUs = 0;
@@ -278,12 +280,23 @@ export class MachineProcess {
     if (signal === "SIGCONT") this.host.resume();
     if (signal === "SIGKILL") this.#endBy(signal);
     else if (signal === "SIGSTOP") this.host.pause();
-    else if (this.#hasStarted) this.receive(() => this.#handle(signal));
+    else if (this.#hasStarted) this.#queue(signal);
     // A child that is still starting has no listeners, so the signal must not wait for its program.
     else this.#handle(signal);
   }
 
+  /**
+   * Linux merges a signal with a pending one of its kind. A signal is pending until its process gets a processor, so
+   * the seed decides, unless the process is stopped.
+   */
+  #queue(signal: string): void {
+    if (this.#pendingSignals.has(signal) && (this.incarnation.isPaused || this.machine.random.chance(500_000))) return;
+    this.#pendingSignals.add(signal);
+    this.receive(() => this.#handle(signal));
+  }
+
   #handle(signal: string): void {
+    this.#pendingSignals.delete(signal);
     if (this.onSignal?.(signal) !== true && !isIgnoredByDefault(signal)) this.#endBy(signal);
   }
 

@@ -82,6 +82,14 @@ test("signals reach another process, and signal 0 tells whether it lives", async
   expect(heard).toEqual(["SIGUSR2 12 false", "SIGUSR2 12 true"]);
 });
 
+test("signals of one kind merge while their process is stopped", async () => {
+  const n1 = program(`await sleep(200); process.kill(1002, "SIGSTOP"); await sleep(200);
+    for (const signal of ["SIGUSR2", "SIGUSR2", "SIGUSR2"]) process.kill(1002, signal);
+    await sleep(200); process.kill(1002, "SIGCONT"); await sleep(200); process.kill(1002, "SIGUSR2");`);
+  const n2 = program(`process.on("SIGUSR2", (name) => log(name));`);
+  expect((await onMachines({ n1, n2 }, forSeconds(2))).n2).toEqual(["SIGUSR2", "SIGUSR2"]);
+});
+
 test("a kill ends one process and leaves its socket file, and a power loss ends all", async () => {
   const n1 = program(`net.createServer((socket) => socket.write("hello")).listen("/tmp/s").on("error", () => {});`);
   const n2 = program(`const fd = fs.openSync("/tmp/open", "w"); await sleep(300);

@@ -24,7 +24,10 @@ export type Step = {
  * A file handle whose `open` has so far been performed only on an overlay of the disk. `cell` identifies the handle,
  * also in its copies, and receives the disk's real handle once the `open` has taken effect.
  */
-type Promised = { readonly path: string; readonly cell: { real?: Handle } };
+type Promised = { readonly path: string; readonly cell: Cell };
+
+/** `id` names the system call and the step that have opened the handle, so it is the same in a rerun. */
+export type Cell = { readonly id: string; real?: Handle };
 
 /**
  * Performs one recorded file operation, either on the disk or on an overlay of it. Throws DiskError if the operation
@@ -44,7 +47,7 @@ export const NEEDS_DISK: Error = new Error("This call needs the disk.");
 /** Returns a function that performs file operations on a new overlay of the disk, and leaves the disk unchanged. */
 export function viewTarget(...root: ConstructorParameters<typeof View>): Target {
   const view = new View(...root);
-  const handles = new Map<Promised["cell"], Handle>();
+  const handles = new Map<Cell, Handle>();
   return ({ verb, args: [of, ...rest], opened }) => {
     const subject = isPromised(of) ? (handles.get(of.cell) ?? of.cell.real) : of;
     const result: unknown = Reflect.apply(view[verb], view, [subject, ...rest]);
@@ -79,9 +82,14 @@ export function filesOver(
 }
 
 /** Performs an operation on `target`, appends it to `steps`, and returns the result for the caller. */
-export function record(target: Target, steps: Step[], verb: Verb, args: readonly unknown[]): unknown {
+export function record(
+  target: Target,
+  steps: Step[],
+  { verb, args }: Pick<Step, "verb" | "args">,
+  newCell: () => Cell,
+): unknown {
   const step: Step = { verb, args, code: null, seen: new Map() };
-  if (verb === "open" || verb === "openDirectory") step.opened = { path: args[0] as string, cell: {} };
+  if (verb === "open" || verb === "openDirectory") step.opened = { path: args[0] as string, cell: newCell() };
   steps.push(step);
   let result: unknown;
   try {
@@ -123,6 +131,19 @@ export function mainSteps(steps: readonly Step[]): readonly Step[] {
 }
 
 /**
+ * True if the operation shows that its system call has changed a file or a directory. Every such call sets the
+ * timestamps of a file (`touch`), or else renames, links or removes it.
+ */
+export function isChange({ verb, code }: Step): boolean {
+  return code === null && ["touch", "rename", "link", "unlink", "rmdir"].includes(verb);
+}
+
+/** Returns the path of the file that an operation is made on. */
+export function pathOf({ args: [of] }: Step): string {
+  return typeof of === "string" ? of : (of as Handle).path;
+}
+
+/**
  * Returns a phrase for the trace about a file call that neither reads nor changes data, such as "finds no file /lock".
  * Such calls decide races between processes. Returns null for other calls.
  */
@@ -149,6 +170,6 @@ function isSame(x: unknown, y: unknown): boolean {
   return x === y || JSON.stringify(x) === JSON.stringify(y);
 }
 
-function isPromised(of: unknown): of is Promised {
+export function isPromised(of: unknown): of is Promised {
   return typeof of === "object" && of !== null && "cell" in of;
 }

@@ -6,7 +6,8 @@
  * that runs later inserts its calls between them. A call may be inserted only where every later call still returns what
  * its program has already seen. Otherwise it moves behind the first call that would differ, as if its process had been
  * preempted. At its time, each call is performed on the disk, and must return the same result there. This checks that
- * every run is one serial history of system calls.
+ * every run is one serial history of system calls. reordering.ts describes how a rerun tries the other order of two
+ * conflicting calls.
  */
 import type { FileSystem } from "../../../sim/disk/file-system.ts";
 import type { SymbolicLink } from "../../../sim/disk/metadata.ts";
@@ -15,13 +16,17 @@ import type { CallScheduler, SystemCall, SystemFiles } from "../../../sim/disk/s
 import { DiskError } from "../../../sim/host.ts";
 import type { Incarnation } from "../../../sim/kernel.ts";
 import { SimulationError, type World } from "../../../sim/world.ts";
+import type { Placement, Reordering } from "./reordering.ts";
 import {
+  type Cell,
   diskTarget,
   filesOver,
   findingOf,
   firstDifference,
+  isChange,
   mainSteps,
   NEEDS_DISK,
+  pathOf,
   record,
   type Step,
   type Target,
@@ -34,19 +39,29 @@ import {
  */
 const WAITING_MAX = 128;
 
-type Entry = {
-  readonly atUs: number;
-  readonly owner: Incarnation;
-  readonly steps: readonly Step[];
+type Entry = Placement & {
+  /** The name of the call and its path, for messages. */
+  readonly call: string;
+  /** The position of the call in the order in which the programs have made their calls. */
+  readonly order: number;
+  /** The time of the first change that the same callback has made before this call. Infinity if there was none. */
+  readonly changedUs: number;
+  /** The calls that were made after this one, but take effect before it. */
+  readonly overtaking: Placement[];
   /** An upper bound on the pages of the disk that the call can occupy. */
   readonly pages: number;
-  readonly perform: (steps: readonly Step[]) => Step | undefined;
+  /** Null for a call that a rerun has added in advance, and that its program has not made yet. */
+  readonly perform: ((steps: readonly Step[]) => Step | undefined) | null;
 };
+
+/** The number of a boot's file calls, and the event and the time of the first change in its latest changing callback. */
+type Caller = { calls: number; event: number; changedUs: number };
 
 /** The services that a `Timeline` needs from its machine in order to schedule file calls. */
 export type TimelineParts = {
   readonly world: World;
   readonly files: FileSystem;
+  readonly reordering: Reordering;
   /**
    * Returns false while a disk fault or damaged data may change the result of a file call. An overlay of the disk
    * cannot predict such results.
@@ -84,6 +99,8 @@ export class Timeline implements CallScheduler {
    */
   #lastCalls = 0;
   #isInView = false;
+  readonly #callers: WeakMap<Incarnation, Caller> = new WeakMap();
+  #placed = 0;
 
   constructor(parts: TimelineParts) {
     this.#parts = parts;
@@ -95,23 +112,33 @@ export class Timeline implements CallScheduler {
   }
 
   place<T>(operation: Operation, call: SystemCall<T>, disk: SystemFiles): T {
-    const { world, isFaultless, waitUntil, watched } = this.#parts;
+    const { world, isFaultless, waitUntil, watched, reordering } = this.#parts;
     const owner = operation.incarnation;
     const target = diskTarget(watched(disk));
     this.commit(world.nowUs);
+    if (reordering.isDiscarded) throw this.#discard();
+    const caller = this.#callers.get(owner) ?? { calls: 0, event: -1, changedUs: 0 };
+    this.#callers.set(owner, caller);
+    const id = `${owner.hostName}/${owner.number}/${++caller.calls}`;
     if (owner.isAlive && isFaultless()) {
       const restore = call.save?.();
       try {
-        return this.#placeInView(operation, call, disk, target, restore);
+        return this.#placeInView(id, operation, call, disk, target, restore);
       } catch (error) {
         if (error !== NEEDS_DISK) throw error;
         restore?.();
       }
     }
     this.flush();
+    if (reordering.isDiscarded) throw this.#discard();
     waitUntil(owner, this.doneUs);
     this.doneUs = Math.max(this.doneUs, owner.isAlive ? (owner.busyUntilUs ?? 0) : 0);
     return call.work(filesOver((verb, args) => target({ verb, args }), disk));
+  }
+
+  isForeseen(host?: string): boolean {
+    if (this.#parts.reordering.wanted === null) return false;
+    return this.#waiting.some((entry) => entry.perform === null && (host === undefined || entry.host === host));
   }
 
   flush(): void {
@@ -125,12 +152,15 @@ export class Timeline implements CallScheduler {
   commit(untilUs: number): void {
     const waiting = this.#waiting;
     while (waiting.length > WAITING_MAX || (waiting.length > 0 && waiting[0]!.atUs <= untilUs)) {
-      const { atUs, owner, steps, perform } = waiting.shift()!;
+      const { atUs, host, steps, perform } = waiting[0]!;
+      // The program may still make a foreseen call at this very time.
+      if (perform === null) return void (atUs === untilUs || this.#discard());
+      waiting.shift();
       this.doneUs = atUs;
       const wrong = perform(steps);
       if (wrong === undefined) continue;
-      const [of] = wrong.args as [string | { readonly path: string }];
-      const call = `${wrong.verb} of ${typeof of === "string" ? of : of.path} by ${owner.hostName}`;
+      if (this.#parts.reordering.wanted !== null) return void this.#discard();
+      const call = `${wrong.verb} of ${pathOf(wrong)} by ${host}`;
       throw new SimulationError(`The ${call} returned something else on the disk. This is a bug in Seedbed.`);
     }
   }
@@ -167,27 +197,41 @@ export class Timeline implements CallScheduler {
   }
 
   #placeInView<T>(
+    id: string,
     operation: Operation,
     call: SystemCall<T>,
     disk: SystemFiles,
     target: Target,
     restore?: () => void,
   ): T {
-    const { world, files, waitUntil, onPlaced } = this.#parts;
+    const { world, files, waitUntil, onPlaced, reordering } = this.#parts;
     const owner = operation.incarnation;
     const waiting = this.#waiting;
-    for (let atUs = Math.max(world.nowUs, owner.busyUntilUs ?? 0, this.doneUs); ; ) {
+    const foreseen = this.#foresee(id);
+    const caller = this.#callers.get(owner)!; // `place` has counted this call.
+    const changedUs = caller.event === world.eventCount ? caller.changedUs : Infinity;
+    const name = `${operation.kind.name} of ${operation.path} by ${owner.hostName}`;
+    for (let atUs = Math.max(world.nowUs, owner.busyUntilUs ?? 0, this.doneUs, foreseen.atUs); ; ) {
       waitUntil(owner, atUs);
-      const index = waiting.findLastIndex((entry) => entry.atUs <= atUs) + 1;
+      const index = foreseen.index ?? this.#indexAfter(atUs);
       const view = index === waiting.length ? this.#viewAfterAll() : this.#viewAfter(index);
       this.#last = null;
-      const { steps, finish } = this.#attempt(call, view, disk);
+      const { steps, finish } = this.#attempt(id, call, view, disk);
       const pages = steps.reduce((sum, step) => sum + pagesOf(step, files.space.pageBytes), 0);
       // An overlay of the disk does not track free space, so a call that may fill the disk must be made on the disk
       // itself.
       if (waiting.reduce((sum, entry) => sum + entry.pages, pages) >= files.freePages) throw NEEDS_DISK;
-      const conflict = waiting.slice(index).find((entry) => firstDifference(entry.steps, view) !== undefined);
+      const placement = { id, host: owner.hostName, atUs, steps };
+      const later = waiting.slice(index);
+      const conflict = later.find((entry) => firstDifference(entry.steps, view) !== undefined);
+      if (foreseen.index !== null && (conflict !== undefined || atUs !== foreseen.atUs)) throw this.#discard();
       if (conflict !== undefined) {
+        // Unless that callback has changed something before, a run in which it comes second shows the other order.
+        if (conflict.changedUs <= atUs && isSoleConflict(conflict, later, view)) {
+          const overtaking = [...conflict.overtaking, placement];
+          const overtaken = { id: conflict.id, atUs: conflict.atUs };
+          reordering.note({ overtaken, overtaking, description: `the ${name} before the ${conflict.call}` });
+        }
         restore?.();
         atUs = conflict.atUs;
         continue;
@@ -195,29 +239,75 @@ export class Timeline implements CallScheduler {
       this.#last = view;
       this.#lastCalls++;
       onPlaced(operation, mainSteps(steps), index === waiting.length);
-      const perform: Entry["perform"] = (all) => {
+      const perform = (all: readonly Step[]): Step | undefined => {
         const finding = files.recorder && findingOf(operation.path, all);
         if (finding) files.recorder?.found(operation.path, finding);
         return firstDifference(all, target);
       };
-      waiting.splice(index, 0, { atUs, owner, steps, pages, perform: files.recorder?.continued(perform) ?? perform });
+      for (const entry of later) entry.overtaking.push(placement);
+      if (changedUs === Infinity && steps.some(isChange))
+        Object.assign(caller, { event: world.eventCount, changedUs: atUs });
+      const facts = { call: name, order: ++this.#placed, changedUs, overtaking: [], pages };
+      waiting.splice(index, 0, { ...placement, ...facts, perform: files.recorder?.continued(perform) ?? perform });
       this.commit(world.nowUs);
       return finish();
     }
+  }
+
+  #indexAfter(atUs: number): number {
+    return this.#waiting.findLastIndex((entry) => entry.atUs <= atUs) + 1;
+  }
+
+  /**
+   * Returns the earliest time of a call in a rerun, and its place if that is fixed. The call that is to be overtaken
+   * adds the overtaking calls in advance. Each of those later takes the place of its copy.
+   */
+  #foresee(id: string): { readonly atUs: number; readonly index: number | null } {
+    const { reordering, files } = this.#parts;
+    const { wanted } = reordering;
+    const waiting = this.#waiting;
+    if (wanted?.overtaken.id === id) {
+      for (const each of wanted.overtaking) {
+        const steps = each.steps.map((step) => reordering.adopt(step, files.handles));
+        const facts = { call: "", order: 0, changedUs: Infinity, overtaking: [], pages: 0, perform: null };
+        waiting.splice(this.#indexAfter(each.atUs), 0, { ...each, ...facts, steps });
+      }
+      this.#last = null;
+      return { atUs: wanted.overtaken.atUs, index: null };
+    }
+    const index = wanted === null ? -1 : waiting.findIndex((entry) => entry.id === id);
+    if (index < 0) return { atUs: 0, index: null };
+    this.#last = null;
+    return { atUs: waiting.splice(index, 1)[0]!.atUs, index };
+  }
+
+  /** Gives up a rerun. Returns the error with which all file calls fail until the running callback has ended. */
+  #discard(): DiskError {
+    this.#waiting.length = 0;
+    this.#parts.reordering.discard();
+    return new DiskError("EIO", "this simulation is discarded");
   }
 
   /**
    * Performs a system call on an overlay of the disk, and records its operations. `finish` returns the call's result,
    * or throws its DiskError.
    */
-  #attempt<T>(call: SystemCall<T>, view: Target, { inStoredOrder }: SystemFiles): { steps: Step[]; finish(): T } {
+  #attempt<T>(
+    id: string,
+    call: SystemCall<T>,
+    view: Target,
+    { inStoredOrder }: SystemFiles,
+  ): { steps: Step[]; finish(): T } {
     const steps: Step[] = [];
     const space = (): never => {
       throw NEEDS_DISK;
     };
+    const newCell = (): Cell => this.#parts.reordering.cellOf(`${id}/${steps.length}`);
     this.#isInView = true;
     try {
-      const value = call.work(filesOver((verb, args) => record(view, steps, verb, args), { space, inStoredOrder }));
+      const value = call.work(
+        filesOver((verb, args) => record(view, steps, { verb, args }, newCell), { space, inStoredOrder }),
+      );
       return { steps, finish: () => value };
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -229,6 +319,16 @@ export class Timeline implements CallScheduler {
       this.#isInView = false;
     }
   }
+}
+
+/**
+ * True if no call that was made before `conflict` would get another result too. A rerun could not change that result.
+ * `view` has the calls of `later` up to `conflict` applied.
+ */
+function isSoleConflict(conflict: Entry, later: readonly Entry[], view: Target): boolean {
+  return later
+    .slice(later.indexOf(conflict) + 1)
+    .every(({ order, steps }) => order > conflict.order || firstDifference(steps, view) === undefined);
 }
 
 function pagesOf({ verb, args }: Step, pageBytes: number): number {

@@ -6,7 +6,7 @@ import type { Operation } from "../../../sim/disk/service-queue.ts";
 import type { Incarnation } from "../../../sim/kernel.ts";
 import type { SharedMachine } from "./machine.ts";
 import type { MachineProcess } from "./process.ts";
-import type { Step } from "./steps.ts";
+import { isChange, type Step } from "./steps.ts";
 
 /**
  * A callback counts as busy-waiting once it has polled the same file or process `POLLS_MIN` times over `POLL_US_MIN`,
@@ -101,14 +101,16 @@ export class Waits {
   }
 
   /**
-   * Called when the running callback has exceeded the step limit. If the callback was busy-waiting for another process,
-   * reports that to `onEndless` and returns true.
+   * Called when the running callback has exceeded a limit of steps or time. If the callback was busy-waiting for another process,
+   * reports that to `onEndless` and returns true. So it does for any loop of a child process or thread, which its parent
+   * might end in a real run. `place` is the function with the loop.
    */
-  explainsLoop(): boolean {
+  explainsLoop({ host, parent }: MachineProcess, place: string): boolean {
     this.#forgetEarlierEvents();
     const [most] = [...this.#polls.values()].sort((x, y) => y.count - x.count);
-    if (most === undefined || most.count < ENDLESS_POLLS_MIN) return false;
-    this.onEndless?.(most.description);
+    if (most !== undefined && most.count >= ENDLESS_POLLS_MIN) this.onEndless?.(most.description);
+    else if (parent !== null) this.onEndless?.(`${host.name} loops in ${place} until its parent ends it, or forever`);
+    else return false;
     return true;
   }
 
@@ -138,12 +140,4 @@ export class Waits {
 /** Returns a text that is the same for each repeat of an operation. Reads at different offsets are no repeats. */
 function callOf({ verb, args, code }: Step): string {
   return `${verb} ${code} ${verb === "read" ? args[1] : ""}`;
-}
-
-/**
- * True if the operation shows that its system call has changed a file or a directory. Every such call sets the
- * timestamps of a file (`touch`), or else renames, links or removes it.
- */
-function isChange({ verb, code }: Step): boolean {
-  return code === null && ["touch", "rename", "link", "unlink", "rmdir"].includes(verb);
 }

@@ -1,0 +1,69 @@
+/**
+ * Finds races in which information flows both ways between two processes of a machine. One simulation cannot show
+ * them, so a run that passes is repeated with two conflicting file calls in the other order
+ * (runtime/guests/machines/reordering.ts).
+ */
+import { machinesOf } from "../../runtime/guests/machines/machines.ts";
+import type { Conflict } from "../../runtime/guests/machines/reordering.ts";
+import { noteProgress } from "../../runtime/processes/progress.ts";
+import { hashText32 } from "../../sim/hash.ts";
+import type { Confirm, Simulation } from "../reruns.ts";
+import type { SimulationOptions } from "../run-options.ts";
+
+export type OrderOptions = SimulationOptions & {
+  /** The conflict whose calls this simulation puts in the other order. */
+  readonly reversed?: Conflict;
+  /** The conflict whose calls no rerun could put in the other order. It makes the run unknown. */
+  readonly irreversible?: Conflict;
+};
+
+/** The most kinds of conflict that one run reverses. The seed selects them, so a campaign tries the others too. */
+const KINDS_MAX = 2;
+/** The most conflicts of one kind that are tried until a rerun is not discarded. */
+const ATTEMPTS_MAX = 3;
+
+export const tryOtherOrders: Confirm = async (simulate, scenario, input, options) => {
+  const first = await simulate(scenario, input, options);
+  const { untilUs, ...whole } = options;
+  if (untilUs !== undefined && first.run !== null) {
+    // A run that is stopped early must show the state of the simulation that the whole run would return.
+    if (!machinesOf(first.run.control)?.all.some(({ timeline }) => timeline !== null)) return first;
+    const { run } = await tryOtherOrders(simulate, scenario, input, whole);
+    const { reversed } = run!.options as OrderOptions; // The same input has begun before.
+    return reversed === undefined ? first : simulate(scenario, input, { ...options, reversed });
+  }
+  const { verdict, happened } = first.outcome.result;
+  if (verdict === "failed" || happened?.wasRefused) return first;
+  let irreversible: Conflict | undefined;
+  for (const conflicts of selectedConflicts(first, input.seed)) {
+    let second: Simulation | undefined;
+    for (const reversed of conflicts) {
+      noteProgress();
+      second = await simulate(scenario, input, { ...options, reversed });
+      if (!isDiscarded(second)) break;
+    }
+    // A kind has at least one conflict, so `second` is set.
+    if (!isDiscarded(second!) && second!.outcome.result.verdict === "failed") return second!;
+    // A fault may have ended a process before its call. The two calls then cannot have the other order in this run.
+    if (isDiscarded(second!) && second!.run!.nemesis.windows().length === 0) irreversible ??= conflicts[0];
+  }
+  return irreversible === undefined ? first : simulate(scenario, input, { ...options, irreversible });
+};
+
+function isDiscarded({ run }: Simulation): boolean {
+  return machinesOf(run!.control)!.reordering.isDiscarded; // A rerun begins like the first simulation.
+}
+
+/** Returns some conflicts of a simulation, grouped by kind. A kind ignores the numbers in paths and host names. */
+function selectedConflicts({ run }: Simulation, seed: string): Conflict[][] {
+  const byKind = new Map<string, Conflict[]>();
+  for (const conflict of (run && machinesOf(run.control)?.reordering.conflicts) ?? []) {
+    const kind = conflict.description.replace(/[^\s/.]*\d[^\s/.]*/g, "#");
+    byKind.set(kind, [...(byKind.get(kind) ?? []), conflict]);
+  }
+  const shuffled = <T>(all: Iterable<T>, keyOf: (each: T) => string): T[] =>
+    [...all].sort((x, y) => hashText32(seed + keyOf(x)) - hashText32(seed + keyOf(y)));
+  return shuffled(byKind, ([kind]) => kind)
+    .slice(0, KINDS_MAX)
+    .map(([, conflicts]) => shuffled(conflicts, ({ overtaken }) => overtaken.id).slice(0, ATTEMPTS_MAX));
+}

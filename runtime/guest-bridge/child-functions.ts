@@ -1,0 +1,12 @@
+/**
+ * Lets a workload offer functions to the child processes and threads of its participant. The participant gets such a
+ * function as an argument, and cannot send it to a child. The child finds it in `globalThis.seedbed`.
+ */
+import type { HostGlobals } from "../../sim/engine.ts";
+import type { Host } from "../../sim/host.ts";
+
+/** Returns the functions for a child that runs on `host`. */
+export type ChildFunctions = (host: Host) => { readonly [name: string]: unknown };
+
+/** The functions for the descendants of a boot, by the globals of that boot. */
+export const childFunctions: WeakMap<HostGlobals, ChildFunctions> = new WeakMap();
