@@ -19,7 +19,7 @@ export type BlinkOptions = {
   readonly flushEveryMs?: number;
   /**
    * If true, a write resolves only after it has been passed to the operating system, so it survives a crash of the
-   * process. Default: false.
+   * process. Set it to false for a bulk load, to save a system call for each write. Default: true.
    */
   readonly writeThrough?: boolean;
   /**
@@ -75,7 +75,7 @@ export function checkInteger(name: string, value: number, min: number, max: numb
 export function settingsOf(options: BlinkOptions): Settings {
   if (typeof options !== "object" || options === null) throw invalid("The options must be an object.");
   refuseUnknown("The store", options, { defaults: RANGES, names: "writeThrough" }, invalid);
-  const { writeThrough = false } = options;
+  const { writeThrough = true } = options;
   if (typeof writeThrough !== "boolean") throw invalid(`writeThrough must be a boolean, not ${String(writeThrough)}.`);
   const entries = Object.entries(RANGES).map(([name, [initial, min, max]]) => [
     name,

@@ -16,11 +16,13 @@ function moduleOf(name: string): string {
   return pathToFileURL(path.resolve(inject("compiledMain"), `../../systems/${name}/node/index.js`)).href;
 }
 
-test.each(ENGINES)("%s keeps the writes of a program that ends without closing it", (name) => {
+const ENDINGS = ENGINES.flatMap((name) => ["", "process.exit(0);"].map((end) => [name, end]));
+
+test.each(ENDINGS)("%s keeps the writes of a program that ends without closing it %s", (name, end) => {
   const script = `const db = await (await import(process.argv[1])).open(process.argv[2]);
     const runs = (await db.get("runs"))?.length ?? 0;
     await db.write([{ key: "runs", value: "x".repeat(runs + 1) }]);
-    console.log(runs);`;
+    console.log(runs); ${end}`;
   const words = ["--input-type=module", "-e", script, moduleOf(name), freshDirectory()];
   expect([0, 1].map(() => execFileSync(process.execPath, words, { encoding: "utf8" }))).toEqual(["0\n", "1\n"]);
 });

@@ -28,9 +28,6 @@ export class LsmLevel<K = string, V = string> extends StoreLevel<Lsm, K, V> {
 export class BlinkLevel<K = string, V = string> extends StoreLevel<Blink, K, V> {
   constructor(location: string, options?: LevelOptions<K, V, BlinkOptions>) {
     const { engine, ...rest } = options ?? {};
-    // Default to `writeThrough`, because users of Level expect a write without `sync` to survive a crash of the
-    // process.
-    const settings = { ...engine, writeThrough: engine?.writeThrough ?? true };
-    super(location, { open: (directory) => openBlink(directory, settings), snapshot: null }, rest);
+    super(location, { open: (directory) => openBlink(directory, engine), snapshot: null }, rest);
   }
 }
