@@ -11,12 +11,12 @@ import { keyValue, membership } from "./index.ts";
 const protocol = rpc(1, ["get", "put"]);
 const newer = (x, y) => (y.version > x.version || (y.version === x.version && y.value > x.value) ? y : x);
 
-/** It refuses to start if its journal is damaged. */
-async function server(host) {
+/** It refuses to start if its journal is damaged or wiped, unless `skipsDamage` is set. */
+async function server(host, _, skipsDamage = false) {
   const cells = new Map();
   const get = (key) => cells.get(key) ?? { version: 0, value: null };
   const apply = ([key, cell]) => void cells.set(key, newer(get(key), cell));
-  const journal = await openJournal(host, { apply, snapshot: () => cells.entries() });
+  const journal = await openJournal(host, { apply, snapshot: () => cells.entries(), skipsDamage });
   protocol.serve(host, { get, put: (key, cell) => journal.append([key, cell]) });
 }
 
@@ -45,17 +45,23 @@ function participant(host, { servers }) {
 
 const also = { servers: ["kill", "power-loss", "wipe", "disk-rot", "disk-lost-sync"] };
 const store = (servers, more = {}) => keyValue({ server, servers, participant, faults: { also, ...more } });
-const [single, replicated] = [store(1), store(4)];
+const replicated = store(4);
 const given = (faults, settings = {}) => ({
   seed: "1",
   settings: { chaosUs: 3e6, ...settings },
   plan: { format: 1, faults },
 });
 
-test("a server with the only copy of its data loses it", async () => {
+test("a wiped server with the only copy of its data refuses to start, and loses the data if it accepts that", async () => {
+  const input = given([{ kind: "wipe", hosts: ["n1"], atUs: 2e6, forUs: 1e5 }]);
+  const refusal = JSON.stringify(
+    await run(keyValue({ server, participant, faults: { also }, limits: { overtimeUs: 0 } }), input),
+  );
+  expect(refusal).toContain("/journal has lost all its files");
+  const accepting = keyValue({ server: (host) => server(host, null, true), participant, faults: { also } });
   const failed = [];
   for (let seed = 1; seed <= 20 && !failed.includes("linearizable"); seed++) {
-    const { properties } = await run(single, { seed: `${seed}`, settings: { loadFactor: 1 } });
+    const { properties } = await run(accepting, { seed: `${seed}`, settings: { loadFactor: 1 } });
     failed.push(...properties.filter(({ verdict }) => verdict === "invalid").map(({ name }) => name));
   }
   expect(failed).toContain("linearizable");

@@ -71,13 +71,15 @@ describe("the data directory", () => {
   it("counts boots, also when the program's files are erased", async () => {
     const directory = place();
     const first = await open({ directory });
-    expect(first.host.boot).toEqual({ incarnation: 1, isClusterFirst: true });
+    expect(first.host.boot).toMatchObject({ incarnation: 1, isClusterFirst: true });
     await first.close();
     fs.rmSync(join(directory, "data"), { recursive: true });
     const records: LogRecord[] = [];
-    const second = await open({ directory, isClusterFirst: true, onLog: (record) => records.push(record) });
+    await expectRefusal({ directory }, "damaged", /the files in data are gone.*acceptsDataLoss: true/);
+    const onLog = (record: LogRecord) => records.push(record);
+    const second = await open({ directory, isClusterFirst: true, acceptsDataLoss: true, onLog });
     expect(records).toMatchObject([{ level: "warn", message: expect.stringContaining("are gone") }]);
-    expect(second.host.boot).toEqual({ incarnation: 2, isClusterFirst: false });
+    expect(second.host.boot).toMatchObject({ incarnation: 2, isClusterFirst: false });
     expect(await second.host.disk.list("/")).toEqual([]);
   });
 
@@ -103,7 +105,10 @@ describe("the data directory", () => {
   it("needs an incarnation when it is empty in a cluster that exists", async () => {
     const options = { directory: place(), peers: { other: "127.0.0.1" } };
     await expectRefusal(options, "empty", /is empty, but this is not the first start/);
-    expect((await open({ ...options, incarnation: 9 })).host.boot).toEqual({ incarnation: 9, isClusterFirst: false });
+    expect((await open({ ...options, incarnation: 9 })).host.boot).toMatchObject({
+      incarnation: 9,
+      isClusterFirst: false,
+    });
   });
 
   it("is locked until its host is closed", async () => {

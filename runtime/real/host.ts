@@ -1,6 +1,7 @@
 /** Assembles a production Host without touching process-wide state. run-program.ts adds signals and exit codes. */
 import { checkedNet, logDetails } from "../../sim/arguments.ts";
 import { isIP } from "node:net";
+import { dirname } from "node:path";
 import { type Disk, DiskError, type Host, type PlainData } from "../../sim/host.ts";
 import { type DataDirectory, openDirectory } from "./directory.ts";
 import { freeBytesOf, realDisk } from "./disk.ts";
@@ -14,6 +15,7 @@ import { RealNet } from "./net.ts";
 import { type AnyHostOptions, type HostOptions, NO_DIRECTORY, resolveOptions } from "./options.ts";
 import { realRandom } from "./random.ts";
 import { realClock, realTimers } from "./timers.ts";
+import { markersOf } from "./wipe.ts";
 
 export type OpenHost = {
   /** The host of this boot. */
@@ -80,6 +82,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   try {
     for (const { protocol, port, ip } of reservations) await net.reserve(protocol, port, ip);
     const { incarnation } = options;
+    const hasPeers = options.resolve !== undefined || Object.keys(options.peers ?? {}).some((peer) => peer !== name);
     const verify = options.verify && inspecting(options.verify);
     if (options.directory !== NO_DIRECTORY)
       directory = await openDirectory({
@@ -88,6 +91,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
         format,
         isClusterFirst,
         incarnation,
+        onLoss: options.acceptsDataLoss === true ? "accept" : hasPeers ? "recover" : "refuse",
         verify,
         onLockLost,
       });
@@ -118,9 +122,10 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
   });
 
   let onStop = (): boolean => false;
+  const nowMs = Date.now();
   const host: Host = {
     name,
-    boot: directory?.boot ?? { incarnation: Date.now(), isClusterFirst: false },
+    boot: directory?.boot ?? { incarnation: nowMs, id: nowMs, isClusterFirst: false },
     clock: realClock(options),
     timers: timers.timers,
     random: realRandom(),
@@ -129,8 +134,11 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
         ? net
         : keyedNet(net, { life, timers: timers.timers, name, names, keys, isPlainPort: options.isPlainPort }),
     ),
-    disk:
-      directory !== null && options.hasFreeBytes === true ? { ...disk, freeBytes: freeBytesOf(directory.root) } : disk,
+    disk: {
+      ...disk,
+      ...(directory !== null && { markers: markersOf(dirname(directory.root)) }),
+      ...(directory !== null && options.hasFreeBytes === true && { freeBytes: freeBytesOf(directory.root) }),
+    },
     lifetime,
     hasAddress: (peer) => names.find(peer) !== undefined,
     spawn: (_name, task) => life.call(task),
@@ -193,7 +201,7 @@ function inspecting(verify: (disk: Disk) => Promise<void>): (root: string) => Pr
     const life = new Life(() => {});
     const { disk, close } = realDisk(life, root);
     try {
-      await verify(disk);
+      await verify({ ...disk, markers: markersOf(dirname(root)) });
     } finally {
       life.end({ kind: "stopped", reason: "verified" });
       await close();

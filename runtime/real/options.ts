@@ -65,6 +65,11 @@ export type HostOptions = {
    */
   readonly incarnation?: number;
   /**
+   * Starts with an empty disk if the files in the directory have vanished. Otherwise a host without `peers` or
+   * `resolve` refuses to start, because it had the only copy. Default: false.
+   */
+  readonly acceptsDataLoss?: boolean;
+  /**
    * Inspects the files of earlier boots before anything is written. If it rejects, so does the start, with the same
    * error. It is not called for a new directory.
    */
@@ -101,7 +106,7 @@ export type HostOptions = {
 /** The names of all host options, including those that `runProgram` adds. */
 const OPTION_NAMES = `directory name format address peers resolve ports clusterKey isPlainPort isClusterFirst
   incarnation verify isDiskOrdered offsetUsMax driftPpmMax hasFreeBytes onLog onObserve onMark stopTimeoutUs onEnd
-  acceptsOpenAccess`;
+  acceptsOpenAccess acceptsDataLoss`;
 
 /** The value of `directory` for a host without a disk, such as a client that keeps nothing between boots. */
 export const NO_DIRECTORY: unique symbol = Symbol("no directory");

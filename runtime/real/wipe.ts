@@ -1,6 +1,7 @@
 /** Detects that the files of earlier boots have vanished from a data directory. */
 import fs from "node:fs";
 import { join } from "node:path";
+import type { Markers } from "../../sim/host.ts";
 import { codeOf, StartError } from "./errors.ts";
 
 export const IDENTITY = "seedbed.json";
@@ -10,6 +11,8 @@ export const DATA = "data";
  * `data` may be due to an interrupted first boot.
  */
 export const USED = "used";
+/** The prefix of the empty files next to `data` that hold the names in `Disk.markers`. */
+const MARKER = "marker.";
 
 /**
  * True if the directory was used before, and its `data` folder is gone, or has no files although the `USED` marker
@@ -40,8 +43,31 @@ export function refuseWiped(directory: string, flag: string): void {
 export function noteUsed(directory: string): void {
   const root = join(directory, DATA);
   if (fs.existsSync(join(directory, USED)) || !fs.existsSync(root) || !hasFiles(root)) return;
+  tryChange(() => fs.writeFileSync(join(directory, USED), "", { mode: 0o600 }));
+}
+
+/** Returns `Disk.markers` for a data directory. A change that fails is ignored, because the next boot repeats it. */
+export function markersOf(directory: string): Markers {
+  const pathOf = (name: string): string => join(directory, MARKER + encodeURIComponent(name));
+  return {
+    has: (name) => fs.existsSync(pathOf(name)),
+    add: (name) => tryChange(() => fs.writeFileSync(pathOf(name), "", { mode: 0o600 })),
+    delete: (name) => tryChange(() => fs.rmSync(pathOf(name), { force: true })),
+  };
+}
+
+export function isMarkerName(name: string): boolean {
+  return name.startsWith(MARKER);
+}
+
+/** Removes all markers, so that no library misses its files. */
+export function forgetMarkers(directory: string): void {
+  for (const name of fs.readdirSync(directory)) if (isMarkerName(name)) fs.rmSync(join(directory, name));
+}
+
+function tryChange(change: () => void): void {
   try {
-    fs.writeFileSync(join(directory, USED), "", { mode: 0o600 });
+    change();
   } catch (error) {
     if (codeOf(error) === undefined) throw error;
   }

@@ -1,6 +1,7 @@
 /** Performs the actions of a scenario on a B-link tree. */
 import type { CloseRecord, ExtraRecord } from "../../checkers/blink/record.ts";
 import type { Host } from "../../sim/host.ts";
+import { PATHS } from "../../systems/blink/context.ts";
 import { openBlink } from "../../systems/blink/database.ts";
 import type { BlinkOptions } from "../../systems/blink/options.ts";
 import { SubscriberOverflow } from "../../systems/blink/subscribers.ts";
@@ -121,6 +122,7 @@ async function createTree(database: Blink, name: string, host: Host): Promise<vo
 }
 
 export async function openDriver(host: Host, directory: string, options: BlinkOptions): Promise<Driver> {
+  for (const path of PATHS) host.sometimes(false, `blink.${path}`);
   const database = await openBlink(host, directory, options);
   if (host.random.chance(300_000)) await database.verify();
   const trees = new Map<string, Tree>();

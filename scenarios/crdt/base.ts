@@ -34,6 +34,8 @@ import {
   scenario,
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
+import { withBootCountOnDisk } from "../boot-count.ts";
+import { withOnlyCopyMonitor } from "../only-copy.ts";
 import { floorsOf } from "../floors.ts";
 import { core } from "../listed.ts";
 import { withAnyOrder } from "./any-order.ts";
@@ -126,14 +128,15 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     covers: family.covers ?? [],
     checksLeaks: { files: 2, sockets: 3, timers: 3 },
     settings: { ...crdtSettings(names), ...family.settings, storm: CORE_STORMS },
-    node: (name, context) => async (host) => {
+    node: (name, context) => async (real) => {
+      const host = context.settings.countsBootsOnDisk ? await withBootCountOnDisk(real) : real;
       const tap = new Tap(host, REPLICA_PORT);
       const options = { ...storeOptions(name, context), trimming: trimmingOf(context.settings) };
       const { kind, spec } = typeOf(context);
       const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
       await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
       if (context.settings.hasSecondReplica && name === context.nodes[0])
-        await runSecondReplica(host, { isKeyed: kind.isKeyed });
+        await runSecondReplica(real, { isKeyed: kind.isKeyed });
     },
     client: (host, context) => {
       const client = new StoreClient(host, {
@@ -157,7 +160,8 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
     watch: (control, context, options) => {
       const { spec } = typeOf(context);
       const trimming = trimmingOf(context.settings);
-      const stores = watchStores(spec)(control, context, options);
+      const main = watchStores(spec)(control, context, options);
+      const stores = context.settings.hasSecondReplica ? withOnlyCopyMonitor(main, control, options) : main;
       const trims = trimming === null ? stores : withTrimMonitor(stores, spec, control, context, options);
       const replication = replicationOf(context, typeOf(context), trimming);
       const steps = withProtocolMonitor(trims, spec, control, replication, options);

@@ -1,14 +1,16 @@
 /**
  * A second application that runs on a store's host and misuses its own replica. The store's monitors detect it if this
- * damages the store's files.
+ * damages the store's files. The replica has no peers, so it also tests damage to an only copy.
  */
 import type { Host } from "../../sim/host.ts";
 import { KeyedReplica, orSet, Replica, textCodec } from "../../systems/crdt/index.ts";
+import { reportAcknowledged, startOnlyCopy } from "../only-copy.ts";
 
 const TAGS = orSet(textCodec);
 
 type Tags = ReturnType<typeof TAGS.create>;
-type Prepare = (state: Tags, actor: string) => ReturnType<typeof TAGS.add> | null;
+type Operation = ReturnType<typeof TAGS.add>;
+type Prepare = (state: Tags, actor: string) => Operation | null;
 
 /**
  * Runs a second replica and checks how it handles misuse: a folder that is in use, a value of the wrong type, and
@@ -19,17 +21,28 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
     host.always((await call.catch(() => null)) === null, "crdt-refuses", () => `accepted ${what}`);
   const options = { type: TAGS, peers: [host.name], port: 7109, roundUs: 1_000_000 };
   await refuses("a folder in use", Replica.start(host, options));
-  const own = { ...options, folder: "/tags" };
-  const replica = await (isKeyed
-    ? KeyedReplica.start(isolatedHost(host), own)
-    : Replica.start(isolatedHost(host), own));
+  const own = { host: isolatedHost(host), folder: "/tags" };
+  const replica = await startOnlyCopy<Replica<Tags, Operation> | KeyedReplica<Tags, Operation>>(host, {
+    ...own,
+    start: (skipsDamage) => {
+      const all = { ...options, folder: own.folder, skipsDamage };
+      return isKeyed ? KeyedReplica.start(own.host, all) : Replica.start(own.host, all);
+    },
+    valuesOf: (it) =>
+      (it instanceof Replica ? [it.state] : it.keys().map((key) => it.get(key)!)).flatMap(({ store }) =>
+        TAGS.values(store),
+      ),
+  });
   const boot = `${host.boot.incarnation}`;
   const update = (prepare: Prepare) =>
     replica instanceof Replica ? replica.update(prepare) : replica.update(boot, prepare);
-  const add = (tag: unknown, before?: () => void) =>
+  const add = (tag: unknown, inside?: () => void) =>
     update((state, actor) => {
-      before?.();
-      return TAGS.add(state.seen, actor, tag as string);
+      const isEarly = host.random.chance(500_000);
+      if (isEarly) inside?.();
+      const operation = TAGS.add(state.seen, actor, tag as string);
+      if (!isEarly) inside?.();
+      return operation;
     });
   await refuses("a number as text", add(80));
 
@@ -47,6 +60,7 @@ export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKey
     added.push(inner, ...(throws ? [] : [outer]));
   }
   await Promise.all(nested);
+  for (const tag of added) reportAcknowledged(host, tag);
   await update((state) => {
     const lost = added.filter((tag) => !TAGS.has(state.store, tag));
     host.always(lost.length === 0, "crdt-reentrant", () => ({ lost }));

@@ -48,8 +48,8 @@ export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
       return null;
     },
     "crdt.journal-replaced": () => "has replaced its journal by a snapshot",
-    "crdt.torn-file": () => "finds a torn record in a file, and loads only those before it",
-    "crdt.journal-gap": () => "finds a record that does not follow the earlier ones, and drops the rest of its file",
+    "crdt.torn-file": () => "finds a torn or damaged record in a file",
+    "crdt.journal-gap": () => "finds a record that does not follow the earlier ones, and skips it",
   };
 }
 

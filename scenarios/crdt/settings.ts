@@ -1,5 +1,6 @@
 /** The settings that all CRDT store scenarios share. Each scenario adds its own. */
 import type { ScenarioContext } from "../../run/scenario.ts";
+import { COUNTS_BOOTS_ON_DISK } from "../boot-count.ts";
 import { type Feature, HEALING_ALL, outsiders } from "../features.ts";
 import { lossFeatures } from "../last-losses.ts";
 import { PACE_SETTING } from "../pace.ts";
@@ -112,10 +113,11 @@ const OWN_SETTINGS = {
   listsItself: { kind: "boolean", inOlderRepros: false, about: "a replica's peers include itself, and one name twice" },
   hasSecondReplica: {
     kind: "boolean",
-    truePerMillion: 100_000,
+    truePerMillion: 200_000,
     inOlderRepros: false,
-    about: "n1 also runs a replica in another folder",
+    about: "n1 also runs a replica without peers, which gets nested updates and damaged files",
   },
+  countsBootsOnDisk: COUNTS_BOOTS_ON_DISK as typeof COUNTS_BOOTS_ON_DISK,
   isWatchedClosely: { kind: "boolean", truePerMillion: 200_000, about: "monitors compare states at every step" },
   timeoutUs: { kind: "integer", min: 150_000, max: 600_000, about: "client timeout for an operation" },
   healing: HEALING_ALL as typeof HEALING_ALL,

@@ -5,7 +5,7 @@
 import type { QuietRecord } from "../../checkers/lsm/files-monitor.ts";
 import type { Change } from "../../checkers/storage/record.ts";
 import type { Host, Timer } from "../../sim/host.ts";
-import { openLsm } from "../../systems/lsm/lsm.ts";
+import { openLsmParts } from "../../systems/lsm/lsm.ts";
 import type { Lsm, LsmWrite } from "../../systems/lsm/types.ts";
 import { type Cursor, type KeyRange, StorageError } from "../../systems/storage/store.ts";
 import type { Calls } from "../storage/calls.ts";
@@ -21,7 +21,7 @@ const IDLE_US = 600_000;
 
 export async function openDriver(host: Host, directory: string, settings: LsmSettings): Promise<Driver> {
   const tap = new DiskTap(host, directory);
-  const lsm = await openLsm(withModelledCommits(host, tap.disk), directory, optionsOf(settings));
+  const { db: lsm } = await openLsmParts(withModelledCommits(host, tap.disk), directory, optionsOf(settings), {});
   host.always(lsm.familyNames().join() === Object.keys(FAMILIES).join(), "families-are-as-declared");
   return new LsmDriver(host, directory, settings, tap, lsm);
 }

@@ -9,6 +9,7 @@
 import type { Sentences } from "../../run/definition/sentences.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
+import type { Program } from "../../sim/host.ts";
 import {
   PING_DEFAULTS,
   type PingOptions,
@@ -37,6 +38,7 @@ import { MEMBERSHIP_SETTINGS, type MembershipContext, type MembershipSettingsOve
 import { type Scenario, scenario } from "../../run/scenario.ts";
 import type { Setting, Settings } from "../../run/settings.ts";
 import { CORE_DISK_POINTS, lastingChains } from "../features.ts";
+import { withBootCountOnDisk } from "../boot-count.ts";
 import { floorsOf } from "../floors.ts";
 import { lastLoss } from "../last-losses.ts";
 import { BUILT_IN, core } from "../listed.ts";
@@ -104,16 +106,15 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     aimsFaults: variant.plan === undefined,
     default: variant.default ?? true,
     settings: { ...MEMBERSHIP_SETTINGS, ...variant.settings },
-    node: (name, context) =>
-      isObserved(context)
-        ? observedNode(optionsOf(context), name === context.nodes.at(-1))
-        : plainNode(optionsOf(context), (host, membership) => {
-            // Add reentrant listeners only without the protocol monitor, which would attribute a listener's write to
-            // the current client request.
-            if (variant.hasReentrantListeners) listenReentrantly(host, membership, optionsOf(context).kv.flushUs);
-            // In a large cluster, comparing all records would dominate the cost of a run.
-            if (context.nodes.length <= 20) mirror(host, membership);
-          }),
+    node: (name, context) => async (host) => {
+      if (context.settings.detector === "swim")
+        for (const end of ["dead", "refuted"]) host.sometimes(false, `swim.suspect-${end}`);
+      await programOf(
+        variant,
+        name,
+        context,
+      )(context.settings.countsBootsOnDisk ? await withBootCountOnDisk(host) : host);
+    },
     client: (host, context) => createProcess(host, { port: SERVICE_PORT, nodes: context.nodes }),
     operations: membershipOperations,
     livenessOperations,
@@ -148,6 +149,18 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     ...(variant.limits === undefined ? {} : { limits: variant.limits }),
     floors: floorsOf(variant.operationsMin ?? 10),
+  });
+}
+
+function programOf(variant: MembershipVariant, name: string, context: MembershipContext): Program {
+  const options = optionsOf(context);
+  if (isObserved(context)) return observedNode(options, name === context.nodes.at(-1));
+  return plainNode(options, (host, membership) => {
+    // Add reentrant listeners only without the protocol monitor, which would attribute a listener's write to the
+    // current client request.
+    if (variant.hasReentrantListeners) listenReentrantly(host, membership, options.kv.flushUs);
+    // In a large cluster, comparing all records would dominate the cost of a run.
+    if (context.nodes.length <= 20) mirror(host, membership);
   });
 }
 
@@ -194,6 +207,8 @@ export function optionsOf({ nodes, settings }: MembershipContext): MembershipOpt
   const { activeViewMax } = settings;
   const options = membershipOptions({
     contacts: nodes.slice(0, settings.contacts),
+    // A sole contact that loses data before it has met another node had the only copy. Its operator accepts that.
+    skipsDamage: settings.contacts === 1,
     overlay: {
       activeViewMax,
       passiveViewMax: 6 * activeViewMax,

@@ -17,7 +17,9 @@ import { startMembership } from "../../systems/membership/node.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { CORE_DISK_POINTS, HEALING_ALL, outsiders } from "../features.ts";
 import { floorsOf } from "../floors.ts";
+import { withOnlyCopyMonitor } from "../only-copy.ts";
 import { listed } from "./index.ts";
+import { runLoneNode } from "./lone-node.ts";
 
 const SETTINGS = {
   nodes: { kind: "choice", of: [2, 3, 3], about: "nodes" },
@@ -25,6 +27,16 @@ const SETTINGS = {
   chaosUs: { kind: "integer", min: 6_000_000, max: 12_000_000, about: "length of the chaos phase, in microseconds" },
   healing: HEALING_ALL,
   store: { kind: "choice", of: ["map", "documents"], about: "membership's replicated map, or the CRDT store" },
+  rejoins: {
+    kind: "boolean",
+    inOlderRepros: false,
+    about: "with the map: a node stops its membership once, and starts it again in the same process",
+  },
+  hasLoneNode: {
+    kind: "boolean",
+    inOlderRepros: false,
+    about: "n1 also runs a membership that knows no other node, and whose files get damaged",
+  },
 } as const;
 
 type Context = ScenarioContext<typeof SETTINGS>;
@@ -78,7 +90,10 @@ export const servedPart: Scenario = scenario({
       ...(healing !== "all" && { abandoned: { transfers: ["envelope"], perMillion: 500_000 } }),
     }),
   },
-  watch,
+  watch: (control, context, options) =>
+    context.settings.hasLoneNode
+      ? withOnlyCopyMonitor(watch(control, context), control, options)
+      : watch(control, context),
   checks: [],
   limits: { livenessUsMax: 60_000_000 },
   floors: floorsOf(8),
@@ -101,10 +116,19 @@ async function startStore(real: Host, { nodes, settings }: Context): Promise<Sto
     const documents = await startDocuments(host, others, 1);
     return { read: documents.get, update: (key, updates) => documents.update(key, updates, 0) };
   }
-  const { kv } = await startMembership(host, productionOptions(others));
+  let membership = await startMembership(host, productionOptions(others));
+  let isRunning = true;
+  if (settings.rejoins && real.boot.incarnation === 1)
+    host.timers.after(host.random.below(Math.floor(settings.chaosUs / 2)), async () => {
+      if (host.random.chance(500_000)) await membership.leave(500_000);
+      isRunning = false;
+      await membership.stop();
+      membership = await startMembership(host, productionOptions(others));
+      isRunning = true;
+    });
   return {
-    read: (key) => kv.read(key).value,
-    update: async (key, updates) => (await kv.requestOp(key, null, updates)).kind === "ok",
+    read: (key) => membership.kv.read(key).value,
+    update: async (key, updates) => isRunning && (await membership.kv.requestOp(key, null, updates)).kind === "ok",
   };
 }
 
@@ -121,6 +145,7 @@ async function startNode(host: Host, context: Context): Promise<void> {
       socket.send(from, { ...message, type: "added" });
     },
   });
+  if (context.settings.hasLoneNode && host.name === context.nodes[0]) await runLoneNode(host);
 }
 
 function client(host: Host, { nodes }: Context): Client {

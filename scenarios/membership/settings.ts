@@ -2,6 +2,7 @@
 import type { ScenarioContext } from "../../run/scenario.ts";
 import type { SettingsOverride } from "../../run/settings.ts";
 import { PACE_SETTING } from "../pace.ts";
+import { COUNTS_BOOTS_ON_DISK } from "../boot-count.ts";
 
 const OWN_SETTINGS = {
   nodes: {
@@ -83,6 +84,7 @@ const OWN_SETTINGS = {
     truePerMillion: 200_000,
     about: "check membership-protocol also in a cluster of more than six nodes",
   },
+  countsBootsOnDisk: COUNTS_BOOTS_ON_DISK as typeof COUNTS_BOOTS_ON_DISK,
   isTight: {
     kind: "boolean",
     truePerMillion: 400_000,

@@ -109,6 +109,8 @@ function optionsOf({ settings }: Context): MembershipOptions {
   const swim = { ...SWIM_DEFAULTS, startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 500_000 };
   return {
     ...rest,
+    // If the contact loses data while it has no other member, it had the only copy. Its operator accepts that.
+    skipsDamage: true,
     overlay: { ...overlay, activeViewMax, joinUs: 200_000, saveUs: 300_000 },
     detector: { kind: "swim", swim },
     gm: { ...gm, ...day, ...messages, resyncUs: 500_000, digestUs: 200_000 },

@@ -8,6 +8,7 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { compareText } from "../kit/text.ts";
+import { isClosed } from "../membership/kv/kv.ts";
 import type { KvUpdate, MembershipKv } from "../membership/membership.ts";
 import { diffSorted } from "./diff.ts";
 import { backendsIn, BACKENDS_FIELD, keyOfVip, VIP_PREFIX, vipOfKey } from "./entries.ts";
@@ -33,9 +34,9 @@ export class Publisher {
     this.#options = options;
   }
 
-  /** Polls the node's tasks and publishes their entries, forever. */
+  /** Polls the node's tasks and publishes their entries, until the membership stops. */
   async run(): Promise<void> {
-    for (;;) {
+    while (!isClosed(this.#kv)) {
       this.#rounds += 1;
       this.#failures = (await this.#publish()) ? 0 : this.#failures + 1;
       this.#rounds -= 1;
@@ -80,6 +81,7 @@ export class Publisher {
     );
     let isWritten = true;
     for (const [vip, updates] of updatesByVip(added, removed)) {
+      if (isClosed(this.#kv)) return false;
       this.writtenKeys.add(keyOfVip(vip));
       const result = await this.#kv.requestOp(keyOfVip(vip), null, updates);
       if (result.kind === "error") isWritten = false;

@@ -1,16 +1,14 @@
 /** Stores on disk the backends that were registered at a running node, so that they survive a restart. */
 import type { Host } from "../../sim/host.ts";
+import type { DiskHost } from "../kit/files.ts";
 import { Journal } from "../kit/journal.ts";
+import { verifyJournal } from "../kit/journal-damage.ts";
 import { addressText } from "../kit/single-port.ts";
 import type { Registration } from "./directory.ts";
 
-type Change = Registration & { readonly isRemoved?: true; readonly isSnapshotStart?: true };
+type Change = Registration & { readonly isRemoved?: true };
 
-/**
- * The first record of a snapshot, which clears all earlier entries. Older files can survive a power loss, and must not
- * bring back a removed backend. Older versions read this record as the removal of a backend that does not exist.
- */
-const SNAPSHOT_START: Change = { service: "", host: "", port: 0, weight: 0, isRemoved: true, isSnapshotStart: true };
+const FOLDER = "/balancer";
 
 export type Registry = {
   /** The registered backends, keyed by `service=host:port`. */
@@ -24,21 +22,27 @@ export function keyOf(registration: Omit<Registration, "weight">): string {
   return `${registration.service}=${addressText(registration)}`;
 }
 
-export async function openRegistry(host: Host): Promise<Registry> {
+/** Rejects with DataLossError if `openRegistry` would. */
+export function verifyRegistry(host: DiskHost, skipsDamage: boolean): Promise<void> {
+  return verifyJournal(host, FOLDER, { hasPeers: false, skipsDamage });
+}
+
+/** Loads the registry. It has no copy on other nodes, so it rejects with DataLossError unless `skipsDamage` is set. */
+export async function openRegistry(host: Host, skipsDamage = false): Promise<Registry> {
   const entries = new Map<string, Registration>();
   const apply = (change: Change): true => {
-    if (change.isSnapshotStart) entries.clear();
-    else if (change.isRemoved) entries.delete(keyOf(change));
+    if (change.isRemoved) entries.delete(keyOf(change));
     else entries.set(keyOf(change), change);
     return true;
   };
   const encode = (change: Change): Uint8Array => new TextEncoder().encode(JSON.stringify(change));
   const journal = await Journal.open(host, {
-    folder: "/balancer",
+    folder: FOLDER,
     name: "registry",
     bytesMax: 65_536,
+    protection: { hasPeers: false, skipsDamage },
     absorb: (record) => apply(JSON.parse(new TextDecoder().decode(record))),
-    snapshot: () => [SNAPSHOT_START, ...entries.values()].map(encode),
+    snapshot: () => [...entries.values()].map(encode),
   });
   const write = (change: Change): Promise<void> => {
     apply(change);

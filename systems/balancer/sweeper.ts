@@ -6,6 +6,7 @@
  * the order of their names, and usually only the first has anything to remove.
  */
 import type { Host } from "../../sim/host.ts";
+import { isClosed } from "../membership/kv/kv.ts";
 import type { Membership } from "../membership/membership.ts";
 import { BACKENDS_FIELD, backendsIn, VIP_PREFIX } from "./entries.ts";
 
@@ -66,7 +67,7 @@ export class Sweeper {
     host.spawn("balancer.sweeper", async () => {
       // Ignore the results: the next poll repeats any write that was refused.
       for (const { key, members } of stale)
-        await kv.requestOp(key, null, [{ kind: "remove", field: BACKENDS_FIELD, members }]);
+        if (!isClosed(kv)) await kv.requestOp(key, null, [{ kind: "remove", field: BACKENDS_FIELD, members }]);
       this.#isWriting = false;
     });
   }

@@ -13,9 +13,9 @@ export type Crc32 = (bytes: Uint8Array, start: number, end: number, before: numb
 
 /**
  * The names of rarely executed code paths. Each is reported as a mark, which can trigger a fault, and as a
- * `host.sometimes` condition.
+ * `host.sometimes` condition. Only the engine's own scenarios require campaigns to reach them.
  */
-const PATHS = [
+export const PATHS = [
   "split",
   "split-index",
   "split-many",
@@ -60,7 +60,6 @@ export class Context {
     this.directory = directory;
     this.settings = settings;
     this.#crc32 = crc32;
-    for (const path of PATHS) host.sometimes(false, `blink.${path}`);
   }
 
   reached(path: (typeof PATHS)[number]): void {

@@ -46,9 +46,14 @@ const DOCUMENT: CrdtType<KvState, KvState> = {
   readOp: kvMap.readState,
 };
 
-export async function startDocuments(host: Host, peers: readonly string[], port: number): Promise<Documents> {
+export async function startDocuments(
+  host: Host,
+  peers: readonly string[],
+  port: number,
+  skipsDamage = false,
+): Promise<Documents> {
   const limits = { roundUs: 50_000, roundBytesMax: 60_000, journalBytesMax: 4 << 20 };
-  const replica = await KeyedReplica.start(host, { type: DOCUMENT, peers, port, ...limits });
+  const replica = await KeyedReplica.start(host, { type: DOCUMENT, peers, port, skipsDamage, ...limits });
   const hasFields = (key: string): boolean => {
     const state = replica.get(key);
     return state !== undefined && kvMap.keys(state.store).length > 0;

@@ -11,6 +11,7 @@ import { type Clock, CrdtError, type UpdateId } from "../crdt/index.ts";
 import { countsOf } from "../crdt/replication/observation.ts";
 import type { Address, DatagramSocket, Host } from "../../sim/host.ts";
 import type { Backend, PreparedUpdate, Outcomes, ReplicationOptions } from "./backend.ts";
+import { bootIdOf } from "../kit/boot-ids.ts";
 import { openLarge } from "../kit/large-datagrams.ts";
 import type { StoreCall } from "./kind.ts";
 import { nameOfCommand, storeCodec, type StoreMessage, type StoreReply, type StoreRequest } from "./protocol.ts";
@@ -104,7 +105,7 @@ class Store {
   }
 
   get #boot(): number {
-    return this.#host.boot.incarnation;
+    return bootIdOf(this.#host);
   }
 
   async #serve(message: StoreRequest, from: Address): Promise<void> {

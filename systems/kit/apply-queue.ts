@@ -1,94 +1,123 @@
 /**
- * Runs a journal's `apply` calls one after another when they return promises. A pending promise may mean that a change
- * of the state is incomplete. It may also wait for a peer or for a later record, so the wait has a timeout. After one
- * timeout, later calls no longer wait.
+ * Runs a journal's `apply` calls in order. If one returns a promise, the next call waits for it, however long that
+ * takes. The promise may never settle, for example if it waits for a later record, so the callers are notified of a
+ * long wait.
  */
 import type { Host } from "../../sim/host.ts";
 
-const WAIT_US_MAX = 1_000_000;
+/** The wait is counted in polls instead of in time, so that a pause of the whole process does not count. */
+const POLL_US = 50_000;
+const WAIT_SECONDS = 5;
+/** The limit at boot is higher, because a program whose `apply` always exceeds it cannot start. */
+const BOOT_WAIT_SECONDS = 60;
 
 export class ApplyQueue {
   readonly #host: Host;
   readonly #folder: string;
   readonly #waiting: (() => unknown)[] = [];
-  /** The number of promises from `apply` that are still pending. */
-  #open = 0;
-  #isBlocked = false;
-  #waitsForPromises = true;
+  readonly #onStuck: Set<(error: Error) => void> = new Set();
+  #waitSeconds: number = WAIT_SECONDS;
+  /** For how many polls the promise of the last task has been pending, or null if it has settled. */
+  #polls: number | null = null;
+  #isPolling = false;
+  #stuck: Error | null = null;
 
   constructor(host: Host, folder: string) {
     this.#host = host;
     this.#folder = folder;
   }
 
-  /**
-   * Calls `task` once the promises of all earlier tasks have settled or timed out. If none is pending, the call is
-   * synchronous.
-   */
+  /** The error for callers while a promise is pending beyond the limit, and otherwise null. */
+  get stuck(): Error | null {
+    return this.#stuck;
+  }
+
+  /** Calls `listener` as soon as the queue is stuck. Returns a function that cancels the call. */
+  whenStuck(listener: (error: Error) => void): () => void {
+    if (this.#stuck === null) this.#onStuck.add(listener);
+    else listener(this.#stuck);
+    return () => void this.#onStuck.delete(listener);
+  }
+
+  /** Calls `task` once the promises of all earlier tasks have settled. If none is pending, the call is synchronous. */
   add(task: () => unknown): void {
     this.#waiting.push(task);
     this.#proceed();
   }
 
   /**
-   * Applies the stored records in order at boot. `records` must be empty in every call after the first. The result is
-   * that of `isComplete` after the last record.
+   * Applies the stored records in order at boot. Rejects if a promise of `apply` rejects or is stuck, because a
+   * snapshot would then lack that record.
    */
-  restore(records: readonly string[], apply: (record: string) => unknown): boolean | Promise<boolean> {
+  restore(records: readonly string[], apply: (record: string) => unknown): true | Promise<true> {
     for (const [i, record] of records.entries()) {
       const result = apply(record);
-      if (typeof Object(result).then === "function") return this.#restoreAsync(result, records.slice(i + 1), apply);
+      if (isPromise(result)) return this.#restoreAsync(result, records.slice(i + 1), apply);
     }
-    return this.isComplete();
+    return true;
   }
 
-  /**
-   * Continues to apply stored records after `apply` has returned the promise `first`. Rejects if any such promise
-   * rejects, because a snapshot would then lack that record. A rejection after the timeout crashes the host.
-   */
-  async #restoreAsync(first: unknown, rest: readonly string[], apply: (record: string) => unknown): Promise<boolean> {
+  /** Continues to apply stored records after `apply` has returned the promise `first`. */
+  async #restoreAsync(first: unknown, rest: readonly string[], apply: (record: string) => unknown): Promise<true> {
+    this.#waitSeconds = BOOT_WAIT_SECONDS;
     for (let i = -1; i < rest.length; i++) {
       const result = Promise.resolve(i < 0 ? first : apply(rest[i]!));
       this.add(() => result);
-      await this.isComplete();
-      if (this.#open === 0) await result;
-      else this.#host.spawn("apply", async () => void (await result));
+      if (!(await this.isComplete())) throw this.#stuck;
+      await result;
     }
-    return this.isComplete();
+    this.#waitSeconds = WAIT_SECONDS;
+    return true;
   }
 
   /**
    * Returns true if no promise from `apply` is pending, so that the state includes every change that has begun. While
-   * tasks are waiting, it returns a promise of that result.
+   * one is pending, it returns a promise, which resolves to false if the queue gets stuck.
    */
   isComplete(): boolean | Promise<boolean> {
-    if (!this.#isBlocked) return this.#open === 0;
-    return new Promise<void>((resolve) => this.add(resolve)).then(() => this.isComplete());
+    if (this.#polls === null || this.#stuck !== null) return this.#stuck === null;
+    return new Promise<void>((resolve) => {
+      const cancel = this.whenStuck(() => resolve());
+      this.add(() => resolve(cancel()));
+    }).then(() => this.isComplete());
   }
 
   #proceed(): void {
-    while (!this.#isBlocked && this.#waiting.length > 0) {
+    while (this.#polls === null && this.#waiting.length > 0) {
       const result = this.#waiting.shift()!();
-      if (typeof Object(result).then === "function") this.#follow(result);
+      if (isPromise(result)) this.#follow(result);
     }
   }
 
   #follow(promise: unknown): void {
-    this.#open++;
-    const onSettled = (): void => void this.#open--;
-    const settled = Promise.resolve(promise).then(onSettled, onSettled);
-    if (!this.#waitsForPromises) return;
-    this.#isBlocked = true;
+    this.#polls = 0;
     this.#host.spawn("apply", async () => {
-      this.#waitsForPromises = await new Promise((resolve) => {
-        const timer = this.#host.timers.after(WAIT_US_MAX, () => resolve(false));
-        void settled.then(() => timer.cancel()).then(() => resolve(true));
-      });
-      const late = `apply() for ${this.#folder} returned a promise that is still pending after 1 s.`;
-      const effect = "Records no longer wait for such promises, and the journal is compacted only while there is none.";
-      if (!this.#waitsForPromises) this.#host.log(`${late} ${effect}`, undefined, "warn");
-      this.#isBlocked = false;
+      await Promise.allSettled([promise]);
+      this.#polls = null;
+      this.#stuck = null;
       this.#proceed();
     });
+    if (!this.#isPolling) this.#host.spawn("apply", () => this.#poll());
   }
+
+  /** Watches pending promises. It sleeps, because unlike a timer, a sleep keeps an embedding process alive. */
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    while (this.#polls !== null && this.#polls++ * POLL_US < this.#waitSeconds * 1_000_000)
+      await this.#host.timers.sleep(POLL_US);
+    this.#isPolling = false;
+    if (this.#polls === null) return;
+    this.#stuck = new Error(
+      `apply() for ${this.#folder} returned a promise that is still pending after ${this.#waitSeconds} s, and later ` +
+        "records wait for it. Do not return a promise that waits for a later record, or for a slow service.",
+    );
+    this.#host.log(this.#stuck.message, undefined, "error");
+    for (const listener of this.#onStuck) listener(this.#stuck);
+    this.#onStuck.clear();
+  }
+}
+
+function isPromise(value: unknown): boolean {
+  return typeof Object(value).then === "function";
 }

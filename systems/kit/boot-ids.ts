@@ -1,4 +1,8 @@
-/** Divides the 48-bit ids of requests among the boots of a host, so that a late reply matches no newer request. */
+/**
+ * Identifies the boots of a host, and divides the 48-bit ids of requests among them, so that a late reply matches no
+ * newer request.
+ */
+import type { Host } from "../../sim/host.ts";
 
 const IDS_MAX = 0x1_0000_0000_0000;
 /** Number of equal parts of a range of ids. Boots that reuse the same range start at different parts. */
@@ -9,6 +13,11 @@ const PARTS = 4_096;
  * offsets.
  */
 const STARTS = 2_039;
+
+/** Returns a number that grows with each boot of the host, even if its directory is restored from an older copy. */
+export function bootIdOf({ boot }: Pick<Host, "boot">): number {
+  return Math.max(boot.id ?? 0, boot.incarnation);
+}
 
 /**
  * Returns the first request id of a boot, which is above 0. `idsPerBoot` is the size of a boot's range, a power of two.

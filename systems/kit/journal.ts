@@ -3,8 +3,8 @@
  * snapshot. Each record is a frame with a checksum.
  *
  * Each boot starts a new pair, so nothing is ever appended after a torn write. The old pair is removed once the new
- * pair and its directory entries are durable. A file is loaded only up to its first checksum failure, with a warning.
- * That suits a replica, whose peers have the rest. sealed-journal.ts handles data that has no other copy.
+ * pair and its directory entries are durable. journal-files.ts has the format, and journal-damage.ts handles files
+ * that are damaged or have vanished.
  *
  * EIO and ENOSPC are handled as in files.ts: reads are retried, and records queue up while the disk is full. Any other
  * disk error exits the process, because the file's contents are unknown after a failed sync. The next boot loads what
@@ -12,8 +12,10 @@
  */
 import type { File, Host } from "../../sim/host.ts";
 import { concatenate } from "./bytes.ts";
-import { orExit, makeFolder, readFile, removeFile, replaceFile, waitForRoom, writeAt } from "./files.ts";
-import { frame, readFrames } from "./frame.ts";
+import { orExit, makeFolder, removeFile, replaceFile, waitForRoom, writeAt } from "./files.ts";
+import { frame } from "./frame.ts";
+import { loadProtected, type Protection } from "./journal-damage.ts";
+import { FORMAT, hasJournal, namesOf, numbersOf, readPair, recordsBefore, sealOf } from "./journal-files.ts";
 
 export type JournalOptions = {
   /** The folder of the journal's files. It must be directly below the root. */
@@ -25,14 +27,10 @@ export type JournalOptions = {
    * snapshot.
    */
   readonly bytesMax: number;
-  /**
-   * Applies one stored record during loading. Returns false if the record depends on missing data, and the rest of its
-   * file is then discarded.
-   *
-   * Files whose removal was not durable are loaded too, oldest first, so a snapshot may follow any part of older
-   * records. Unless records only add to the state, a snapshot must therefore begin with a record that clears the state.
-   */
-  absorb?(record: Uint8Array): boolean;
+  /** Applies one stored record during loading. Returns false if it cannot, because it depends on a missing record. */
+  absorb(record: Uint8Array): boolean;
+  /** Called when all stored records have been absorbed. */
+  onLoaded?(): void;
   /**
    * Returns records that rebuild the whole state: everything that was loaded, and everything passed to `append`, even
    * if it is not durable yet.
@@ -44,15 +42,10 @@ export type JournalOptions = {
    */
   beforeSnapshot?(): boolean | Promise<boolean>;
   /**
-   * If set, loads the files in place of the default loading through `absorb`. It gets the names in the folder. If it
-   * rejects, the files stay unchanged.
+   * Seals the files, and decides what happens if they are damaged. Without it, a file is loaded up to its first broken
+   * record, which suits only the models that exist in simulation alone.
    */
-  load?(names: readonly string[]): Promise<void>;
-  /**
-   * Returns the seal of the file pair with this number: a frame that is written at the end of the snapshot, and to the
-   * journal after each sync. A seal shows that the data before it was completely written.
-   */
-  sealOf?(number: number): Uint8Array;
+  readonly protection?: Protection;
 };
 
 type Waiting = { readonly bytes: Uint8Array; readonly done: () => void };
@@ -64,29 +57,36 @@ export class Journal {
   /** The records that wait to be written, in the order of their `append` calls. */
   #waiting: Waiting[] = [];
   #isWriting = false;
+  /** True until the host has been told that the folder has records, whose loss a later boot must notice. */
+  #needsMarker: boolean;
 
   private constructor(host: Host, options: JournalOptions, pair: Pair) {
     this.#host = host;
     this.#options = options;
     this.#pair = pair;
+    this.#needsMarker = options.protection !== undefined;
+  }
+
+  #setMarker(): void {
+    if (this.#needsMarker) this.#host.disk.markers?.add(this.#options.folder);
+    this.#needsMarker = false;
   }
 
   /**
    * Loads the stored records, and writes a snapshot into a new pair of files. Everything that was loaded is thus
-   * durable when this resolves.
+   * durable when this resolves. Rejects with DataLossError if the only copy of the records is damaged or has vanished.
    */
   static open(host: Host, options: JournalOptions): Promise<Journal> {
     return orExit(host, async () => {
-      const { folder } = options;
+      const { folder, protection } = options;
       await makeFolder(host, folder);
       const names = await host.disk.list(folder);
       const numbers = numbersOf(names);
-      if (options.load !== undefined) await options.load(names);
-      else {
-        warnOfMissing(host, folder, names);
-        for (const name of namesToLoad(names)) await load(host, `${folder}/${name}`, options);
-      }
-      if (options.sealOf !== undefined) {
+      const count = await (protection === undefined
+        ? loadPrefix(host, names, options)
+        : loadProtected(host, names, options, protection));
+      options.onLoaded?.();
+      if (protection !== undefined) {
         // Invariant: a journal file is durable before the first sealed snapshot is. A sealed snapshot without any
         // journal therefore proves that data was lost.
         if (!hasJournal(names)) {
@@ -99,7 +99,9 @@ export class Journal {
       if (typeof isReady === "object") await isReady;
       const pair = await beginPair(host, options, (numbers.at(-1) ?? 0) + 1);
       await removePairs(host, folder, numbers);
-      return new Journal(host, options, pair);
+      const journal = new Journal(host, options, pair);
+      if (count > 0) journal.#setMarker();
+      return journal;
     });
   }
 
@@ -122,6 +124,7 @@ export class Journal {
       const isLarge = bytes > Math.max(this.#options.bytesMax, snapshotBytes);
       const answer = isLarge && (this.#options.beforeSnapshot?.() ?? true);
       const isDue = typeof answer === "object" ? await answer : answer;
+      this.#setMarker();
       const batch = this.#waiting;
       this.#waiting = [];
       // A snapshot includes the waiting records, so they need not be written to the journal too.
@@ -154,70 +157,32 @@ type Pair = {
   /** The open journal file. */
   readonly file: File;
   readonly snapshotBytes: number;
-  /** The frame that is appended after each sync of the journal. Empty if the option `sealOf` is not set. */
+  /** The frame that is appended after each sync of the journal. Empty for a journal without `protection`. */
   readonly seal: Uint8Array;
   /** The size of the journal file. Between writes, all of it except the last seal is synced. */
   bytes: number;
 };
 
-export const namesOf = (number: number): readonly [string, string] => [`snapshot-${number}`, `journal-${number}`];
-
-/** Returns the distinct numbers of the snapshot and journal files among `names`, in ascending order. */
-export function numbersOf(names: readonly string[]): number[] {
-  const numbers = names.flatMap((name) => {
-    const match = /^(?:snapshot|journal)-(\d+)$/.exec(name);
-    return match === null ? [] : [Number(match[1])];
-  });
-  return [...new Set(numbers)].sort((a, b) => a - b);
+async function loadPrefix(host: Host, names: readonly string[], options: JournalOptions): Promise<number> {
+  const pair = await readPair(host, options.folder, names);
+  if (pair === null) return 0;
+  if (pair.isTorn) host.mark(`${options.name}.torn-file`);
+  const records = [pair.snapshot, pair.journal].flatMap((file) => recordsBefore(file, file.intactBytes));
+  for (const record of records) options.absorb(record);
+  return records.length;
 }
 
-/**
- * Given the names in a journal's folder, returns the snapshot and journal names that a boot tries to load, in order.
- */
-export function namesToLoad(names: readonly string[]): string[] {
-  return numbersOf(names).flatMap(namesOf);
-}
-
-export function hasJournal(names: readonly string[]): boolean {
-  return names.some((name) => /^journal-\d+$/.test(name));
-}
-
-/**
- * Logs a warning if the newest snapshot or all journals are missing. A snapshot is durable before its journal is
- * created, and only a crash during the first boot can leave no journal at all.
- */
-function warnOfMissing(host: Host, folder: string, names: readonly string[]): void {
-  const [snapshot, journal] = namesToLoad(names).slice(-2);
-  if (snapshot === undefined || (names.includes(snapshot) && hasJournal(names))) return;
-  const missing = names.includes(snapshot) ? journal : snapshot;
-  host.log(`${folder}/${missing} is missing, so records may be lost.`, undefined, "warn");
-}
-
-async function load(host: Host, path: string, { name, absorb }: JournalOptions): Promise<void> {
-  const bytes = await readFile(host, path);
-  if (bytes === null) return;
-  const { payloads, isWhole } = readFrames(bytes);
-  const warn = (why: string, count: number): void =>
-    host.log(`${path} ${why} after ${count} records. The rest of it is discarded.`, undefined, "warn");
-  if (!isWhole) {
-    warn("is torn or damaged", payloads.length);
-    host.mark(`${name}.torn-file`);
-  }
-  for (const payload of payloads) {
-    if (absorb!(payload)) continue;
-    warn("depends on missing data", payloads.indexOf(payload));
-    host.mark(`${name}.journal-gap`);
-    return;
-  }
-}
-
-async function beginPair(host: Host, { folder, snapshot, sealOf }: JournalOptions, number: number): Promise<Pair> {
-  const seal = sealOf?.(number) ?? new Uint8Array(0);
-  const bytes = concatenate([...Array.from(snapshot(), frame), seal]);
+async function beginPair(host: Host, { folder, snapshot, protection }: JournalOptions, number: number): Promise<Pair> {
+  const seal = protection === undefined ? new Uint8Array(0) : sealOf(number);
+  const format = protection === undefined ? [] : [frame(new TextEncoder().encode(FORMAT))];
+  const bytes = concatenate([...format, ...Array.from(snapshot(), frame), seal]);
   await replaceFile(host, { folder, name: namesOf(number)[0] }, bytes);
   const file = await createJournal(host, folder, number);
   await host.disk.syncDir(folder);
-  return { number, file, seal, snapshotBytes: bytes.length, bytes: 0 };
+  // In format 1, an empty file can be a whole snapshot. A seal in the journal shows that this one must not be empty.
+  const beginsWithSeal = protection !== undefined && protection.isJson !== true;
+  if (beginsWithSeal) await writeAt(host, file, 0, seal);
+  return { number, file, seal, snapshotBytes: bytes.length, bytes: beginsWithSeal ? seal.length : 0 };
 }
 
 function createJournal(host: Host, folder: string, number: number): Promise<File> {

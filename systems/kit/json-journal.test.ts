@@ -1,12 +1,12 @@
 /** `openJournal` accepts every state that a crash leaves, and refuses damage and mistaken callbacks. */
 import { expect, expectTypeOf, test } from "vitest";
 import { checkEveryCrash } from "../../run/crash/check-every-crash.ts";
+import { cluster, play } from "../../run/script/play.fixture.ts";
 import { type Host, openJournal } from "../../runtime/real/index.ts";
 import { sweep } from "../../tests/sweep.ts";
 import { concatenate } from "./bytes.ts";
 import { makeFolder, readFile, replaceFile } from "./files.ts";
 import { frame } from "./frame.ts";
-import { Journal } from "./journal.ts";
 import { inProgram } from "./program.fixture.ts";
 
 /** Opens a list as another boot would. */
@@ -104,14 +104,16 @@ test("skipsDamage loads the intact records and keeps the damaged files", () =>
     for (const name in files) expect((await filesOf(host))[`${name}.damaged`]).toEqual(flipped(files[name]!, 26));
   }));
 
-test("a damaged snapshot of 0.6.0 is refused, and its journal, which a crash may have torn, is reported and kept", () =>
+test("damaged files of 0.6.0 are refused, and a last record, which a crash may have torn, is reported and kept", () =>
   inProgram(async (host) => {
     const files = await putFormat1(host);
     for (const name in files) await put(host, name, flipped(files[name]!, 20));
-    await expect(openList(host)).rejects.toThrow("snapshot-2 is damaged at byte 19, which");
+    await expect(openList(host)).rejects.toThrow("snapshot-2 is damaged at byte 19, and");
     await put(host, "snapshot-2", files["snapshot-2"]!);
-    expect(await openList(host)).toMatchObject({ all: [..."abc"], warnings: [expect.stringContaining("at byte 11")] });
-    expect((await filesOf(host))["journal-2.damaged"]).toEqual(flipped(files["journal-2"]!, 20));
+    await expect(openList(host)).rejects.toThrow("journal-2 is damaged at byte 11, which");
+    await put(host, "journal-2", flipped(files["journal-2"]!, 31));
+    expect(await openList(host)).toMatchObject({ all: [..."abcd"], warnings: [expect.stringContaining("at byte 22")] });
+    expect((await filesOf(host))["journal-2.damaged"]).toEqual(flipped(files["journal-2"]!, 31));
   }));
 
 test("a record of 0.6.0 that is nested beyond the limit still loads", () =>
@@ -121,18 +123,22 @@ test("a record of 0.6.0 that is nested beyond the limit still loads", () =>
     for (const _ of [1, 2]) expect(JSON.stringify((await openList(host)).all)).toBe(`[${json},"c","d","e"]`);
   }));
 
-test("the journal of a replica warns of damaged and missing files", () =>
-  inProgram(async (host) => {
-    await put(host, "journal-2", flipped((await putFormat1(host))["journal-2"]!, 25));
-    await host.disk.unlink("/journal/snapshot-2");
-    const lines: string[] = [];
-    const options = { folder: "/journal", name: "x", bytesMax: 1, absorb: () => true, snapshot: () => [] };
-    await Journal.open({ ...host, log: (line, _, level) => void lines.push(`${level}: ${line}`) }, options);
-    expect(lines).toEqual([
-      "warn: /journal/snapshot-2 is missing, so records may be lost.",
-      "warn: /journal/journal-2 is torn or damaged after 2 records. The rest of it is discarded.",
-    ]);
-  }));
+test("a journal that a wipe has erased is refused at every boot, until skipsDamage accepts the loss", () => {
+  let options = {};
+  const program = (host: Host) => openList(host, options).catch((error: Error) => ({ error: error.message }));
+  return play(cluster(1, program), async (t) => {
+    await t.on("n1", ({ append }) => append("a"));
+    for (const kind of ["wipe", "kill"]) {
+      t.fault({ kind, hosts: ["n1"] })();
+      expect(await t.on("n1", ({ error }) => error)).toMatch(/^.journal has lost all its files.*skipsDamage: true/);
+    }
+    for (options of [{ skipsDamage: true }, {}]) {
+      t.kill("n1");
+      t.restart("n1");
+      expect(await t.on("n1", ({ all }) => all)).toEqual([]);
+    }
+  });
+});
 
 test("a mistaken callback is refused before any file changes", () =>
   inProgram(async (host) => {
@@ -167,7 +173,6 @@ test.each([{ snapshot: () => used }])(
     }),
 );
 
-const NEVER = new Promise(() => {});
 test.each<[string, (all: string[], host: Host) => (one: string) => unknown]>([
   ["is declared async", (all) => async (one) => void all.push(one)],
   [
@@ -183,13 +188,12 @@ test.each<[string, (all: string[], host: Host) => (one: string) => unknown]>([
         timers.sleep(random.below(9_000)).then(() => all.push(one)),
   ],
   [
-    "changes the state after the wait has ended",
+    "takes 1.5 s for one record",
     (all, { timers }) =>
       (one) =>
-        timers.sleep(1_500_000).then(() => all.push(one)),
+        timers.sleep(one === "3" ? 1_500_000 : 0).then(() => all.push(one)),
   ],
-  ["returns a promise that never settles", (all) => (one) => all.push(one) && NEVER],
-])("an apply that %s loses no record, and keeps their order", (name, applyTo) =>
+])("an apply that %s loses no record, and keeps their order", (_, applyTo) =>
   inProgram(async (host) => {
     const records = Array.from({ length: 24 }, (_, i) => `${i}`);
     for (const batch of [records.slice(0, 12), records.slice(12)]) {
@@ -204,15 +208,48 @@ test.each<[string, (all: string[], host: Host) => (one: string) => unknown]>([
         await host.timers.sleep(2_000);
       }
       await host.timers.sleep(3_000_000);
-      expect(warnings).toHaveLength(/never|has ended/.test(name) ? 1 : 0);
+      expect(warnings).toEqual([]);
     }
     const { all } = await openList(host);
     expect(all).toEqual(records);
     // Each boot takes one snapshot, so a higher number shows a compaction.
     const isCompacted = !(await host.disk.list("/journal")).includes("snapshot-3");
-    expect(isCompacted || /never|has ended/.test(name)).toBe(true);
+    expect(isCompacted).toBe(true);
   }),
 );
+
+test.each([0, 65_536])("appends reject while an apply waits for a later record, with bytesMax %i", (bytesMax) =>
+  inProgram(async (host) => {
+    const all: string[] = [];
+    const errors: string[] = [];
+    const note = (error: Error) => void errors.push(error.message);
+    const apply = async (one: string) => {
+      if (one.startsWith("outer")) for (const inner of ["stored", "refused"]) await append(inner).catch(note);
+      all.push(one[0]!);
+    };
+    const { append } = await openList(host, { apply, snapshot: () => all, bytesMax });
+    await append("outer".repeat(20));
+    await append("next");
+    expect(all).toEqual([..."osn"]);
+    expect(errors).toEqual([
+      expect.stringMatching(/^The record is not applied yet.*pending after 5 s.*Do not return a promise/),
+      expect.stringMatching(/^The record was not stored/),
+    ]);
+  }),
+);
+
+test("a boot whose apply never settles is refused, and changes no file", () =>
+  play(
+    cluster(1, (host) => host),
+    (t) =>
+      t.on("n1", async (host: Host) => {
+        const files = await fill(host);
+        // Sleeps are shortened, so that the limit of a boot fits into the script.
+        const hurried = { ...host, timers: { ...host.timers, sleep: () => host.timers.sleep(1) } };
+        await expect(openList(hurried, { apply: () => new Promise(() => {}) })).rejects.toThrow("pending after 60 s");
+        expect(await filesOf(host)).toEqual(files);
+      }),
+  ));
 
 test("each kind of record can have its own type of result", () =>
   inProgram(async (host) => {

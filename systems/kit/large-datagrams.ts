@@ -7,6 +7,7 @@
  * messages can overtake it.
  */
 import type { Address, Codec, DatagramOptions, DatagramSocket, Host, Timer } from "../../sim/host.ts";
+import { bootIdOf } from "./boot-ids.ts";
 import { concatenate } from "./bytes.ts";
 import { crc32 } from "./checksum.ts";
 import { decodePiece, encodePiece, Piece } from "./piece.ts";
@@ -133,14 +134,14 @@ class LargeSocket<M> implements DatagramSocket<M> {
     if (outgoing.attempts > 0) this.#host.mark("pieces.repeated");
     outgoing.attempts += 1;
     const { number, bytes } = transfer;
-    const place = { boot: this.#host.boot.incarnation, number, offset, total: bytes.length };
+    const place = { boot: bootIdOf(this.#host), number, offset, total: bytes.length };
     this.#socket.send(to, new Piece(place, bytes.subarray(offset, offset + PIECE_BYTES)));
     outgoing.timer = this.#host.timers.after(RETRY_US, () => this.#sendPiece(outgoing), { sync: true });
   }
 
   #takeAck({ place }: Piece, from: Address): void {
     const outgoing = this.#outgoing.get(keyOf(from));
-    if (outgoing === undefined || place.boot !== this.#host.boot.incarnation) return;
+    if (outgoing === undefined || place.boot !== bootIdOf(this.#host)) return;
     const { number, bytes } = outgoing.queue[0]!; // An empty queue is removed.
     if (place.number !== number || place.offset !== outgoing.offset) return;
     outgoing.timer?.cancel();

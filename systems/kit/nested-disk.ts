@@ -1,4 +1,4 @@
-/** The disk of a nested host: one folder of its parent's disk. */
+/** The disk of a nested host: one folder of its parent's disk, or all of it if `directory` is empty. */
 import { type Disk, DiskError, type File } from "../../sim/host.ts";
 import { type NestedLife, never } from "./nested-life.ts";
 
@@ -12,7 +12,8 @@ export class NestedDisk {
   constructor(life: NestedLife, parent: Disk, directory: string) {
     this.#life = life;
     // No path can escape from the folder, because the parent's disk rejects paths that are relative or contain "..".
-    const outer = (path: string): string => (path === "/" ? directory : path.startsWith("/") ? directory + path : path);
+    const outer = (path: string): string =>
+      path === "/" ? directory || "/" : path.startsWith("/") ? directory + path : path;
     const change = (paths: readonly string[], work: () => Promise<void>): Promise<void> =>
       this.#fenced(paths.includes("/") ? refuseRoot : work);
     const { readSync } = parent;

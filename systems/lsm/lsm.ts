@@ -42,7 +42,9 @@ export async function openLsm(
   options: LsmOptions = {},
   platform: Platform = {},
 ): Promise<Lsm> {
-  return (await openLsmParts(host, directory, options, platform)).db;
+  // The engine's rare situations are goals of its own scenarios, so a user's campaign must not list them as untested.
+  const sometimes: LsmHost["sometimes"] = (isReached, name) => (isReached ? host.sometimes(true, name) : undefined);
+  return (await openLsmParts({ ...host, sometimes }, directory, options, platform)).db;
 }
 
 export async function openLsmParts(

@@ -28,7 +28,11 @@ export type MemberListParts = {
  */
 export type Forgetting = { onForget(listener: (name: string) => void): void };
 
-type MemberListCalls = Pick<Membership, "members" | "onMembers" | "setTags" | "leave" | "forget"> & Forgetting;
+type MemberListCalls = Pick<Membership, "members" | "onMembers" | "setTags" | "leave" | "forget"> &
+  Forgetting & {
+    /** Refuses further changes, and resolves when the leaves in progress have ended. */
+    close(): Promise<unknown>;
+  };
 
 type Subscription = { readonly listener: (members: readonly Member[]) => unknown; last: readonly Member[] | null };
 
@@ -47,6 +51,7 @@ export function startMemberList(parts: MemberListParts): MemberListCalls {
     leave: (withinUs = CONFIRM_US) => memberList.leave(withinUs),
     forget: (name) => memberList.forget(name),
     onForget: (listener) => memberList.onForget(listener),
+    close: () => memberList.close(),
   };
 }
 
@@ -62,6 +67,8 @@ class MemberList implements MemberListCalls {
   #lastMembers: readonly Member[] | null = null;
   /** The nodes that could confirm this node's leave, in the order in which they are asked. */
   #confirmers: Set<string> = new Set();
+  readonly #leaves: Set<Promise<boolean>> = new Set();
+  #isClosed = false;
 
   constructor(parts: MemberListParts) {
     this.#parts = parts;
@@ -115,6 +122,18 @@ class MemberList implements MemberListCalls {
   }
 
   async leave(withinUs: number): Promise<boolean> {
+    this.#refuseAfterStop("leave");
+    const leave = this.#leave(withinUs);
+    this.#leaves.add(leave);
+    return await leave.finally(() => this.#leaves.delete(leave));
+  }
+
+  close(): Promise<unknown> {
+    this.#isClosed = true;
+    return Promise.allSettled(this.#leaves);
+  }
+
+  async #leave(withinUs: number): Promise<boolean> {
     const { host, overlay, gm } = this.#parts;
     checkLimit(withinUs);
     if (this.#lastMembers === null) this.#beginLeave();
@@ -153,10 +172,15 @@ class MemberList implements MemberListCalls {
     return [...new Set([...overlay.activeView(), ...next])];
   }
 
+  #refuseAfterStop(call: string): void {
+    if (this.#isClosed) throw new Error(`${call}: this membership was stopped, so nothing was changed.`);
+  }
+
   #refuseAfterLeave(call: string): void {
+    this.#refuseAfterStop(call);
     if (this.#lastMembers === null) return;
     throw new Error(
-      `${call}: ${this.#parts.gm.self} has left the cluster, so nothing was changed. Restart it to rejoin.`,
+      `${call}: ${this.#parts.gm.self} has left the cluster, so nothing was changed. Stop it and start it again to rejoin.`,
     );
   }
 

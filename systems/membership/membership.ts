@@ -34,11 +34,17 @@ export type Membership = {
   /** Replaces all tags of this node. Throws, and changes nothing, for invalid tags (RangeError) and after `leave`. */
   setTags(tags: Tags): void;
   /**
-   * Leaves the cluster until the next boot. Resolves to true once a remaining node has confirmed the leave. Resolves to
+   * Leaves the cluster until the next start. Resolves to true once a remaining node has confirmed the leave. Resolves to
    * false if none did within `withinUs` (default: 5 s), or if there is no other node. This node has then still left,
    * but other nodes may list it as either left or failed. Calling it again retries.
    */
   leave(withinUs?: number): Promise<boolean>;
+  /**
+   * Stops this node, and resolves when its ports and folders are free, so that `startMembership` can start it again on
+   * the same host. It first waits for the writes and leaves in progress. Later changes throw or reject. Call `leave`
+   * first, or the other nodes list this one as failed.
+   */
+  stop(): Promise<void>;
   /**
    * Marks a failed member as left on all nodes, and returns true. If that member still runs or restarts, it rejoins.
    * Returns false for a member that is alive, and for a name that is not listed. If this node runs a service directory,
@@ -253,6 +259,7 @@ export type MembershipKv = {
    *
    * @throws {CrdtError} If an argument has a wrong type, such as a member that is not a string or an amount that is not
    * an integer. Nothing changes.
+   * @throws {Error} If the membership was stopped.
    */
   requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult>;
   /**

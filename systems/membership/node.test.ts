@@ -110,7 +110,7 @@ it.each([
   ["key:", ({ kv }) => kv.requestOp(1, null, [])],
   ["payload:", async ({ multicast }) => multicast.send("t", "text")],
   ["contacts:", (_, host) => startMembership(host, membershipOptions({ contacts: "n1" }))],
-  ["folder:", (_, host) => startMembership(host, ALONE)],
+  ["folder:", (_, host) => startMembership(host, { ...ALONE, overlay: { ...ALONE.overlay, folder: "/other" } })],
 ])("refuses a wrong %s and changes nothing", (what, call) =>
   inProgram(async (host) => {
     const node = await startMembership(host, ALONE);

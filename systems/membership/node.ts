@@ -2,8 +2,11 @@
 import { PING_DEFAULTS, SWIM_DEFAULTS } from "./detector/options.ts";
 import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Host } from "../../sim/host.ts";
-import { withFolders } from "../kit/demands.ts";
+import { bootIdOf } from "../kit/boot-ids.ts";
+import { claimOf, claimsOn, releaseFolder, withFolders } from "../kit/demands.ts";
 import { orExit } from "../kit/files.ts";
+import { untilHostEnds } from "../kit/host-end.ts";
+import { stoppableHost } from "../kit/nested-host.ts";
 import { startGm } from "./gm/gm.ts";
 import { startProbe } from "./gm/probe.ts";
 import { TagTable } from "./gm/tags.ts";
@@ -11,6 +14,7 @@ import { startKv } from "./kv/kv.ts";
 import type { Membership } from "./membership.ts";
 import { startMulticast } from "./multicast/multicast.ts";
 import { checkedOptions, type MembershipOptions, membershipOptions } from "./options.ts";
+import { followMembers, protectionOf } from "./other-copies.ts";
 import { startOverlay } from "./overlay/start.ts";
 import { startMemberList } from "./member-list.ts";
 import { startRoutes } from "./route/routes.ts";
@@ -21,6 +25,7 @@ import { startRoutes } from "./route/routes.ts";
  * ends the process.
  *
  * @throws {RangeError} If an option is invalid, or a folder is already in use on this host.
+ * @throws {Error} If no other node is known, and the map's files are damaged or have vanished. See `skipsDamage`.
  * @example
  * ```ts
  * import type { Program } from "seedbed/host";
@@ -37,7 +42,7 @@ import { startRoutes } from "./route/routes.ts";
 export async function startMembership(host: Host, options: MembershipOptions): Promise<Membership> {
   const checked = checkedOptions(options);
   const sample = membershipOptions({ contacts: [] });
-  refuseUnknown("startMembership", options, { defaults: sample, names: "tags" });
+  refuseUnknown("startMembership", options, { defaults: sample, names: "tags skipsDamage" });
   refuseUnknown("options.kv", options.kv, { defaults: sample.kv, names: "pageConfirmUs" });
   for (const layer of ["overlay", "gm", "probe", "routes", "multicast"] as const)
     refuseUnknown(`options.${layer}`, options[layer], { defaults: sample[layer] });
@@ -45,10 +50,47 @@ export async function startMembership(host: Host, options: MembershipOptions): P
   refuseUnknown("options.detector", detector, { names: "kind ping swim" });
   if (detector.kind === "ping") refuseUnknown("options.detector.ping", detector.ping, { defaults: PING_DEFAULTS });
   else refuseUnknown("options.detector.swim", detector.swim, { defaults: SWIM_DEFAULTS });
-  return await withFolders(host, checked.folders, () => orExit(host, () => startLayers(host, checked.options)));
+  if (claimsOn(host.disk).has(claimOf(host, `membership in ${checked.options.overlay.folder}`)))
+    throw new RangeError("startMembership: a membership is already running in these folders. Await its stop() first.");
+  return await withFolders(host, checked.folders, () => startStoppable(host, checked.options, checked.folders));
 }
 
-async function startLayers(host: Host, options: MembershipOptions): Promise<Membership> {
+async function startStoppable(
+  parent: Host,
+  options: MembershipOptions,
+  folders: readonly string[],
+): Promise<Membership> {
+  const claims = claimsOn(parent.disk);
+  const running = claimOf(parent, `membership in ${options.overlay.folder}`);
+  const earlier = claimOf(parent, `membership of ${parent.name} on ${options.overlay.port}`);
+  // The layers number their updates and messages from 1 within a boot, so each further start needs another identity.
+  // They only compare identities for equality, so a random one serves.
+  const id = claims.has(earlier)
+    ? (parent.random.uint32() + 1) * 0x10_0000 + parent.random.below(0x10_0000)
+    : bootIdOf(parent);
+  const { host, end } = stoppableHost(parent, { ...parent.boot, incarnation: id, id });
+  const { layers, close } = await orExit(host, () => startLayers(host, options)).catch(async (error: unknown) => {
+    await end();
+    throw error;
+  });
+  claims.add(earlier).add(running);
+  const shutDown = async (): Promise<void> => {
+    await close();
+    // Let the completed writes send their values to the other nodes.
+    await host.timers.sleep(0);
+    await end();
+    for (const folder of folders) releaseFolder(parent, folder);
+    claims.delete(running);
+  };
+  let stopped: Promise<void> | undefined;
+  return { ...layers, stop: () => (stopped ??= untilHostEnds(parent, shutDown, () => undefined)) };
+}
+
+/** Starts the layers. `close` refuses further changes, and resolves when those in progress have completed. */
+async function startLayers(
+  host: Host,
+  options: MembershipOptions,
+): Promise<{ readonly layers: Omit<Membership, "stop">; close(): Promise<unknown> }> {
   const overlay = await startOverlay(host, options);
   const gm = await startGm(host, overlay, options.gm);
   const routes = startRoutes(host, gm, options.routes);
@@ -56,9 +98,12 @@ async function startLayers(host: Host, options: MembershipOptions): Promise<Memb
   const tags = new TagTable({ host, overlay, gm, routes }, options.gm);
   tags.set(options.tags ?? {});
   const contacts = [...options.overlay.contacts, ...options.probe.contacts];
-  const memberList = startMemberList({ host, overlay, gm, routes, tags, contacts });
+  const { close: closeMemberList, ...memberList } = startMemberList({ host, overlay, gm, routes, tags, contacts });
   startProbe({ host, overlay, gm, routes }, options.probe);
   const multicast = startMulticast({ host, overlay, routes }, options.multicast);
-  const kv = await startKv({ host, overlay, routes, multicast }, options.kv);
-  return { self: host.name, overlay, gm, routes, multicast, kv, ...memberList };
+  const protection = protectionOf(host, options, [...overlay.activeView(), ...overlay.passiveView()]);
+  const kv = await startKv({ host, overlay, routes, multicast, protection }, options.kv);
+  followMembers(host, options, gm);
+  const layers = { self: host.name, overlay, gm, routes, multicast, kv, ...memberList };
+  return { layers, close: () => Promise.all([kv.close(), closeMemberList()]) };
 }

@@ -29,6 +29,11 @@ export type MembershipOptions = {
   readonly kv: KvOptions;
   /** The tags with which this node starts. Default: none. */
   readonly tags?: Tags;
+  /**
+   * Lets a node that knows no other node start although the files of its map are damaged or have vanished. It then has
+   * only the intact values, and keeps each damaged file as `NAME.damaged`. Other nodes always do so. Default: false.
+   */
+  readonly skipsDamage?: boolean;
 };
 
 /** The options that differ from the defaults, by layer. `contacts` is passed to every layer that uses contacts. */
@@ -36,7 +41,12 @@ export type MembershipOverrides = {
   readonly contacts: readonly string[];
   readonly detector?: DetectorOptions;
   readonly tags?: Tags;
-} & { readonly [layer in Exclude<keyof MembershipOptions, "detector" | "tags">]?: Partial<MembershipOptions[layer]> };
+  readonly skipsDamage?: boolean;
+} & {
+  readonly [layer in Exclude<keyof MembershipOptions, "detector" | "tags" | "skipsDamage">]?: Partial<
+    MembershipOptions[layer]
+  >;
+};
 
 /**
  * Returns lashup's default options, with overrides by layer. With these defaults, failure detection starts after 60 or
@@ -44,9 +54,9 @@ export type MembershipOverrides = {
  */
 export function membershipOptions(overrides: MembershipOverrides): MembershipOptions {
   refuseUnknown("membershipOptions", overrides, {
-    names: "contacts tags overlay detector gm probe routes multicast kv",
+    names: "contacts tags skipsDamage overlay detector gm probe routes multicast kv",
   });
-  const { contacts, tags } = overrides;
+  const { contacts, tags, skipsDamage } = overrides;
   return {
     overlay: withOverrides({ ...OVERLAY_DEFAULTS, contacts }, overrides.overlay),
     detector: overrides.detector ?? DETECTOR_DEFAULTS,
@@ -56,6 +66,7 @@ export function membershipOptions(overrides: MembershipOverrides): MembershipOpt
     multicast: withOverrides(MULTICAST_DEFAULTS, overrides.multicast),
     kv: withOverrides(KV_DEFAULTS, overrides.kv),
     ...(tags !== undefined && { tags }),
+    ...(skipsDamage !== undefined && { skipsDamage }),
   };
 }
 
@@ -78,7 +89,7 @@ export function checkedOptions(given: MembershipOptions): { options: MembershipO
   const { detector } = options;
   const layers = { ...options, detector: detector.kind === "ping" ? detector.ping : detector.swim };
   const folders: string[] = [];
-  for (const layer of Object.keys(sample) as Exclude<keyof MembershipOptions, "tags">[])
+  for (const layer of Object.keys(sample) as Exclude<keyof MembershipOptions, "tags" | "skipsDamage">[])
     for (const [name, value] of Object.entries(layers[layer])) {
       const what = `options.${layer}.${name}`;
       if (name === "folder") folders.push(value as string);

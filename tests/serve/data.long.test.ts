@@ -121,3 +121,39 @@ test("a single serve ranges reads on a full disk, fails /health while it cannot 
   await node.stop("SIGKILL");
   await expectRefusalAfterWipe(node.directory, node.words(), "--init");
 });
+
+function filesOf(directory: string): Record<string, Buffer> {
+  const paths = (fs.readdirSync(directory, { recursive: true }) as string[]).map((name) => path.join(directory, name));
+  return Object.fromEntries(paths.filter((it) => fs.statSync(it).isFile()).map((it) => [it, fs.readFileSync(it)]));
+}
+
+const assignment = (value: string) => ({ updates: [{ kind: "assign", field: "name", value }] });
+
+test.each([
+  ["crdt-store", "/documents", (node: Node, key: string) => node.ask("POST", `/documents/${key}`, assignment("x"))],
+  ["membership", "/keys", (node: Node, key: string) => node.ask("POST", `/keys/${key}`, assignment("x"))],
+  ["balancer", "/services", (node: Node, key: string) => node.ask("PUT", `/services/${key}/backends/10.0.0.1:1`, {})],
+])("serve %s refuses damage to its only copy, changes no file, and keeps the rest", async (system, list, write) => {
+  const [node] = await Node.plan(system, 1);
+  await node.start();
+  for (const key of ["first", "second", "third"]) expect(await write(node, key)).toMatchObject({ status: 200 });
+  await node.stop("SIGTERM");
+  if (system === "balancer") fs.rmSync(path.join(node.directory, "data", "membership-kv"), { recursive: true });
+  const [file, bytes] = Object.entries(filesOf(node.directory)).find(([, it]) => it.includes("second"))!;
+  bytes[bytes.indexOf("second")] ^= 1;
+  fs.writeFileSync(file, bytes);
+  const before = filesOf(node.directory);
+  const refused = runServe(node.words());
+  expect(await refused.exited, refused.stderr()).toBe(69);
+  expect(refused.stderr()).toMatch(/^seedbed: .*data.[\w-]+.journal-1 is damaged at byte.*--accept-data-loss.*\n$/);
+  expect(filesOf(node.directory)).toEqual(before);
+  await node.start(["--accept-data-loss"]);
+  await expect
+    .poll(async () => JSON.stringify(await node.get(list)).match(/first|second|third/g), SOON)
+    .toEqual(["first", "third"]);
+  expect(fs.readFileSync(`${file}.damaged`)).toEqual(bytes);
+  await node.stop("SIGTERM");
+  fs.rmSync(path.join(node.directory, "data"), { recursive: true });
+  const wiped = runServe(node.words());
+  expect(await wiped.exited, wiped.stderr()).toBe(69);
+});

@@ -1,4 +1,5 @@
 /** The witness of the bug in which an update waits forever for copies that are there. */
+import { UPDATE_KIND } from "../../../systems/crdt/replication/observation.ts";
 import { expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
 const HOSTS = ["a", "b", "c"];
@@ -28,7 +29,7 @@ export async function witnessAck1(root: string): Promise<Verdict> {
         },
       });
     }
-    control.world.onObservation(library.UPDATE_KIND, (_host, _incarnation, data) => {
+    control.world.onObservation(UPDATE_KIND, (_host, _incarnation, data) => {
       copies = (data as { readonly copies: number }).copies;
     });
     const setCut = (isCut: boolean): void => {

@@ -16,6 +16,7 @@ import {
 } from "./merges.fixture.ts";
 import { witnessRelay1, witnessTrim2 } from "./partitions.fixture.ts";
 import { witnessPub23, witnessPub24 } from "./replicas.fixture.ts";
+import { witnessNested, witnessOnlyCopy, witnessRestored } from "./restarts.fixture.ts";
 import { witnessReq1 } from "./requests.fixture.ts";
 import { witnessTrim1, witnessTrim3 } from "./trimming.fixture.ts";
 import type { Case } from "../../witness.fixture.ts";
@@ -50,6 +51,9 @@ export const CASES: { readonly [id: string]: Case } = {
   "DECODE-1": { witness: witnessDecode1, breaks: ["intention"] },
   "DUR-4": { witness: witnessCaller, breaks: ["lost-update"] },
   "DUR-5": { witness: witnessCaller, breaks: ["acknowledged-durable"] },
+  "DUR-6": { witness: witnessOnlyCopy, breaks: ["lost-update"] },
+  "DUR-7": { witness: witnessRestored, breaks: ["lost-update"] },
+  "DUR-8": { witness: witnessNested, breaks: ["lost-update"] },
   "DECODE-2": { witness: witnessCaller, breaks: ["refused"] },
   "DOC-1": { witness: documents.witnessDoc1, breaks: ["patches"] },
   "DOC-2": { witness: documents.witnessDoc2, breaks: ["cursor"] },

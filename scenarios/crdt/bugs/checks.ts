@@ -8,6 +8,8 @@ export const CHECKS: Bug["checks"] = [
   "crdt-durability",
   "crdt-disks",
   "crdt-names",
+  "crdt-reentrant",
+  "only-copy",
   "crdt-acknowledged",
   "crdt-trimming",
   "crdt-trimmed",

@@ -3,7 +3,7 @@
  * are read from outside.
  */
 import { DurableImageReader } from "../../../systems/crdt/replication/durable-image.ts";
-import type { ReplicaRecord } from "../../../systems/crdt/replication/observation.ts";
+import { REPLICA_KIND, type ReplicaRecord } from "../../../systems/crdt/replication/observation.ts";
 import { expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
 /**
@@ -54,7 +54,7 @@ async function write(root: string, copies: number, claims: Partial<Claims>): Pro
       },
     });
     control.addHost({ name: "b", program: async (host) => void (await start(host, "a")) });
-    control.world.onObservation(library.REPLICA_KIND, (host, _incarnation, data) => {
+    control.world.onObservation(REPLICA_KIND, (host, _incarnation, data) => {
       if (host === "a") claims.counted?.((data as ReplicaRecord).durable["a#1"] ?? 0, onDisk);
     });
     for (const host of ["a", "b"]) control.boot(host, true);

@@ -330,6 +330,39 @@ export const BUGS: readonly Bug[] = [
     difficulty: "easy",
   },
   {
+    id: "DUR-6",
+    title: "A replica without peers starts with a damaged file",
+    source: "invented",
+    mechanism:
+      "The replica relies on peers for the updates that it cannot read, although it has none. It starts without them, and reports no error.",
+    invariant: "the only copy of an acknowledged update is not lost without a refusal",
+    scenario: "crdt-sets",
+    checks: CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DUR-7",
+    title: "A replica that is restored from a backup reuses an actor name",
+    source: "invented",
+    mechanism:
+      "A boot is identified by the count in its directory, which an older copy repeats. Peers take its updates for ones that they have seen.",
+    invariant: "a dot never names two updates; no acknowledged update is dropped",
+    scenario: "crdt-sets",
+    checks: CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DUR-8",
+    title: "An update inside another update's callback is acknowledged and lost",
+    source: "invented",
+    mechanism:
+      "The nested update is applied at once. The outer operation was computed before it, so both get the same dot.",
+    invariant: "a dot never names two updates; no acknowledged update is dropped",
+    scenario: "crdt-sets",
+    checks: CHECKS,
+    difficulty: "easy",
+  },
+  {
     id: "DECODE-2",
     title: "A number in place of a text is stored as the empty text",
     source: "Seedbed: a bug in systems/crdt",

@@ -1,7 +1,7 @@
 /** Defines `seedbed serve balancer`. */
 import { type Command, command } from "../../../runtime/command/definition.ts";
 import { list, text } from "../../../runtime/command/flags.ts";
-import { JOIN, nodeFlags, TLS_FLAGS } from "../../kit/node/flags.ts";
+import { ACCEPT_DATA_LOSS, JOIN, nodeFlags, TLS_FLAGS } from "../../kit/node/flags.ts";
 
 const DEFAULTS = { system: "balancer", httpPort: 7280, peerPort: 7200 };
 
@@ -16,6 +16,7 @@ export const SERVER: Command = command({
     "connect-timeout": text("try another backend after this time (default 2s)"),
     "idle-timeout": text("reset a connection after this time without traffic (default 120s)"),
     ...nodeFlags(DEFAULTS),
+    ...ACCEPT_DATA_LOSS,
     ...TLS_FLAGS,
   },
   run: async (args) => (await import("./start.ts")).start(args, DEFAULTS),

@@ -8,7 +8,7 @@ import { joinCluster, leaveCluster, membersRoute } from "../../membership/node/s
 import { type Directory, isServiceName, type Registration, startDirectory } from "../directory.ts";
 import { startProxy, type TcpProxy } from "../proxy.ts";
 import type { ProxyOptions } from "../proxy-options.ts";
-import { keyOf, openRegistry, type Registry } from "../registry.ts";
+import { keyOf, openRegistry, type Registry, verifyRegistry } from "../registry.ts";
 import { WEIGHT_MAX } from "../vip.ts";
 
 export type BalancerSetup = {
@@ -18,6 +18,8 @@ export type BalancerSetup = {
   /** The backends from the command line. They are published in addition to those registered over HTTP. */
   readonly backends: readonly Registration[];
   readonly options: Partial<ProxyOptions>;
+  /** Whether the node starts although backends that were registered over HTTP are lost. */
+  readonly skipsDamage?: boolean;
 };
 
 const REGISTRATIONS_MAX = 1_000;
@@ -28,14 +30,16 @@ const REGISTRATIONS_MAX = 1_000;
 const WITHDRAW_US = 1_000_000;
 const WEIGHT = z.strictObject({ weight: z.int().min(0).max(WEIGHT_MAX).default(1) });
 
-export function balancerSystem({ contacts, listens, backends, options }: BalancerSetup): System {
+export function balancerSystem({ contacts, listens, backends, options, skipsDamage = false }: BalancerSetup): System {
   const fixed = new Map(backends.map((backend) => [keyOf(backend), backend]));
   return {
     name: "balancer",
     listens: [...listens.values()],
+    verify: (host) => verifyRegistry(host, skipsDamage),
     start: async (host) => {
-      const registry = await openRegistry(host);
-      const membership = await joinCluster(host, contacts);
+      const registry = await openRegistry(host, skipsDamage);
+      // The map has only backends, which each node publishes again from its flags and its registry.
+      const membership = await joinCluster(host, contacts, true);
       const own = (): Registration[] => [...new Map([...fixed, ...registry.entries]).values()];
       const directory = startDirectory(host, { membership, own });
       const proxies = new Map<string, TcpProxy>();

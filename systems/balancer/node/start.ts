@@ -3,7 +3,7 @@ import { integerOf, microsecondsOf } from "../../../runtime/command/values.ts";
 import { quoted, UsageError } from "../../../runtime/command/errors.ts";
 import type { Address } from "../../../sim/host.ts";
 import { addressOf, destinationOf } from "../../kit/node/addresses.ts";
-import { type NodeArguments, nodesOf, serverOptions } from "../../kit/node/arguments.ts";
+import { type DataLossArguments, type NodeArguments, nodesOf, serverOptions } from "../../kit/node/arguments.ts";
 import type { NodeDefaults } from "../../kit/node/flags.ts";
 import { runServer } from "../../kit/node/server.ts";
 import { isServiceName, type Registration } from "../directory.ts";
@@ -13,6 +13,7 @@ import { WEIGHT_MAX } from "../vip.ts";
 import { balancerSystem } from "./server.ts";
 
 type BalancerArguments = NodeArguments &
+  DataLossArguments &
   Readonly<Record<"service" | "backend" | "join", readonly string[]>> &
   Readonly<Record<"maxConnections" | "connectTimeout" | "idleTimeout", string | undefined>>;
 
@@ -31,6 +32,7 @@ export async function start(args: BalancerArguments, defaults: NodeDefaults): Pr
     contacts: nodesOf("--join", args.join, options),
     listens,
     backends: backendsOf(args.backend),
+    skipsDamage: args.acceptDataLoss === true,
     options: {
       connectionsMax:
         integerOf("--max-connections", args.maxConnections, 1, CONNECTIONS_MAX) ?? PROXY_DEFAULTS.connectionsMax,

@@ -1,5 +1,7 @@
 /** The HTTP API of `seedbed serve crdt-store`, which serves replicated CRDT documents. */
 import { z } from "zod";
+import { JOURNAL } from "../../crdt/replication/record.ts";
+import { verifyJournal } from "../../kit/journal-damage.ts";
 import { HttpError, parseBody, type Request, type Route } from "../../kit/node/routes.ts";
 import type { System } from "../../kit/node/server.ts";
 import { EMPTY_VALUE } from "../../membership/kv/value.ts";
@@ -18,11 +20,14 @@ const REPLICA_PORT = 1;
 const WAITING_MAX = 10_000;
 
 /** Returns the system that `seedbed serve crdt-store` runs. `peers` lists the other replicas, without this one. */
-export function crdtStoreSystem(peers: readonly string[]): System {
+export function crdtStoreSystem(peers: readonly string[], skipsDamage = false): System {
   return {
     name: "crdt-store",
     needsRoom: true,
-    start: async (host) => ({ routes: routesOf(await startDocuments(host, peers, REPLICA_PORT), peers) }),
+    verify: async (host) => {
+      if (peers.length === 0) await verifyJournal(host, JOURNAL.folder, { hasPeers: false, skipsDamage });
+    },
+    start: async (host) => ({ routes: routesOf(await startDocuments(host, peers, REPLICA_PORT, skipsDamage), peers) }),
   };
 }
 

@@ -17,6 +17,6 @@ export async function start(
   const options = serverOptions(defaults, args);
   const peers = nodesOf("--peers", args.peers, options).filter((peer) => peer !== options.name);
   if (peers.length === 0) requireData(options.directory, args);
-  await runServer(crdtStoreSystem(peers), options);
+  await runServer(crdtStoreSystem(peers, args.acceptDataLoss === true), options);
   return 0;
 }

@@ -16,7 +16,7 @@ describe.each([Replica, OpReplica, KeyedReplica].map((kind) => [kind.name, kind]
   /** Runs `write` once on n1, cuts its power, and expects this total on all replicas. */
   function expectTotal(total: number, write: (add) => Promise<void>, describeOp?: (add) => unknown): Promise<void> {
     let hasWritten = false;
-    let add: (amount: number, first?: (state) => unknown) => Promise<unknown>;
+    let add: (amount: number, inside?: (state) => unknown) => Promise<unknown>;
     const options = {
       seed: "callbacks",
       faultPerMillion: 0,
@@ -25,11 +25,12 @@ describe.each([Replica, OpReplica, KeyedReplica].map((kind) => [kind.name, kind]
       write: async (replica, host) => {
         if (host.name !== "n1" || hasWritten) return;
         hasWritten = true;
-        // `first` runs inside `prepare`, before the operation is computed from the state.
-        add = (amount, first = () => {}) => {
+        // `inside` runs inside `prepare`, after the operation is computed from the state.
+        add = (amount, inside = () => {}) => {
           const prepare = (state, actor) => {
-            first(state);
-            return gCounterIncrement(state, actor, amount);
+            const operation = gCounterIncrement(state, actor, amount);
+            inside(state);
+            return operation;
           };
           return isKeyed ? replica.update("key", prepare) : replica.update(prepare);
         };
@@ -45,7 +46,7 @@ describe.each([Replica, OpReplica, KeyedReplica].map((kind) => [kind.name, kind]
     });
   }
 
-  it("applies the updates that prepare makes at once, as release 0.10.0 does", async () => {
+  it("applies the updates that prepare makes after its own", async () => {
     const sequences = [];
     let seen = 0;
     await expectTotal(1_111, async (add) => {
@@ -54,9 +55,10 @@ describe.each([Replica, OpReplica, KeyedReplica].map((kind) => [kind.name, kind]
         nested.push(add(10, () => nested.push(add(100))));
         seen = gCounterValue(state);
       });
+      await outer;
       for (const { sequence } of await Promise.all([outer, ...nested, add(1_000)])) sequences.push(sequence);
     });
-    expect([seen, sequences]).toEqual([110, [3, 1, 2, 4]]);
+    expect([seen, sequences]).toEqual([0, [1, 2, 3, 4]]);
   });
 
   it("keeps the nested update of a prepare that throws", () =>

@@ -18,7 +18,7 @@ import { observeReplica, type ReplicaRecord } from "./observation.ts";
 import type { Peers } from "./peers.ts";
 import { decodeRecord, encodeRecord, JOURNAL, type OperationRecord, raise, type StoreRecord } from "./record.ts";
 import { checkTrimmable, Trimmer, type TrimmingOptions } from "./trimmer.ts";
-import type { BaseOptions } from "./options.ts";
+import { type BaseOptions, protectionOf } from "./options.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
 
 export type ContentsOptions<S, O> = BaseOptions<S, O> & {
@@ -206,6 +206,7 @@ export async function loadContents<S, O>(host: Host, options: ContentsOptions<S,
     name: JOURNAL.name,
     folder,
     bytesMax: journalBytesMax,
+    protection: protectionOf(options),
     absorb: (bytes) => {
       const record = decodeRecord(bytes);
       if ("key" in record && record.key !== "") throw new RangeError(`${folder} belongs to a KeyedReplica.`);

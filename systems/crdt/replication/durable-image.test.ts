@@ -48,8 +48,8 @@ it("finds a snapshot and what the journal adds to it, object by object", () => {
   expect(states.map(({ seen, stateHash }) => [seen.get("a"), stateHash])).toEqual([[2, hash64(bytes)]]);
 });
 
-it("gives up a journal where an update is missing, and goes on with the next pair of files", () => {
-  expect(countsOf(file("snapshot-1", state(2)), file("journal-1", delta(4, 4), delta(3, 3)))).toEqual({ "": 2 });
+it("skips the records that follow a missing update, and reads only the newest pair of files", () => {
+  expect(countsOf(file("snapshot-1", state(2)), file("journal-1", delta(4, 4), delta(5, 5)))).toEqual({ "": 2 });
   expect(countsOf(file("journal-1", operation(1, 0), operation(2, 1), operation(3, 0)))).toEqual({ "": 1 });
   expect(countsOf(file("journal-1", delta(2, 2)), file("snapshot-2", state(7)))).toEqual({ "": 7 });
 });

@@ -6,7 +6,7 @@
  * record lists the updates that it contains.
  */
 import { FRAME_HEADER, readFrames } from "../../kit/frame.ts";
-import { namesToLoad } from "../../kit/journal.ts";
+import { labelOf, namesOf, numbersOf } from "../../kit/journal-files.ts";
 import { Clock } from "../causal/clock.ts";
 import { equalBytes } from "../crdt.ts";
 import { isGap } from "./hold-back.ts";
@@ -32,11 +32,8 @@ export type DurableImage = {
   readonly states: readonly DurableState[];
 };
 
-/**
- * A journal file that has been read up to its last complete frame. `hasGap` is true if a record lacked its
- * predecessors, so that a boot would ignore the rest of the file.
- */
-type ReadFile = { readonly path: string; bytes: Uint8Array; hasGap: boolean };
+/** A journal file that has been read up to its last complete frame. */
+type ReadFile = { readonly path: string; bytes: Uint8Array };
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -70,9 +67,10 @@ export class DurableImageReader {
   }
 
   #startOver(paths: readonly string[]): void {
-    const names = namesToLoad(paths.map((path) => path.slice(path.lastIndexOf("/") + 1)));
+    const numbers = numbersOf(paths.map((path) => path.slice(path.lastIndexOf("/") + 1)));
+    const names = numbers.slice(-1).flatMap(namesOf);
     this.#paths = paths;
-    this.#files = names.map((name) => ({ path: `${JOURNAL.folder}/${name}`, bytes: NO_BYTES, hasGap: false }));
+    this.#files = names.map((name) => ({ path: `${JOURNAL.folder}/${name}`, bytes: NO_BYTES }));
     this.#seen = new Map();
     this.#states = [];
   }
@@ -81,10 +79,10 @@ export class DurableImageReader {
     let end = file.bytes.length;
     if (end === bytes.length) return;
     for (const payload of readFrames(bytes.subarray(end)).payloads) {
-      const record = decodeRecord(payload);
       end += FRAME_HEADER + payload.length;
-      file.hasGap ||= !addRecord(this.#seen, record);
-      if (!file.hasGap && record.kind === "state")
+      if (labelOf(payload) !== null) continue;
+      const record = decodeRecord(payload);
+      if (addRecord(this.#seen, record) && record.kind === "state")
         this.#states.push({ key: record.key, seen: record.seen, stateHash: hash64(record.bytes), bytes: record.bytes });
     }
     file.bytes = bytes.subarray(0, end);
@@ -97,7 +95,7 @@ function bytesOf(files: readonly DurableFile[], path: string): Uint8Array {
 
 /**
  * Adds a record's updates to its object's version vector. Returns false if the record depends on missing updates, in
- * which case a boot ignores the rest of its file.
+ * which case a boot skips it.
  */
 function addRecord(all: Map<string, Clock>, record: StoreRecord): boolean {
   const key = record.kind === "operation" ? "" : record.key;

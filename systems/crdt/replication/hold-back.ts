@@ -81,10 +81,7 @@ export function isDeliverable(record: Ordered, seen: Clock): boolean {
   return record.sequence === seen.get(record.actor) + 1 && seen.covers(record.needs);
 }
 
-/**
- * True if a record depends on updates that are not in `seen`. Recovery ignores the rest of a journal file from such a
- * record on.
- */
+/** True if a record depends on updates that are not in `seen`. Recovery skips such a record. */
 export function isGap(record: StoreRecord, seen: Clock): boolean {
   if (record.kind === "state") return false;
   if (record.kind === "delta") return record.from > seen.get(record.actor) + 1;

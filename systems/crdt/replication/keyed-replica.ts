@@ -33,7 +33,6 @@ import type { Boots } from "./message.ts";
 import { childrenOf, EMPTY, FANOUT, type KeyDigest, LEVELS } from "./merkle-tree.ts";
 import { type JoinRecord, newObject, ObjectStore } from "./object-store.ts";
 import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type UpdateId } from "./observation.ts";
-import { NestedUpdates } from "./nested-updates.ts";
 import { Peers, repeatRounds } from "./peers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
@@ -66,7 +65,8 @@ export class KeyedReplica<S, O> {
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #socket: DatagramSocket<KeyedMessage>;
   #waiters: Waiter[] = [];
-  readonly #nested: NestedUpdates = new NestedUpdates();
+  /** The keys whose update is being prepared or described. Another update of such a key waits, as in `Replica`. */
+  readonly #updating: Set<string> = new Set();
   #sortedKeys: readonly string[] = [];
   #refusedCount = 0;
 
@@ -141,33 +141,50 @@ export class KeyedReplica<S, O> {
    * Updates one object. `prepare` receives the object's state, which is empty for a new key, and returns an operation
    * or null. The update is visible immediately. Resolves to its id, which is unique within this object, once it is
    * durable locally and on `copies` peers. Resolves to null if `prepare` returned null. Rejects with CrdtError for an
-   * invalid key or operation, and with RangeError for an invalid `copies`.
+   * invalid key or operation, and with RangeError for an invalid `copies`. An update of the same object that `prepare`
+   * makes is applied after this one.
    */
   async update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
     if (typeof key !== "string") refuse(key, "a string, as a key must be");
-    const { type, describe } = this.#options;
-    const { actor } = this;
-    if (this.#nested.isDescribing) await Promise.resolve();
-    const before = this.#store.get(key)?.seen.get(actor) ?? 0;
-    const [stored, op] = this.#store.withObject(key, (object) => [object, prepare(object.state, actor)] as const);
-    if (op === null) return null;
-    if (stored.seen.get(actor) !== before) this.#nested.warn(this.#host);
-    demandFit(type, stored.state, op, false);
-    const bytes = encodeState(type, type.deltaOf(stored.state, op));
-    type.apply(stored.state, op);
-    const sequence = stored.seen.get(actor) + 1;
-    stored.seen.raise(actor, sequence);
-    this.#store.set(key, stored);
-    observeUpdate(this.#host, { key, sequence, stage: "made", copies: 0 }, () => this.#nested.describe(describe, op));
-    this.#observe("update", key);
-    await this.#write([{ kind: "delta", key, actor, from: sequence, through: sequence, bytes }]);
+    if (this.#updating.has(key)) await Promise.resolve();
+    const made = this.#make(key, prepare);
+    if (made === null) return null;
+    const { sequence } = made;
+    await made.written;
     observeUpdate(this.#host, { key, sequence, stage: "durable", copies: 0 });
     for (const queue of this.#queues.values()) queue.update(key);
     if (copies > 0 && this.#countAcked(key, sequence) < copies) {
       await new Promise<void>((done) => this.#waiters.push({ key, sequence, copies, done }));
     }
-    return { actor, sequence };
+    return { actor: this.actor, sequence };
+  }
+
+  /** Applies the operation that `prepare` returns to one object, and begins to write it. */
+  #make(
+    key: string,
+    prepare: (state: S, actor: Actor) => O | null,
+  ): { sequence: number; written: Promise<void> } | null {
+    const { type, describe } = this.#options;
+    const { actor } = this;
+    const stored = this.#store.get(key) ?? newObject(type);
+    this.#updating.add(key);
+    try {
+      const op = prepare(stored.state, actor);
+      if (op === null) return null;
+      demandFit(type, stored.state, op, false);
+      const bytes = encodeState(type, type.deltaOf(stored.state, op));
+      type.apply(stored.state, op);
+      const sequence = stored.seen.get(actor) + 1;
+      stored.seen.raise(actor, sequence);
+      this.#store.set(key, stored);
+      observeUpdate(this.#host, { key, sequence, stage: "made", copies: 0 }, () => describe?.(op) ?? null);
+      this.#observe("update", key);
+      const record = { kind: "delta", key, actor, from: sequence, through: sequence, bytes } as const;
+      return { sequence, written: this.#write([record]) };
+    } finally {
+      this.#updating.delete(key);
+    }
   }
 
   #round(): void {

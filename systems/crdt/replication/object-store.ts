@@ -10,7 +10,7 @@ import { isGap } from "./hold-back.ts";
 import type { ObjectRecord } from "./keyed-message.ts";
 import { digestOf, MerkleTree } from "./merkle-tree.ts";
 import { decodeRecord, encodeRecord, JOURNAL, raise, type StoreRecord } from "./record.ts";
-import type { BaseOptions } from "./options.ts";
+import { type BaseOptions, protectionOf } from "./options.ts";
 
 /**
  * One object of a keyed replica. Invariant: `state` is the join of exactly the updates in `seen`, which include all of
@@ -30,11 +30,6 @@ export class ObjectStore<S, O> {
   readonly #sizes: Map<string, number> = new Map();
   /** The keys of objects that have changed since their size and Merkle digest were last computed. */
   readonly #changed: Set<string>;
-  /**
-   * Empty objects that `withObject` has created for new keys, kept while its callback runs. They are stored only if an
-   * update follows.
-   */
-  readonly #drafts: Map<string, StoredObject<S>> = new Map();
 
   private constructor(options: ObjectStoreOptions<S, O>, journal: Journal, objects: Map<string, StoredObject<S>>) {
     this.#options = options;
@@ -51,6 +46,7 @@ export class ObjectStore<S, O> {
       name: JOURNAL.name,
       folder: options.folder ?? JOURNAL.folder,
       bytesMax: options.journalBytesMax,
+      protection: protectionOf(options),
       absorb: (bytes) => absorb(type, objects, decodeRecord(bytes)),
       *snapshot() {
         for (const [key, { state, seen }] of objects)
@@ -62,22 +58,6 @@ export class ObjectStore<S, O> {
 
   get(key: string): StoredObject<S> | undefined {
     return this.#objects.get(key);
-  }
-
-  /**
-   * Calls `use` with the key's object, or with an empty one if the key is new. A nested call for that key gets the same
-   * object.
-   */
-  withObject<R>(key: string, use: (object: StoredObject<S>) => R): R {
-    const known = this.#objects.get(key) ?? this.#drafts.get(key);
-    if (known !== undefined) return use(known);
-    const draft = newObject(this.#options.type);
-    this.#drafts.set(key, draft);
-    try {
-      return use(draft);
-    } finally {
-      this.#drafts.delete(key);
-    }
   }
 
   get size(): number {
@@ -134,8 +114,6 @@ export function newObject<S, O>(type: CrdtType<S, O>): StoredObject<S> {
 function absorb<S, O>(type: CrdtType<S, O>, objects: Map<string, StoredObject<S>>, record: StoreRecord): boolean {
   if (record.kind === "operation") throw new RangeError("The folder belongs to an OpReplica.");
   const object = objects.get(record.key) ?? newObject(type);
-  // After a gap, ignore the rest of the file, because later records may depend on the missing one. Peers have the
-  // updates that they acknowledged.
   if (isGap(record, object.seen)) return false;
   type.merge(object.state, decodeState(type, record.bytes));
   raise(object.seen, record);

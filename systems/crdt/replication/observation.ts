@@ -3,7 +3,7 @@
  * each update has reached.
  *
  * An update is identified by (key, actor, sequence). `key` is "" for a replica of one object (`Replica`, `OpReplica`),
- * and the object's key in a `KeyedReplica`. `actor` is `<host>#<incarnation>`, which is new for each boot, so an id is
+ * and the object's key in a `KeyedReplica`. `actor` is `<host>#<boot id>`, which is new for each boot, so an id is
  * never reused. `sequence` numbers the actor's updates of the object from 1 without gaps. A replica always contains a
  * gapless prefix of every actor's updates, so one number per actor identifies them exactly.
  *
@@ -23,6 +23,7 @@
  * Records are built only if there is an observer. They are plain data, and may be kept.
  */
 import type { Host, PlainData } from "../../../sim/host.ts";
+import { bootIdOf } from "../../kit/boot-ids.ts";
 import { shown } from "../../kit/demands.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
 
@@ -104,7 +105,7 @@ export function actorName(host: string, boot: number): Actor {
 }
 
 export function actorOf(host: Host): Actor {
-  return actorName(host.name, host.boot.incarnation);
+  return actorName(host.name, bootIdOf(host));
 }
 
 export function observeReplica(
@@ -116,7 +117,7 @@ export function observeReplica(
     const { seen, durable, trimmed, encoded, decode } = view();
     return {
       host: host.name,
-      incarnation: host.boot.incarnation,
+      incarnation: bootIdOf(host),
       actor: actorOf(host),
       mode: about.mode,
       key: about.key,
@@ -139,7 +140,7 @@ export function observeUpdate(
     UPDATE_KIND,
     (): UpdateRecord => ({
       host: host.name,
-      incarnation: host.boot.incarnation,
+      incarnation: bootIdOf(host),
       actor: actorOf(host),
       key: about.key,
       sequence: about.sequence,

@@ -4,6 +4,7 @@
  */
 import type { PlainData } from "../../../sim/host.ts";
 import { shown, withFolders } from "../../kit/demands.ts";
+import type { Protection } from "../../kit/journal-damage.ts";
 import type { CrdtType } from "../crdt.ts";
 import { JOURNAL } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
@@ -37,13 +38,18 @@ export type BaseOptions<S, O> = {
    */
   readonly journalBytesMax: number;
   /**
+   * Lets a replica without peers start although its files are damaged or have vanished. It then has only the intact
+   * updates, and keeps each damaged file as `NAME.damaged`. A replica with peers always does so. Default: false.
+   */
+  readonly skipsDamage?: boolean;
+  /**
    * Converts an update's operation into plain data for the observation "crdt.update". If it throws, the observation has
    * the text of the error instead.
    */
   readonly describe?: (op: O) => PlainData;
 };
 
-export const BASE_NAMES = "type peers port folder roundUs roundBytesMax journalBytesMax describe";
+export const BASE_NAMES = "type peers port folder roundUs roundBytesMax journalBytesMax skipsDamage describe";
 
 /** The options that have no default. */
 export type RequiredOptions<S, O> = Pick<BaseOptions<S, O>, "type" | "peers" | "port">;
@@ -72,6 +78,14 @@ export async function startWith<S, O, T, R>(
     journalBytesMax: limitOf("journalBytesMax", options.journalBytesMax ?? 4 << 20),
   };
   return await withFolders(host, [folder], () => start(resolved));
+}
+
+/** Returns the protection of a replica's journal, for options that `startWith` has resolved. */
+export function protectionOf({
+  peers,
+  skipsDamage,
+}: Pick<BaseOptions<never, never>, "peers" | "skipsDamage">): Protection {
+  return { hasPeers: peers.length > 0, skipsDamage: skipsDamage === true };
 }
 
 /**

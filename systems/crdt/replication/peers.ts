@@ -3,6 +3,7 @@
  * budget for this round.
  */
 import type { Host } from "../../../sim/host.ts";
+import { bootIdOf } from "../../kit/boot-ids.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
 import type { Boots } from "./message.ts";
 import { actorName } from "./observation.ts";
@@ -26,6 +27,7 @@ export class Peers {
   readonly #boots: Map<string, number> = new Map();
   readonly #spent: Map<string, number> = new Map();
   #rounds = 0;
+  #hasReported = false;
 
   constructor(
     host: Host,
@@ -45,9 +47,20 @@ export class Peers {
       this.#boots.set(peer, boot);
       this.#onBoot(peer);
     }
-    if (of === this.#host.boot.incarnation) return "taken";
+    if (of === bootIdOf(this.#host)) return "taken";
+    if (of > bootIdOf(this.#host)) this.#reportLaterBoot(peer, of);
     this.#host.mark("crdt.stale-message");
     return "stale";
+  }
+
+  /** Reports that the peer ignores this boot, which needs both an older directory and a clock that is behind. */
+  #reportLaterBoot(peer: string, later: number): void {
+    if (this.#hasReported) return;
+    this.#hasReported = true;
+    const message =
+      `${peer} ignores this replica, because it knows the boot ${later} of this host, and this one has the lower id ` +
+      `${bootIdOf(this.#host)}. Correct the clock and restart, or restart the peers. Updates stay on this disk until then.`;
+    this.#host.log(message, undefined, "error");
   }
 
   /** Returns the peer's newest known incarnation number, or 0 if no message from it has arrived. */
@@ -57,7 +70,7 @@ export class Peers {
 
   /** Returns the header for a message to the peer: this replica's boot, and the peer's newest known boot. */
   headerFor(peer: string): Boots {
-    return { boot: this.#host.boot.incarnation, of: this.bootOf(peer) };
+    return { boot: bootIdOf(this.#host), of: this.bootOf(peer) };
   }
 
   /** Returns the actor name that the peer's newest known boot uses for its updates. */
@@ -67,7 +80,7 @@ export class Peers {
 
   /** Returns the newest known incarnation number of each host, including this one, as a clock. */
   boots(): Clock {
-    const boots = Clock.of([{ actor: this.#host.name, counter: this.#host.boot.incarnation }]);
+    const boots = Clock.of([{ actor: this.#host.name, counter: bootIdOf(this.#host) }]);
     for (const [peer, boot] of this.#boots) boots.raise(peer, boot);
     return boots;
   }

@@ -23,7 +23,6 @@ import { Deltas } from "./deltas.ts";
 import type { Boots, Part } from "./message.ts";
 import type { Mode, ModeKind } from "./mode.ts";
 import { actorOf, observeUpdate, type UpdateId } from "./observation.ts";
-import { NestedUpdates } from "./nested-updates.ts";
 import { Peers, repeatRounds } from "./peers.ts";
 import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
@@ -69,11 +68,15 @@ export class Replica<S, O> {
   readonly #isCausal: boolean;
   readonly #contents: Contents<S, O>;
   readonly #peers: Peers;
-  readonly #nested: NestedUpdates = new NestedUpdates();
   readonly #outbox: Outbox = new Outbox();
   readonly #inbox: Inbox = new Inbox(STATE_BYTES_MAX);
   readonly #mode: Mode<O>;
   #waiters: Waiter[] = [];
+  /**
+   * True from the call of `prepare` until its update is in the journal. An update that the user's callbacks make in
+   * that time must wait, or both could get the same dot, or be stored in the wrong order.
+   */
+  #isUpdating = false;
 
   protected constructor(host: Host, options: CommonOptions<S, O>, kind: ModeKind<S, O>, loaded: LoadedContents<S>) {
     this.actor = actorOf(host);
@@ -105,6 +108,7 @@ export class Replica<S, O> {
    * Recovers from disk and starts replicating by deltas.
    *
    * @throws {RangeError} If an option is invalid, or the folder is already in use on this host.
+   * @throws {Error} If the replica has no peers, and its files are damaged or have vanished. See `skipsDamage`.
    */
   static async start<S, O>(
     host: ReplicaHost,
@@ -174,8 +178,8 @@ export class Replica<S, O> {
 
   /**
    * Applies the operation that `prepare` returns. The update is visible immediately. Resolves to its id once it is
-   * durable locally and on `copies` peers, or to null if `prepare` returned null. If `prepare` makes another update,
-   * it must compute its own operation after that call.
+   * durable locally and on `copies` peers, or to null if `prepare` returned null. An update that `prepare` makes is
+   * applied after this one.
    *
    * @throws {CrdtError} With the code "out-of-range" for an invalid operation. In operations mode, with "missing-dots"
    * if the operation depends on updates that this replica lacks.
@@ -183,29 +187,38 @@ export class Replica<S, O> {
    */
   async update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
-    const { type, state, seen, trimmer } = this.#contents;
+    const { trimmer } = this.#contents;
     if (trimmer?.isCaughtUp === false) await trimmer.whenCaughtUp;
-    if (this.#nested.isDescribing) await Promise.resolve();
-    const { actor } = this;
-    const before = seen.get(actor);
-    const op = prepare(state, actor);
-    if (op === null) return null;
-    if (seen.get(actor) !== before) this.#nested.warn(this.#host);
-    demandFit(type, state, op, this.#isCausal);
-    const sequence = seen.get(actor) + 1;
-    const record = this.#mode.make(op, sequence);
-    this.#contents.add(record);
-    const { describe } = this.#options;
-    observeUpdate(this.#host, { key: "", sequence, stage: "made", copies: 0 }, () =>
-      this.#nested.describe(describe, op),
-    );
-    this.#contents.observe("update");
-    await this.#contents.write(record);
+    if (this.#isUpdating) await Promise.resolve();
+    const made = this.#make(prepare);
+    if (made === null) return null;
+    const { sequence } = made;
+    await made.written;
     observeUpdate(this.#host, { key: "", sequence, stage: "durable", copies: 0 });
     if (copies > 0 && this.#mode.countAcked(sequence) < copies) {
       await new Promise<void>((done) => this.#waiters.push({ sequence, copies, done }));
     }
-    return { actor, sequence };
+    return { actor: this.actor, sequence };
+  }
+
+  /** Applies the operation that `prepare` returns, and begins to write it. */
+  #make(prepare: (state: S, actor: Actor) => O | null): { sequence: number; written: Promise<void> } | null {
+    const { type, state, seen } = this.#contents;
+    this.#isUpdating = true;
+    try {
+      const op = prepare(state, this.actor);
+      if (op === null) return null;
+      demandFit(type, state, op, this.#isCausal);
+      const sequence = seen.get(this.actor) + 1;
+      const record = this.#mode.make(op, sequence);
+      this.#contents.add(record);
+      const { describe } = this.#options;
+      observeUpdate(this.#host, { key: "", sequence, stage: "made", copies: 0 }, () => describe?.(op) ?? null);
+      this.#contents.observe("update");
+      return { sequence, written: this.#contents.write(record) };
+    } finally {
+      this.#isUpdating = false;
+    }
   }
 
   #acknowledge(before: number, through: number): void {

@@ -12,7 +12,7 @@ export const TLS_FLAGS: Readonly<Record<"cert-file" | "key-file" | "trusted-ca-f
 };
 
 export const ACCEPT_DATA_LOSS: { readonly "accept-data-loss": Flag<boolean> } = {
-  "accept-data-loss": toggle("start empty although the only copy of the data has vanished from the data directory"),
+  "accept-data-loss": toggle("start with what is left, although the only copy of some data is lost"),
 };
 
 /** The flag that lifts the check of `refuseOpenAccess` in open-access.ts. */

@@ -1,6 +1,8 @@
 /** Runs a system as a server process: one UDP port for its peers, and one HTTP port for its clients. */
-import { runProgram } from "../../../runtime/real/index.ts";
-import type { Address, Host } from "../../../sim/host.ts";
+import { runProgram, StartError } from "../../../runtime/real/index.ts";
+import { type Address, type Disk, DiskError, type Host } from "../../../sim/host.ts";
+import type { DiskHost } from "../files.ts";
+import { DataLossError } from "../journal-damage.ts";
 import { addressText, onSinglePort } from "../single-port.ts";
 import { type HttpTls, listenHttp } from "./http.ts";
 import { HttpError, type Route } from "./routes.ts";
@@ -52,6 +54,8 @@ export type System = {
   readonly needsRoom?: boolean;
   /** The maximum offset between the nodes' wall clocks that the system tolerates. */
   readonly offsetUsMax?: number;
+  /** Reads the files of earlier boots, and rejects with DataLossError if the server must not start with them. */
+  readonly verify?: (host: DiskHost) => Promise<void>;
   readonly start: (host: Host) => Promise<Server>;
 };
 
@@ -109,6 +113,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
     clusterKey,
     acceptsOpenAccess: options.acceptsOpenAccess,
     isPlainPort: (_port, protocol) => protocol === "TCP" && system.listens !== undefined,
+    verify: (disk) => verify(system, disk, directory),
     // These systems only need an incarnation number that grows with each start. The wall clock provides that even if
     // the data directory is lost.
     incarnation: Date.now(),
@@ -121,5 +126,21 @@ export async function runServer(system: System, options: ServerOptions): Promise
   } catch (error) {
     await listener.close(0);
     throw error;
+  }
+}
+
+/** Refuses a directory whose only copy of some data is damaged, before anything in it changes. */
+async function verify(system: System, disk: Disk, directory: string): Promise<void> {
+  try {
+    // Only writes use timers, and `verify` only reads.
+    await system.verify?.({ disk, mark: () => undefined, timers: {} as DiskHost["timers"] });
+  } catch (error) {
+    if (error instanceof DiskError) throw new StartError("disk", `${directory} cannot be read: ${error.message}`);
+    if (!(error instanceof DataLossError)) throw error;
+    throw new StartError(
+      "damaged",
+      `The data directory ${directory} is damaged: ${error.problem.replaceAll(/(?<=^| )\//g, "data/")}. No other ` +
+        "node has a copy. Restore a backup, or give --accept-data-loss once to go on with the intact records.",
+    );
   }
 }

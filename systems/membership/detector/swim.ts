@@ -27,17 +27,16 @@ export async function startSwim(host: Host, options: SwimOptions, callbacks: Det
   while (!(await store(host, folder, incarnation))) await host.timers.sleep(RETRY_US);
   const now = (): number => host.clock.monotonicUs();
   const writer = new IncarnationWriter(host, folder, (stored) => core.onStored(stored));
-  const end = suspicionEnds(host);
   const output: SwimOutput = {
     send: (to, message) => socket.send({ host: to, port }, message),
     store: (wanted) => writer.store(wanted),
     down: (peer, sinceUs) => {
-      end.dead();
+      host.reachable("swim.suspect-dead");
       callbacks.onDown(peer, "suspect", sinceUs);
     },
     suspect: (peer) => callbacks.onSuspect?.(peer),
     alive: (peer) => {
-      end.refuted();
+      host.reachable("swim.suspect-refuted");
       callbacks.onAlive?.(peer);
     },
     fact: (peer, fact) => observeFact(host, peer, fact),
@@ -73,16 +72,6 @@ export async function startSwim(host: Host, options: SwimOptions, callbacks: Det
     },
     watched: () => core.watched(),
   };
-}
-
-/**
- * Requires a campaign to reach both outcomes of a suspicion, death and refutation. Returns the functions that report
- * each outcome.
- */
-function suspicionEnds(host: Host): { readonly dead: () => void; readonly refuted: () => void } {
-  host.sometimes(false, "swim.suspect-dead");
-  host.sometimes(false, "swim.suspect-refuted");
-  return { dead: () => host.reachable("swim.suspect-dead"), refuted: () => host.reachable("swim.suspect-refuted") };
 }
 
 /**

@@ -14,6 +14,7 @@
 import { DecodeError } from "../../kit/decode-error.ts";
 import { demandLike } from "../../kit/demands.ts";
 import { Journal } from "../../kit/journal.ts";
+import type { Protection } from "../../kit/journal-damage.ts";
 import { FILE_KIND, labelled, unlabelled } from "../files.ts";
 import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../../crdt/causal/clock.ts";
@@ -41,7 +42,22 @@ export type KvParts = {
   readonly overlay: Overlay;
   readonly routes: Routes;
   readonly multicast: Multicast;
+  /** What happens if the map's files are damaged. By default, the node relies on its peers. */
+  readonly protection?: Protection;
 };
+
+/** The end of the map, when its membership stops. It is not part of the public API. */
+export type Closable = {
+  /** True once `requestOp` rejects. */
+  readonly isClosed: boolean;
+  /** Refuses further operations, and resolves once the earlier ones are durable. */
+  close(): Promise<void>;
+};
+
+/** True if the map's membership has stopped. A user's own implementation of the map never has. */
+export function isClosed(kv: object): boolean {
+  return (kv as Partial<Closable>).isClosed === true;
+}
 
 /** Lets the balancer's directory confirm that a write has reached another node. It is not part of the public API. */
 export type Receipts = {
@@ -56,13 +72,14 @@ export type Receipts = {
  * Loads the map from disk, then starts replicating it. Writes wait while the disk is full, and a disk failure ends the
  * process (kit/journal.ts).
  */
-export async function startKv(parts: KvParts, options: KvOptions): Promise<MembershipKv> {
-  const { host } = parts;
+export async function startKv(parts: KvParts, options: KvOptions): Promise<MembershipKv & Closable> {
+  const { host, protection = { hasPeers: true, skipsDamage: false } } = parts;
   const table = new EntryTable();
   const journal = await Journal.open(host, {
     folder: options.folder,
     name: "kv",
     bytesMax: options.journalBytesMax,
+    protection,
     absorb: (record) => {
       const bytes = unlabelled(FILE_KIND.kv, record);
       if (bytes === null) {
@@ -79,7 +96,7 @@ export async function startKv(parts: KvParts, options: KvOptions): Promise<Membe
   return new KvStore(parts, options, table, journal);
 }
 
-class KvStore implements MembershipKv, Receipts {
+class KvStore implements MembershipKv, Receipts, Closable {
   readonly #host: Host;
   readonly #options: KvOptions;
   readonly #multicast: Multicast;
@@ -92,6 +109,8 @@ class KvStore implements MembershipKv, Receipts {
   readonly #readings: WeakMap<KvEntry, KvReading> = new WeakMap();
   /** The number of local and remote updates that are not yet durable. */
   #pending = 0;
+  #lastWrite: Promise<void> | null = null;
+  isClosed = false;
 
   constructor(parts: KvParts, options: KvOptions, table: EntryTable, journal: Journal) {
     const { host, overlay, routes, multicast } = parts;
@@ -139,7 +158,13 @@ class KvStore implements MembershipKv, Receipts {
     return this.#entropy.receiptOf(keys);
   }
 
+  async close(): Promise<void> {
+    this.isClosed = true;
+    await this.#lastWrite;
+  }
+
   async requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {
+    if (this.isClosed) throw new Error("requestOp: this membership was stopped, so nothing was changed.");
     if (typeof key !== "string") refuse("key", "a string", key);
     if (context !== null && typeof context?.equals !== "function")
       refuse("context", "null, or that of a read", context);
@@ -178,7 +203,8 @@ class KvStore implements MembershipKv, Receipts {
       (): KvTaken => ({ host: name, incarnation: boot.incarnation, key: entry.key, clock: plainClock(entry) }),
     );
     this.#subscriptions.changed(entry.key);
-    await this.#journal.append(labelled(FILE_KIND.kv, entry.bytes));
+    this.#lastWrite = this.#journal.append(labelled(FILE_KIND.kv, entry.bytes));
+    await this.#lastWrite;
     this.#pending -= 1;
     this.#observe(entry);
   }

@@ -6,6 +6,8 @@ import type { System } from "../../kit/node/server.ts";
 import { plainClock } from "../kv/entry.ts";
 import type { KvReading, Member, Membership, MembershipKv } from "../membership.ts";
 import { startMembership } from "../node.ts";
+import { verifyMap } from "../other-copies.ts";
+import type { MembershipOptions } from "../options.ts";
 import { productionOptions } from "../production.ts";
 import { contextOf, plainOf } from "../service.ts";
 import { keyIn, UPDATES } from "./updates.ts";
@@ -18,11 +20,12 @@ const REFUSALS = {
   "too-large": [413, "The value would be larger than 1 MiB."],
 } as const;
 
-export function membershipSystem(contacts: readonly string[]): System {
+export function membershipSystem(contacts: readonly string[], name: string, skipsDamage: boolean): System {
   return {
     name: "membership",
+    verify: (host) => verifyMap({ ...host, name, observe: () => {} }, optionsOf(contacts, skipsDamage)),
     start: async (host) => {
-      const membership = await joinCluster(host, contacts);
+      const membership = await joinCluster(host, contacts, skipsDamage);
       return {
         routes: [membersRoute(membership), ...keyRoutes(membership.kv)],
         leave: (withinUs) => leaveCluster(host, membership, withinUs),
@@ -31,9 +34,13 @@ export function membershipSystem(contacts: readonly string[]): System {
   };
 }
 
+function optionsOf(contacts: readonly string[], skipsDamage: boolean): MembershipOptions {
+  return { ...productionOptions(contacts), skipsDamage };
+}
+
 /** Starts membership with the production options, and logs changes of the reachable nodes. */
-export async function joinCluster(host: Host, contacts: readonly string[]): Promise<Membership> {
-  const membership = await startMembership(host, productionOptions(contacts));
+export async function joinCluster(host: Host, contacts: readonly string[], skipsDamage: boolean): Promise<Membership> {
+  const membership = await startMembership(host, optionsOf(contacts, skipsDamage));
   membership.routes.onReach((change) => host.log("reachable nodes changed", () => change));
   return membership;
 }

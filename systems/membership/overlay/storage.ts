@@ -5,7 +5,7 @@
  */
 import type { ViewFileRecord } from "../../../checkers/membership/record.ts";
 import { DiskError, type Host } from "../../../sim/host.ts";
-import { makeFolder, readFile, replaceFile } from "../../kit/files.ts";
+import { type DiskHost, makeFolder, readFile, replaceFile } from "../../kit/files.ts";
 import { seal, unseal, withVersion } from "../../kit/sealed.ts";
 import { listOf, TEXT } from "../../kit/shape.ts";
 
@@ -62,7 +62,7 @@ export class ViewFile {
 }
 
 /** Returns the node names that the last boot saved, or an empty list if the file is missing, damaged or unreadable. */
-export async function loadViews(host: Host, folder: string): Promise<readonly string[]> {
+export async function loadViews(host: DiskHost & Pick<Host, "observe">, folder: string): Promise<readonly string[]> {
   try {
     const bytes = await readFile(host, `${folder}/${NAME}`);
     return observe(host, "loaded", bytes === null ? [] : unseal(FILE, bytes));
@@ -72,7 +72,11 @@ export async function loadViews(host: Host, folder: string): Promise<readonly st
   }
 }
 
-function observe(host: Host, step: ViewFileRecord["step"], names: readonly string[]): readonly string[] {
+function observe(
+  host: Pick<Host, "observe">,
+  step: ViewFileRecord["step"],
+  names: readonly string[],
+): readonly string[] {
   host.observe("membership.view-file", (): ViewFileRecord => ({ step, names }));
   return names;
 }

@@ -108,6 +108,8 @@ export async function runFrontEnd(
           directory: store.directory,
           format: { name: "sql", version: store.engine === undefined ? 1 : 3 },
           hasFreeBytes: hasUpkeep,
+          // The command has already refused vanished data, unless its flag accepts the loss.
+          acceptsDataLoss: true,
         })
       : runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });
   await running;

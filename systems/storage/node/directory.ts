@@ -32,7 +32,8 @@ export async function openDirectory(directory: string, format: DataFormat, isDis
   if (typeof directory !== "string" || directory === "")
     throw new StorageError("INVALID_ARGUMENT", "The directory must be a path.");
   try {
-    return await openHost({ directory, format, isDiskOrdered });
+    // `openStore` detects lost files itself, and reports them in the terms of the engines.
+    return await openHost({ directory, format, isDiskOrdered, acceptsDataLoss: true });
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
     throw new StorageError(CODES[error.code] ?? "INVALID_ARGUMENT", error.message, { cause: error });

@@ -48,6 +48,8 @@ export async function serveSupervisor(config: SupervisorConfig): Promise<void> {
     await runProgram((host) => run(host, config, layout, listener), {
       directory,
       format: { name: "supervisor", version: 1 },
+      // `verify` refuses a directory whose state has vanished while it has members.
+      acceptsDataLoss: true,
       verify: (disk) => verify(disk, directory, layout),
     });
   } catch (error) {

@@ -1,0 +1,24 @@
+/** Makes a simulated host count its boots as the production host does. */
+import type { Host } from "../sim/host.ts";
+import { makeFolder, orExit } from "../systems/kit/files.ts";
+
+const PREFIX = "boot-";
+
+/**
+ * Returns the host with an `incarnation` that is counted on its disk. A rollback or a wipe then repeats the number, as
+ * a data directory does that is restored from an older copy, or lost. Only `boot.id` stays unique.
+ */
+export function withBootCountOnDisk(host: Host): Promise<Host> {
+  return orExit(host, async () => {
+    const incarnation = (await host.disk.list("/")).filter((name) => name.startsWith(PREFIX)).length + 1;
+    await makeFolder(host, `/${PREFIX}${incarnation}`);
+    return { ...host, boot: { ...host.boot, incarnation } };
+  });
+}
+
+/** The setting that selects `withBootCountOnDisk`. */
+export const COUNTS_BOOTS_ON_DISK = {
+  kind: "boolean",
+  inOlderRepros: false,
+  about: "a rollback or a wipe repeats a node's boot count, as a directory does that is restored from a backup",
+} as const;

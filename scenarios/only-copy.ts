@@ -1,0 +1,108 @@
+/**
+ * Tests a store that has no peers, and so has the only copy of its data. An operator flips a bit in its files before
+ * some starts, and accepts the loss whenever a start is refused. The monitor "only-copy" checks that no acknowledged
+ * write is lost without a refusal, that only damage is refused, and that the damaged file is kept.
+ */
+import type { Monitor, Violation } from "../checkers/monitor.ts";
+import { watchMonitors } from "../run/monitors.ts";
+import type { Watch, WatchOptions } from "../run/scenario.ts";
+import type { Control } from "../sim/control.ts";
+import type { Host } from "../sim/host.ts";
+import { listFolder, orExit, writeAt } from "../systems/kit/files.ts";
+import { readPair, sealOf } from "../systems/kit/journal-files.ts";
+
+const KIND = "only-copy";
+const FLIP_PER_MILLION = 500_000;
+
+type Step =
+  | { readonly step: "flips" | "refused" }
+  | { readonly step: "acknowledged"; readonly value: string }
+  | { readonly step: "started"; readonly values: readonly string[]; readonly erased: string | null };
+
+export type OnlyCopy<Store> = {
+  /** The host on which the store runs. Its observations may be hidden from the monitors of the main system. */
+  readonly host: Host;
+  /** The folder of the store's journal. */
+  readonly folder: string;
+  start(skipsDamage: boolean): Promise<Store>;
+  valuesOf(store: Store): readonly string[];
+};
+
+/** Starts a store as its operator would, and reports each step through `observer`. */
+export async function startOnlyCopy<Store>(observer: Host, subject: OnlyCopy<Store>): Promise<Store> {
+  const { host, folder } = subject;
+  const flipped = host.random.chance(FLIP_PER_MILLION) ? await orExit(host, () => flipBit(observer, subject)) : null;
+  const store = await subject.start(false).catch((error: unknown) => {
+    if (!(error instanceof Error) || error.name !== "DataLossError") throw error;
+    report(observer, { step: "refused" });
+    return subject.start(true);
+  });
+  const isKept = flipped === null || (await orExit(host, () => host.disk.list(folder))).includes(`${flipped}.damaged`);
+  report(observer, { step: "started", values: subject.valuesOf(store), erased: isKept ? null : flipped });
+  return store;
+}
+
+export function reportAcknowledged(observer: Host, value: string): void {
+  report(observer, { step: "acknowledged", value });
+}
+
+function report(observer: Host, step: Step): void {
+  observer.observe(KIND, () => step);
+}
+
+/** Flips one bit before the last seal of a file, where no crash can break it. Returns the file's name, if there is one. */
+async function flipBit<Store>(observer: Host, { host, folder }: OnlyCopy<Store>): Promise<string | null> {
+  const pair = await readPair(host, folder, (await listFolder(host.disk, folder)) ?? []);
+  if (pair === null) return null;
+  const { name, bytes, sealedBytes } = host.random.pick([pair.snapshot, pair.journal, pair.journal]);
+  const length = sealedBytes - sealOf(Number(name.split("-")[1])).length;
+  if (bytes === null || length <= 0) return null;
+  const offset = host.random.below(length);
+  const file = await host.disk.open(`${folder}/${name}`);
+  // The last seal may still be in the page cache only.
+  await file.sync();
+  report(observer, { step: "flips" });
+  await writeAt(host, file, offset, Uint8Array.of(bytes[offset]! ^ (1 << host.random.below(8))));
+  await file.sync();
+  await file.close();
+  return name;
+}
+
+/** Returns `watch` with the monitor "only-copy", for a run in which at most one host has such a store. */
+export function withOnlyCopyMonitor(watch: Watch, control: Control, options: WatchOptions): Watch {
+  if (!options.hasMonitors) return watch;
+  const violations: Violation[] = [];
+  const acknowledged = new Set<string>();
+  let isFlipped = false;
+  const check = (record: Step, host: string): string | null => {
+    const { disk } = control.host(host);
+    if (record.step === "flips") isFlipped = true;
+    else if (record.step === "acknowledged") acknowledged.add(record.value);
+    else if (record.step === "started") {
+      const lost = [...acknowledged].find((value) => !record.values.includes(value));
+      isFlipped = false;
+      // A disk fault can leave a state that a crash could have left too, such as an older one. A wipe cannot.
+      if (disk.hasFalseClaims || disk.lastingHarm.some(({ kind }) => kind !== "wipe")) return null;
+      if (lost !== undefined) return `starts without the acknowledged value "${lost}", and was not refused`;
+      if (record.erased !== null) return `has erased the damaged file ${record.erased}`;
+    } else {
+      acknowledged.clear();
+      if (!isFlipped && !disk.hasLastingHarm && !disk.hasFalseClaims) return "refuses to start with intact files";
+    }
+    return null;
+  };
+  const monitor: Monitor<{ readonly [KIND]: Step }> = {
+    name: KIND,
+    violations,
+    listens: {
+      [KIND]: (record, { host }) => {
+        const problem = check(record, host);
+        if (problem !== null) violations.push({ message: `The store without peers on ${host} ${problem}.` });
+      },
+    },
+  };
+  return {
+    ...watch,
+    monitors: [...(watch.monitors ?? []), ...watchMonitors(control, [], options, [monitor]).monitors],
+  };
+}

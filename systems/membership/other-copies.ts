@@ -1,0 +1,52 @@
+/**
+ * Decides whether other nodes have a copy of this node's map. If they do, the node may start with damaged or lost
+ * files, and fetches what it lacks.
+ *
+ * The first node of a cluster may have no contact but itself, and loses its views with its disk. So it also remembers
+ * in a marker, outside of its disk, that it has other members.
+ */
+import type { Host } from "../../sim/host.ts";
+import type { DiskHost } from "../kit/files.ts";
+import { type Protection, verifyJournal } from "../kit/journal-damage.ts";
+import { hasLeft } from "./gm/record.ts";
+import type { GlobalMembership } from "./membership.ts";
+import type { MembershipOptions } from "./options.ts";
+import { loadViews } from "./overlay/storage.ts";
+
+/** Returns the protection of the map's journal. `known` are the nodes in this node's views. */
+export function protectionOf(
+  { name, disk }: Pick<Host, "name" | "disk">,
+  options: MembershipOptions,
+  known: readonly string[],
+): Protection {
+  const knowsOthers = [...options.overlay.contacts, ...options.probe.contacts, ...known].some((node) => node !== name);
+  const hasPeers = knowsOthers || disk.markers?.has(markerOf(options)) === true;
+  return { hasPeers, skipsDamage: options.skipsDamage === true };
+}
+
+/** Keeps the marker set while the cluster has another member that has not left. */
+export function followMembers({ disk }: Pick<Host, "disk">, options: MembershipOptions, gm: GlobalMembership): void {
+  let isSet: boolean | null = null;
+  const update = (): void => {
+    const hasOthers = gm.records().some((record) => record.node !== gm.self && !hasLeft(record));
+    if (hasOthers !== isSet) disk.markers?.[hasOthers ? "add" : "delete"](markerOf(options));
+    isSet = hasOthers;
+  };
+  if (gm.size > 1) update();
+  gm.onChange(({ after }) => {
+    if (after?.node !== gm.self && (isSet !== true || after === null || hasLeft(after))) update();
+  });
+}
+
+/** Rejects with DataLossError if `startMembership` would. It changes no file. */
+export async function verifyMap(
+  host: DiskHost & Pick<Host, "name" | "observe">,
+  options: MembershipOptions,
+): Promise<void> {
+  const protection = protectionOf(host, options, await loadViews(host, options.overlay.folder));
+  if (!protection.hasPeers) await verifyJournal(host, options.kv.folder, protection);
+}
+
+function markerOf({ kv }: MembershipOptions): string {
+  return `peers of ${kv.folder}`;
+}
