@@ -32,11 +32,10 @@ export type Offer = {
   readonly actions?: unknown;
   readonly state?: unknown;
   /**
-   * Says whether `actions` is meant for Seedbed. Absent if the test has declared that it is. Otherwise "presumed", or
-   * "foreign" if it evidently has another purpose. Generated plans never call foreign actions; only a plan that the
-   * user supplies does.
+   * Set if `actions` evidently has another purpose, and the test has not declared it. Generated plans never call such
+   * actions; only a plan that the user supplies does.
    */
-  readonly actionsAre?: "presumed" | "foreign";
+  readonly hasForeignActions?: true;
   /** Set if Seedbed only presumes that `state` is meant for it, because the test has not declared so. */
   readonly isStatePresumed?: true;
   /**

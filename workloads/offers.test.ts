@@ -1,9 +1,6 @@
-/** Which `actions` and `state` Seedbed uses, and what it says about those that it cannot use or compare. */
-import { Chalk } from "chalk";
 import { expect, test } from "vitest";
 import { brokenOperation } from "../campaign/corpus/operations.ts";
-import { failureLines } from "../cli/report/failure.ts";
-import { execute, run } from "../run/execute.ts";
+import { run } from "../run/execute.ts";
 import { election, replicas, uniqueIds, workload } from "./index.ts";
 
 const SECOND = 1_000_000;
@@ -25,7 +22,7 @@ function rewinding(others = {}, fields = {}) {
 }
 
 test.each([
-  [{}, {}, true, /^failed \| note: .* set hasActions to true if .* or else to false/],
+  [{}, {}, true, /^failed \| (?!note)/],
   [{ add: (item) => item }, {}, false, /^held \| actions are not called, because "add" needs arguments/],
   [{ generate() {} }, {}, false, /^held \| .* "generate" is a call of the tested API/],
   [{ add: (item) => item }, { hasActions: true }, true, /^failed \| (?!note)/],
@@ -38,10 +35,8 @@ test.each([
   expect(saidBy(acting.find(({ verdict }) => verdict === "failed") ?? results[0])).toMatch(expected);
 });
 
-test("a plan still calls an action of a foreign table, and the failure begins with the field", async () => {
+test("a plan still calls an action of a foreign table", async () => {
   expect((await run(rewinding({ add: (item) => item }), REWINDING)).verdict).toBe("failed");
-  const lines = failureLines(await execute(rewinding(), REWINDING), [], new Chalk({ level: 0 }));
-  expect(lines[2]).toContain("set hasActions to true");
 });
 
 test("a stored entry cannot run once its action is gone", async () => {

@@ -184,7 +184,6 @@ test("participants that stay down owe nothing, and what a cluster does not test 
   expect(await gapsOf(broken, "all")).not.toContain("equal replicas (export state)");
   expect(await gapsOf(uniqueIds({ participant: (host) => ids(host) }), "all")).toEqual([
     "held",
-    "equal replicas (export state)",
     "a minority that stays down (survivesMinorityDown: true)",
   ]);
   const fixed = election({

@@ -20,7 +20,6 @@ type ActionCall = {
   /**
    * True if Seedbed only presumes that the program's `actions` are meant for it, because the test has not declared so.
    */
-  readonly isPresumed: boolean;
   end?: End;
 };
 
@@ -67,7 +66,7 @@ export function actionsOf({ offers }: Pick<Machine, "offers">): Map<string, () =
 
 /** Returns the names of the host's actions that generated plans may call. */
 export function drawableActions({ offers }: Machine): string[] {
-  const drawable = offers.filter(({ actionsAre }) => actionsAre !== "foreign").flatMap(offeredBy);
+  const drawable = offers.filter(({ hasForeignActions }) => !hasForeignActions).flatMap(offeredBy);
   return [...new Set(drawable.map(({ fullName }) => fullName))];
 }
 
@@ -93,9 +92,7 @@ function begin(control: Control, machine: Machine, name: string, active: ActiveF
   // The target selector has checked that the host is up and offers this action.
   const owner = machine.incarnation!;
   const action = actionsOf(machine).get(name)!;
-  const presumed = machine.offers.filter(({ actionsAre }) => actionsAre === "presumed");
-  const isPresumed = actionsOf({ offers: presumed }).has(name);
-  const call: ActionCall = { name, owner, startUs: world.nowUs, isPresumed };
+  const call: ActionCall = { name, owner, startUs: world.nowUs };
   actionCalls(control).push(call);
   const act = async (): Promise<void> => {
     world.effect(active);

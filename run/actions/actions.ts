@@ -26,8 +26,8 @@ export function actions({ faults }: Scenario): Extension {
 async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
   const { control, workload, warnings } = run;
   for (const host of control.hosts)
-    for (const { actions, actionsAre } of host.offers) {
-      if (actionsAre === "foreign") continue;
+    for (const { actions, hasForeignActions } of host.offers) {
+      if (hasForeignActions) continue;
       const names = Object.keys(actions ?? {});
       if (typeof actions === "function" || names.some((name) => !actionsOf(host).has(name)))
         warnings.add("actions must be an object of functions without required arguments: anything else is not called");

@@ -73,8 +73,8 @@ test.each([
 
 test("the processes of one machine are not taken for replicas", () => {
   const gapsOf = (oneMachine) => JSON.stringify(counter("racy", { oneMachine }).leftOut);
-  expect(gapsOf(false)).toMatch(/equal replicas.*a minority/);
-  expect(gapsOf(true)).not.toMatch(/equal replicas|a minority/);
+  expect(gapsOf(false)).toMatch(/a minority/);
+  expect(gapsOf(true)).not.toMatch(/a minority/);
 });
 
 test("the story of simultaneous calls gives each process its own operation, in the order of time", async () => {
