@@ -18,17 +18,30 @@ export type Reach = {
   readonly spared?: Spared;
 };
 
+/**
+ * The fault kinds that a ready workload adds for each node, and under the name "clients" for all clients (added.ts). A
+ * host gets a kind that is "learned" only if its profile says that it needs that kind.
+ */
+export type AddedKinds = { readonly [host: string]: { readonly [kind in FaultKind]?: "always" | "learned" } };
+
+export function allAddedKinds(added: AddedKinds = {}): FaultKind[] {
+  return [...new Set(Object.values(added).flatMap((kinds) => Object.keys(kinds) as FaultKind[]))];
+}
+
 /** Returns the fault kinds that are allowed on nodes or on clients. */
 export function allKindsOf({ kinds, clientKinds }: Reach): readonly FaultKind[] {
   return clientKinds === undefined ? kinds : [...new Set([...kinds, ...clientKinds])];
 }
 
 /**
- * Returns the fault kinds that a plan may contain: those allowed on nodes or clients, plus "action" if `hasActions` is
- * set.
+ * Returns the fault kinds that a plan may contain: those allowed on nodes or clients, those that may be added, and
+ * "action" if `hasActions` is set.
  */
-export function planKindsOf(reach: Reach & { readonly hasActions?: boolean }): readonly FaultKind[] {
-  return reach.hasActions === true ? [...allKindsOf(reach), "action"] : allKindsOf(reach);
+export function planKindsOf(
+  reach: Reach & { readonly hasActions?: boolean; readonly addedKinds?: AddedKinds },
+): readonly FaultKind[] {
+  const all = [...new Set([...allKindsOf(reach), ...allAddedKinds(reach.addedKinds)])];
+  return reach.hasActions === true ? [...all, "action"] : all;
 }
 
 export function sparedHostsOf(spared: Spared = []): readonly string[] {

@@ -232,8 +232,8 @@ export type Tested = {
  * kind.
  */
 export type Remark = {
-  readonly kind: "untested-liveness" | "busy-timer" | "at-rest" | "uncaught-error" | "postgres-engine";
-  /** The functions, the timer, the message, the host or the engine that the remark is about. */
+  readonly kind: "untested-liveness" | "busy-timer" | "at-rest" | "uncaught-error" | "postgres-engine" | "added-fault";
+  /** The functions, the timer, the message, the host, the engine or the fault kind that the remark is about. */
   readonly subject: string;
   readonly remedy: string;
 };

@@ -50,6 +50,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     signatures: { view: "" },
     lastWrites: {},
     killsParticipants: true,
+    measuresTime: true,
     needsNoStorage: true,
     isSerial: true,
     runsWithoutCalls: true,

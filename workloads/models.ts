@@ -119,6 +119,8 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     lastWrites: LAST_WRITES,
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
+    // The entries of a cache expire.
+    measuresTime: isCache,
     usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
     // Limit concurrent calls: these histories need the general search, whose time is exponential in the number of open

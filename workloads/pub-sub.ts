@@ -126,6 +126,7 @@ export function pubSub(definition: PubSubDefinition): Scenario {
     runsWithoutCalls: true,
     killsParticipants: mayLose,
     needsNoStorage: mayLose,
+    needsLiveParticipants: !mayLose,
     usualCalls,
     loadMax: isQueuing ? 4 : 12,
     invoker: (participant, context) => invoker(participant, namesIn(definition, context), isQueuing),

@@ -138,6 +138,8 @@ export function queue(definition: QueueDefinition): Scenario {
     runsWithoutCalls: true,
     // Exactly-once is impossible with kills: no queue can know whether a dead worker had finished its job.
     killsParticipants: guarantee !== "exactly-once",
+    needsLiveParticipants: guarantee === "exactly-once",
+    measuresTime: true,
     usualCalls: JOBS,
     loadMax: 32,
     invoker: (participant, context) => invoker(participant, context, namesIn(definition, context), jobUs),

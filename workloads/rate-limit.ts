@@ -96,6 +96,7 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
     lastWrites: { admit: () => ADMIT },
     // Without a server, the participants hold the limiter's count, so they are not killed by default.
     killsParticipants: hasServers(definition ?? {}),
+    measuresTime: true,
     usualCalls: CALLS / (definition?.participants ?? 3),
     loadMax: 3,
     hasOwnSchedule: true,

@@ -1,6 +1,7 @@
 /**
  * Creates the directed runs, each of which demonstrates one fault kind, and restricts scenarios to chosen fault kinds.
  */
+import { addedWhere } from "../../nemesis/added.ts";
 import { directedPlan } from "../../nemesis/draw/directed.ts";
 import type { FaultKind } from "../../nemesis/index.ts";
 import { KNOWN_KINDS } from "../../nemesis/kinds/registry.ts";
@@ -86,6 +87,7 @@ export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Catal
     ...faults.variant?.(settings),
     kinds: policyOf(faults, settings).kinds.filter(isKept),
   });
+  if (faults.addedKinds) faults.addedKinds = addedWhere(faults.addedKinds, isKept);
   if (faults.hasActions) faults.hasActions = isKept("action");
   return {
     ref: entry.ref,

@@ -4,6 +4,7 @@
  * explain it. Any other gap is a remark.
  */
 import { writeTest } from "../../checkers/writes.ts";
+import { CLIENTS } from "../../nemesis/draw/fitted/profile.ts";
 import { type FaultKind, familyOf, isLasting } from "../../nemesis/kinds/registry.ts";
 import { allKindsOf, isSpared, sparedHostsOf } from "../../nemesis/reach.ts";
 import { acceptsGap, type GapKind, readTest } from "../../run/definition/floors.ts";
@@ -242,6 +243,8 @@ function disks({ name, tested, scenario: { faults, nodesAreClients }, isReported
     return (isOnlyNode ? faults.kinds : allKindsOf(faults)).includes("power-loss");
   };
   const hosts = Object.keys(tested.disks).filter((host) => {
+    // A ready workload adds power losses by itself, if the host keeps data and syncs it.
+    if (faults.addedKinds?.[Object.hasOwn(tested.nodes ?? {}, host) ? host : CLIENTS]?.["power-loss"]) return false;
     if (tested.runsWithFaults < (mayLosePower(host) ? RUNS_FOR_KINDS_MIN : 1)) return false;
     return tested.disks[host] === 0 && isReported("crashes", host) && !isSpared(faults.spared, "power-loss", host);
   });

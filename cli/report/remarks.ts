@@ -32,6 +32,12 @@ const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
     failed > 0 && remark === first
       ? `note: an uncaught error ends a run of ${name}, and can hide other failures (${remark.remedy})`
       : null,
+  "added-fault": (remark, { name }, alike) => {
+    const kinds = alike.map(({ subject }) => subject).sort();
+    return remark === alike[0]
+      ? `note: ${name} got ${kinds.join(", ")} by default (faults.except leaves a kind out)`
+      : null;
+  },
   "postgres-engine": ({ subject }, { name }) =>
     `note: Postgres in ${name} is ${ENGINE_NAMES[subject as PostgresEngine]} (engine: "${subject}")`,
 };

@@ -1,4 +1,5 @@
 /** The fault policy of a composition: the faults that every part survives, at the trigger points of any part. */
+import { addedWhere } from "../../nemesis/added.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { Points } from "../../nemesis/kinds/record.ts";
 import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
@@ -43,6 +44,12 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     clientKinds: clientKinds.length > 0 ? clientKinds : undefined,
     impliedKinds: some("impliedKinds") && { nodes: allBut(nodes), clients: allBut(clients) },
     favouredKinds: some("favouredKinds") && policies.flatMap((it) => it.favouredKinds ?? []),
+    // The parts share their hosts, so the files of one part do not show that the others survive a crash.
+    addedKinds:
+      policies[0]!.addedKinds &&
+      addedWhere(policies[0]!.addedKinds, (kind, host) =>
+        policies.every((it) => it.addedKinds?.[host]?.[kind] === "always"),
+      ),
     kindsOfParts: { nodes, clients },
     clientTargets: some("clientTargets") && targetsOf(parts, ({ faults }) => faults.clientTargets),
     spared: some("spared") && unite(policies.map(({ spared = [] }) => byHost(spared))),

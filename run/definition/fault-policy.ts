@@ -4,7 +4,7 @@ import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { GenerateOptions } from "../../nemesis/draw/stage.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
-import type { Spared } from "../../nemesis/reach.ts";
+import type { AddedKinds, Spared } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/draw/timing.ts";
 import type { Settings, SettingsSpec } from "../settings.ts";
 
@@ -83,6 +83,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    * be tested.
    */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
+  /** The fault kinds that a ready workload adds for single hosts, some of them only if the profile calls for them. */
+  readonly addedKinds?: AddedKinds;
   /**
    * Fault kinds that should be frequent: with `timing: "auto"`, most plans get additional faults of these kinds. A
    * ready workload sets this to the kinds that its `faults` lists explicitly.
@@ -92,7 +94,7 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly hasActions?: boolean;
   /**
    * If true, each class of runs (small, full, long and so on) gets a fixed share of a campaign's events. Set by ready
-   * ready workloads.
+   * workloads.
    */
   readonly hasShares?: boolean;
   /**

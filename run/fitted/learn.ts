@@ -1,7 +1,7 @@
 /**
- * Implements `faults.timing: "auto"`, which learns a scenario's profile from up to three kinds of run: one without
- * faults, a busy one for storms and load, and one that calls the actions. These runs have a fixed seed and fixed
- * settings, so the profile depends only on the scenario, and is the same in every process.
+ * Implements `faults.timing: "auto"`, which learns a scenario's profile from up to four kinds of run: one without
+ * faults, a busy one for storms and load, one that calls the actions, and one that restarts the hosts which write files.
+ * These runs have a fixed seed and fixed settings, so the profile depends only on the scenario, and is the same in every process.
  */
 import { BUSIEST } from "../../nemesis/execute/busiest.ts";
 import { interrupt, interruptionsOf } from "../../nemesis/draw/chains.ts";
@@ -12,6 +12,8 @@ import { policyOf } from "../definition/fault-policy.ts";
 import type { Execute, Extension } from "../extension.ts";
 import { resolveSettings, type Settings } from "../settings.ts";
 import { drawsFromProfile, largestSizes, loadsOf, needsProfile } from "./draws.ts";
+import { FileUse } from "./file-use.ts";
+import { crashesNeeded, withNeeds } from "./keeping.ts";
 import { Profiler } from "./profiler.ts";
 import { sizesOf } from "./sizes.ts";
 import { boundsOf, contextOf, resolveInput } from "../resolve.ts";
@@ -100,7 +102,8 @@ async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Pr
   const completed = async (calm: Profiled, eventsOfBoth: number): Promise<Profile> => {
     const profile = { ...calm.profile, ...(await learnBusy(scenario, input, calm, eventsOfBoth, execute)) };
     const acting = await learnActions(scenario, { ...input, workload }, calm, execute);
-    return acting === null ? profile : withReached(profile, acting.profile);
+    const needs = await learnCrashes(scenario, { ...input, workload }, calm, execute);
+    return withNeeds(acting === null ? profile : withReached(profile, acting.profile), needs);
   };
   const hasSmallRuns = sizesOf(scenario).some(({ setting }) => new Set(setting.of).size > 1);
   const limits = { untilUs, eventsMax: BRIEF.events };
@@ -125,6 +128,7 @@ function calmSettings(scenario: Scenario): NonNullable<RunInput["settings"]> {
 
 type Profiled = {
   readonly profile: Profile;
+  readonly files: FileUse;
   readonly hasWorked: boolean;
   readonly hasStarted: boolean;
   readonly result: RunResult;
@@ -181,6 +185,21 @@ async function learnActions(
   return profileRun(scenario, { ...usual, plan: { format: 1, faults } }, limits, execute);
 }
 
+function learnCrashes(
+  scenario: Scenario,
+  usual: RunInput & Required<Pick<RunInput, "workload">>,
+  { profile, files, result: calm }: Profiled,
+  execute: Execute,
+): ReturnType<typeof crashesNeeded> {
+  const context = contextOf(calm.input.settings as Settings, scenario);
+  // The trial may kill a host although the test's plans may not.
+  const killing = { ...scenario, faults: { ...scenario.faults, kinds: [...scenario.faults.kinds, "kill" as const] } };
+  return crashesNeeded(scenario.faults, { profile, files, context }, async (faults, untilUs) => {
+    const limits = { untilUs, eventsMax: calm.events + ADDED_EVENTS.busy };
+    return (await profileRun(killing, { ...usual, plan: { format: 1, faults } }, limits, execute))?.files ?? null;
+  });
+}
+
 /**
  * The fallback profile for a scenario whose profiling run cannot be set up or hangs. Its ordinary runs then report the
  * error.
@@ -209,6 +228,7 @@ async function profileRun(
   execute: Execute,
 ): Promise<Profiled | null> {
   let profiler = null as Profiler | null;
+  let files = null as FileUse | null;
   const watch: Scenario["watch"] = (control, context, options) => {
     const found = scenario.watch?.(control, context, options) ?? {};
     // An uncaught error at time 0 fails every run, so restarting the program would add nothing to the profile.
@@ -220,6 +240,7 @@ async function profileRun(
       hasCodePoints: scenario.faults.storms === true,
     });
     profiler = new Profiler(control, context, networkOf(scenario, context).stream?.userTimeoutUs);
+    files = new FileUse(control);
     return found;
   };
   const { history, result } = await execute(
@@ -227,7 +248,7 @@ async function profileRun(
     { ...input, settings: { ...input.settings, chaosUs: untilUs } },
     { untilUs, eventsMax, hasMonitors: false, goesOnAfterMonitors: true, isValidating: false },
   );
-  if (profiler === null || hasHung(result)) return null;
+  if (profiler === null || files === null || hasHung(result)) return null;
   const profile = profiler.profile({
     history,
     keepsRare,
@@ -236,5 +257,5 @@ async function profileRun(
     workloadEndUs: (operationUs) => workloadEndUs(input.workload, operationUs),
   });
   const hasWorked = input.workload.length > 0 ? result.operations.ok > 0 : profile.startUs > 0;
-  return { profile, result, hasWorked, hasStarted: hasWorked || result.virtualUs < untilUs };
+  return { profile, files, result, hasWorked, hasStarted: hasWorked || result.virtualUs < untilUs };
 }

@@ -58,6 +58,8 @@ export class FileSystem {
   isRebuilt = false;
   /** Collects the paths that programs read. Null unless a service is being tested in episodes. */
   readPaths: Set<string> | null = null;
+  /** Called for each read and write. `file` stays the same object when the file is renamed. */
+  onAccess: ((isWrite: boolean, file: object) => void) | null = null;
   /**
    * Called before a file of the guest's project is copied onto this disk, which happens outside any system call. A
    * `CallScheduler` sets it, to apply its pending calls first. Null if there is no scheduler.
@@ -148,6 +150,7 @@ export class FileSystem {
     this.require(file, "read");
     requireRange("read", file.path, offset, length);
     this.readPaths?.add(file.path);
+    this.onAccess?.(false, file.node);
     const bytes = readCache(file.node.data, offset, length);
     if (bytes.length > 0 || offset === 0) this.recorder?.read(file.path, bytes);
     return bytes;
@@ -157,6 +160,7 @@ export class FileSystem {
   write(file: OpenFile, offset: number, bytes: Uint8Array): void {
     this.require(file, "write");
     requireRange("write", file.path, offset, bytes.length);
+    this.onAccess?.(true, file.node);
     const { data } = file.node;
     const { pageBytes } = this.space;
     const free = this.#pagesMax() - this.space.usedPages;

@@ -2,6 +2,7 @@
  * Defines the profile: what a run without faults reveals about the programs. run/fitted/learn.ts measures it, and
  * fitted.ts draws plans from it.
  */
+import type { FaultKind } from "../../kinds/registry.ts";
 import type { When } from "../../plan.ts";
 
 /** A trigger point that a host reaches after start-up. `gapUs` is the mean time between its occurrences. */
@@ -25,6 +26,8 @@ export type HostProfile = {
   readonly actions?: readonly string[];
   /** The server fault kinds (see nemesis/kinds/servers.ts) that can affect this host. */
   readonly serverFaults?: readonly string[];
+  /** The fault kinds that a program like this one must survive, such as "kill" if it keeps data (nemesis/added.ts). */
+  readonly needs?: readonly FaultKind[];
   readonly periods?: readonly Period[];
   /**
    * The names of the host's `command` trigger points, including those reached during start-up. Learned only for the
