@@ -78,9 +78,7 @@ export function eraseSecret({ own, peer, exchange }: Pair, { random }: Target): 
     container.get?.(name).text.push(secret);
     container.delete(name);
   });
-  // A delete operation contains its key. If the key is the secret itself, deliver the peer's delete before erasing, or
-  // the delete would leak it.
-  if (name === secret || random.chance(500_000)) exchange();
+  if (random.chance(500_000)) exchange();
   edit(own, `erase "${name}"`, (container) => container.erase(name));
   const events: Uint8Array[] = [];
   const stop = own.document.subscribe(({ changes }) => events.push(changes));
@@ -89,11 +87,55 @@ export function eraseSecret({ own, peer, exchange }: Pair, { random }: Target): 
   own.expect("document-erased", "the outcome of an undo of erased edits", call(peer, history, "undo"), false);
   history.stop();
   stop();
-  for (const user of [own, peer]) {
-    const has = (bytes: Uint8Array): boolean => bytesOfArray(bytes).includes(secret);
-    const found = [user.document.save(), user.document.changesSince(version), ...events].filter(has).length;
-    user.expect("document-erased", "the number of saves, catch-ups and events with the secret", found, 0);
-  }
+  for (const user of [own, peer]) expectGone(user, secret, version, events);
+}
+
+/**
+ * Checks that deleted content does not leak. One user writes a secret, as text or as a map's key, and then removes it:
+ * in the same update, in a nested or a later one, or by an undo. The other user gets these events in any order.
+ */
+export function removeSecret({ own, peer }: Pair, { random }: Target): void {
+  const [secret, version] = [`secret ${random.uint32()}`, own.document.version()];
+  const place = random.pick(["title", "code", "notes", "counts", "groups", "labels"]);
+  const editorOf = (all: Untyped): Untyped =>
+    place === "notes" ? all.notes.add("a").text : place === "labels" ? all.labels.at("a") : all[place];
+  const write = (all: Untyped): void => {
+    const editor = editorOf(all);
+    if ("insert" in editor) editor.insert(0, secret);
+    else editor.at(secret)[place === "labels" ? "set" : "add"](1);
+  };
+  const remove = (all: Untyped): void => {
+    const editor = editorOf(all);
+    if ("insert" in editor) editor.delete(0, secret.length);
+    else editor.delete(secret);
+  };
+  const way = random.pick([
+    "the same update",
+    "a nested update",
+    "a later update",
+    ...(place === "code" ? [] : ["undo"]),
+  ]);
+  const history = new UndoHistory(own.document);
+  const [sentCount, seenCount] = [own.unsent.length, peer.unsent.length];
+  update(own, `write "${secret}" in ${place}, to be removed by ${way}`, null, (all) => {
+    write(all);
+    if (way === "the same update") remove(all);
+    if (way === "a nested update") own.document.update(remove);
+  });
+  if (way === "a later update") update(own, `remove "${secret}"`, null, remove);
+  if (way === "undo") call(own, history, "undo");
+  history.stop();
+  const sent = own.unsent.slice(sentCount);
+  for (const bytes of random.chance(500_000) ? sent : sent.toReversed()) peer.receive("an event", bytes);
+  expectGone(own, secret, version, own.unsent.slice(-1));
+  expectGone(peer, secret, version, peer.unsent.slice(seenCount).slice(-1));
+}
+
+/** Checks that the secret is not in the user's save, in its changes since `version`, or in one of the `events`. */
+function expectGone(user: CheckedDocument, secret: string, version: Uint8Array, events: readonly Uint8Array[]): void {
+  const has = (bytes: Uint8Array): boolean => bytesOfArray(bytes).includes(secret);
+  const found = [user.document.save(), user.document.changesSince(version), ...events].filter(has).length;
+  user.expect("document-erased", "the number of saves, catch-ups and events with the secret", found, 0);
 }
 
 function update(user: CheckedDocument, text: string, origin: unknown, edit: (editors: Untyped) => unknown): unknown {

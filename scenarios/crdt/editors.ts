@@ -11,8 +11,8 @@ import { CheckedDocument, type Document } from "./checked-document.ts";
 import { type DocumentNode, documentScenario, type NodeOptions } from "./document-base.ts";
 import { relay } from "./document-relay.ts";
 import { recordOf } from "./editor-calls.ts";
-import { catchUp, diverge, editInListener, eraseSecret } from "./editor-scripts.ts";
-import { call, USER, undoAlone, undoOwn, undoTogether } from "./undo-model.ts";
+import { catchUp, diverge, editInListener, eraseSecret, removeSecret } from "./editor-scripts.ts";
+import { call, USER, undoAlone, undoCreation, undoOwn, undoTogether } from "./undo-model.ts";
 
 const PORT = 7106;
 const PROPERTY = "document-sync";
@@ -65,7 +65,7 @@ async function start(host: Host, { nodes, logBytesMax, streamOf }: NodeOptions):
       second.expect(PROPERTY, "after an exchange, the value", second.value, main.value);
     };
     exchange();
-    const rare = random.pick([catchUp, editInListener, eraseSecret]);
+    const rare = random.pick([catchUp, editInListener, eraseSecret, removeSecret, removeSecret, undoCreation]);
     for (const script of [diverge, undoAlone, undoTogether, undoTogether, rare]) {
       const [own, peer] = random.shuffle([main, second]);
       script({ own: own!, peer: peer!, exchange }, { field: random.pick(FIELDS), focus: random.below(6), random });
@@ -95,7 +95,7 @@ function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): v
   const receive = (what: string, bytes: Uint8Array | ArrayBuffer, expected: unknown): void =>
     to.expect(PROPERTY, `the outcome of receive(${what})`, to.receive(what, bytes), expected);
   const [source, events] = [from.document, from.unsent.splice(0)];
-  const way = random.below(12);
+  const way = random.below(13);
   if (way === 0) {
     const bytes = source.changesSince(to.document.version());
     bytes[random.below(bytes.length)]! ^= 1;
@@ -106,7 +106,13 @@ function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): v
   if (way < 5) receive("changesSince", source.changesSince(to.document.version()).slice().buffer, true);
   else if (way < 10) for (const bytes of random.shuffle(events)) to.receive("an event", bytes);
   else if (way === 10) receive("a save", source.save(), true);
-  else {
+  else if (way === 11) {
+    // The later events wait for the first one in a server, and reach the other document only in that server's save.
+    const server = crdt.CrdtDocument.open(undefined, { random });
+    for (const bytes of events.slice(1)) server.receive(bytes);
+    receive("a save with waiting changes", server.save(), true);
+    for (const bytes of events.slice(0, 1)) to.receive("an event", bytes);
+  } else {
     const server = crdt.CrdtDocument.open(source.save(), { random });
     receive("a server's changesSince", server.changesSince(to.document.version()), true);
   }

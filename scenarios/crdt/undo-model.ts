@@ -161,6 +161,32 @@ export function undoTogether({ own, peer, exchange }: Pair, target: Target): voi
 }
 
 /**
+ * Lets one user create a card, and the other type into it. The first user's undo must keep that text, even if it has not
+ * arrived yet. The card must disappear with the second user's undo.
+ */
+export function undoCreation({ own, peer, exchange }: Pair, { random }: Target): void {
+  const before = own.value.cards;
+  const [mine, theirs] = [own, peer].map(({ document }) => new UndoHistory(document)) as [UndoHistory, UndoHistory];
+  const edit = (user: CheckedDocument, text: string, act: (cards: Untyped) => unknown): unknown =>
+    user.call(
+      () => text,
+      { origin: undefined, isLocal: true },
+      () => act((user.document.fields as Untyped).cards),
+    );
+  const id = edit(own, "cards.push()", (cards) => cards.push());
+  exchange();
+  edit(peer, 'push("theirs") in the new card', (cards) => cards.get(id).text.push("theirs"));
+  if (random.chance(500_000)) exchange();
+  call(own, mine, "undo");
+  exchange();
+  own.expect(PROPERTY, "after the undo of its creation, the card's text", own.value.cards.at(-1)?.value.text, "theirs");
+  call(peer, theirs, "undo");
+  exchange();
+  own.expect(PROPERTY, "after both undos, the list of cards", own.value.cards, before);
+  for (const history of [mine, theirs]) history.stop();
+}
+
+/**
  * Undoes the user's last step, and checks that this removes none of the letters that the other user has typed into the
  * title.
  */

@@ -67,4 +67,7 @@ export const CASES: { readonly [id: string]: Case } = {
   "DOC-10": { witness: documents.witnessDoc10, breaks: ["undo"] },
   "DOC-11": { witness: documents.witnessDoc11, breaks: ["strong-convergence"] },
   "DOC-12": { witness: documents.witnessDoc12, breaks: ["lost-update"] },
+  "DOC-13": { witness: documents.witnessDoc13, breaks: ["erased"] },
+  "DOC-14": { witness: documents.witnessDoc14, breaks: ["lost-update"] },
+  "DOC-15": { witness: documents.witnessDoc15, breaks: ["undo"] },
 };

@@ -110,3 +110,28 @@ export const witnessDoc12: Witness = witness("lost-update", ["x", "y", "z"], ({ 
   return CrdtDocument.load(crdtRecord({ title: fugueText, cards: movableList(fugueText) }), rolledBack.save()).read()
     .cards;
 });
+
+export const witnessDoc13: Witness = witness("erased", false, ({ a, b }) => {
+  a.fields.title.insert(0, "secret");
+  a.fields.title.delete(0, 6);
+  return String.fromCharCode(...a.changesSince(b.version())).includes("secret");
+});
+
+export const witnessDoc14: Witness = witness("lost-update", "abcde12", ({ crdt, a, b }) => {
+  const events = [];
+  a.subscribe(({ changes }) => events.push(changes));
+  for (const text of "12") a.fields.title.push(text);
+  b.receive(events[1]);
+  const loaded = crdt.CrdtDocument.load(crdt.crdtRecord({ title: crdt.fugueText }), b.save());
+  loaded.receive(events[0]);
+  return loaded.read().title;
+});
+
+export const witnessDoc15: Witness = witness("undo", ["x", "y", "z", "theirs"], ({ a, b, sync, history }) => {
+  const id = a.fields.cards.push();
+  sync();
+  b.fields.cards.get(id).push("theirs");
+  history.undo();
+  sync();
+  return a.read().cards;
+});

@@ -498,4 +498,37 @@ export const BUGS: readonly Bug[] = [
     checks: DEPLOY_CHECKS,
     difficulty: "easy",
   },
+  {
+    id: "DOC-13",
+    title: "Deleted text is sent to a peer that never saw it",
+    source: "invented",
+    mechanism:
+      "A peer that is slightly behind gets the recent updates as they are, with the inserts of text that later ones have deleted.",
+    invariant: "deleted content is in no later save, catch-up or event",
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-14",
+    title: "A save drops the updates that wait for earlier ones",
+    source: "invented",
+    mechanism:
+      "A save has only the applied state, so an update that arrived early is lost when the document is loaded again.",
+    invariant: "a received update survives a save",
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-15",
+    title: "Undoing a new card hides what another user has typed into it",
+    source: "invented",
+    mechanism:
+      "An edit does not claim its item, so the creator's undo hides the item if that edit has not arrived yet.",
+    invariant: "an undo takes back only its own user's edit",
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
+    difficulty: "easy",
+  },
 ];

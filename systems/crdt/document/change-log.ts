@@ -1,13 +1,13 @@
 /**
  * A size-limited log of a document's recent updates. A peer that is slightly behind receives them, which is cheaper than
- * merging a state.
+ * merging a state. The log is never saved, and the document checks its updates for deleted content before it sends them.
  */
 import type { Clock } from "../causal/clock.ts";
 import type { Encoded } from "./format.ts";
 
 export class ChangeLog {
-  // Invariant: holds distinct committed updates in causal order. It can have gaps, because oversized updates are not
-  // logged.
+  // Invariant: holds distinct committed updates in causal order. It can have gaps, because merged states and oversized
+  // updates are not logged.
   #changes: Encoded[] = [];
   /** The number of evicted updates at the start of `#changes`. They are removed in batches, because a shift is slow. */
   #evicted = 0;
@@ -16,12 +16,6 @@ export class ChangeLog {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
-  }
-
-  clear(): void {
-    this.#changes = [];
-    this.#evicted = 0;
-    this.#bytes = 0;
   }
 
   add(change: Encoded): void {

@@ -5,7 +5,8 @@
 import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { type MovableListType, movableList } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
-import { type CrdtTable, crdtTable, type TableType } from "../types/table.ts";
+import { type CrdtTable, crdtTable, generationOf, type TableEntry, type TableType } from "../types/table.ts";
+import type { MovableShape, TableShape } from "./shape.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
 export type Container = TableType<unknown, AnyType> | MovableListType<AnyType>;
@@ -25,4 +26,14 @@ export function withInner(type: Container, inner: AnyType): Container {
 /** Returns the entries of a table's or movable list's state, including the hidden (deleted) entries. */
 export function tableOf(state: unknown): AnyTable {
   return state instanceof Map ? state : (state as MovableList<unknown>).table;
+}
+
+/** Returns the entry that an operation edits, or undefined if it is unknown or of another generation than the operation. */
+export function entryEditedBy(
+  shape: TableShape | MovableShape,
+  state: unknown,
+  op: { readonly key: unknown; readonly generation?: number },
+): TableEntry<unknown, unknown> | undefined {
+  const entry = tableOf(state).get(shape.kind === "table" ? shape.codec.keyOf(op.key) : (op.key as string));
+  return generationOf(entry) === generationOf(op) ? entry : undefined;
 }

@@ -33,7 +33,8 @@ test("any mix of edits, rollbacks, loads and deliveries keeps causal order and c
     const load = (saved: Uint8Array) => {
       const document = CrdtDocument.load(TYPE, saved, { logBytesMax, random: { uint32: () => draws++ } });
       document.subscribe(
-        ({ changes, isLocal }) => sent.push(changes) && isLocal && made.push([changes, document.save()]),
+        ({ changes, isLocal }) =>
+          sent.push(changes) && isLocal && made.push([changes, document.changesSince(create().version())]),
       );
       return document;
     };

@@ -2,30 +2,35 @@
  * A CRDT document: a record of CRDT fields that can be edited, observed, saved and synchronized without a `Host`.
  * Updates are exchanged as operations, and applied in causal order.
  */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { discardPromise, shown } from "../../kit/demands.ts";
 import { type Actor, Clock } from "../causal/clock.ts";
 import { type CrdtType, equalStates } from "../crdt.ts";
 import { ExtendedReader } from "../extensions.ts";
 import { validateAndDecode } from "../op-validation.ts";
-import { HoldBack, isDeliverable } from "../replication/hold-back.ts";
+import { isDeliverable } from "../replication/hold-back.ts";
 import { crdtRecord, type RecordFields, type RecordOp, type RecordType } from "../types/record.ts";
 import type { ValueCodec } from "../value-codec.ts";
 import { assertWhole } from "../violation.ts";
 import { randomActor } from "./actor-name.ts";
 import { withAnyClock } from "./any-clock.ts";
 import { ChangeLog } from "./change-log.ts";
-import { erasureRoleOf } from "./erasure.ts";
+import { claimsOf } from "./claims.ts";
+import { hasDeletedContent } from "./deleted-content.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
-import type { Change, Delta, EarlyDelta, Message, Received } from "./format.ts";
+import { type Footprint, footprintOf } from "./footprint.ts";
+import type { Change, Delta, Message, Received } from "./format.ts";
 import {
   changeOf,
   completed,
+  copyOf,
   decodeChanges,
   decodeVersion,
   encodeChanges,
   encodeDelta,
   encodeVersion,
   FORMAT,
+  operationsOf,
 } from "./format.ts";
 import { History } from "./history.ts";
 import { attachInternals, type Recorder } from "./internals.ts";
@@ -36,6 +41,7 @@ import { Place } from "./place.ts";
 import { Schema } from "./schema.ts";
 import { plainOf, type RecordShape } from "./shape.ts";
 import { States, type Watcher } from "./states.ts";
+import { Waiting } from "./waiting.ts";
 
 export type DocumentOptions = {
   /**
@@ -82,10 +88,10 @@ type Call = {
   readonly origin: unknown;
   readonly isLocal: boolean;
   readonly applied: Change[];
-  /** True if an applied operation erases something or edits an erased value. */
-  touchesErased: boolean;
-  /** True if every applied operation is an erasure, so that none of them has content. */
-  onlyErases: boolean;
+  /** What a local update has changed, if subscribers must get it as a partial state. Otherwise null. */
+  footprint: Footprint | null;
+  /** The received partial state, if it is the only merged one and the document had exactly its base. Otherwise null. */
+  relayed: Uint8Array | null;
   /** The document's version before the call, if the call merged a snapshot. Otherwise null. */
   before: Clock | null;
   /** The fields that merged snapshots changed. Empty if there are no subscribers. */
@@ -95,16 +101,6 @@ type Call = {
   readonly watchers: Watcher[];
 };
 
-/**
- * Maximum number of received updates that may wait for their causal dependencies. Further ones are dropped. The version
- * excludes them, so a peer's `changesSince` sends them again.
- */
-const WAITING_COUNT_MAX = 100_000;
-/**
- * Maximum number of received partial states (deltas) that may wait for their causal dependencies. Further ones are
- * dropped.
- */
-const EARLY_COUNT_MAX = 1_000;
 /**
  * If the updates that a peer lacks have at most this many bytes, they are sent as they are, without checking whether a
  * state delta would be smaller.
@@ -147,8 +143,7 @@ export class CrdtDocument<F extends RecordFields> {
   readonly #states: States;
   readonly #log: ChangeLog;
   readonly #history: History = new History();
-  readonly #waiting: HoldBack<Received> = new HoldBack(WAITING_COUNT_MAX);
-  readonly #early: EarlyDelta[] = [];
+  readonly #waiting: Waiting = new Waiting();
   readonly #listeners: Listeners = new Listeners();
   readonly #recorders: Set<Recorder> = new Set();
 
@@ -159,10 +154,10 @@ export class CrdtDocument<F extends RecordFields> {
    * @throws {CrdtError} With the code "out-of-range" if `logBytesMax` is not an integer from 0.
    */
   constructor(type: RecordType<F>, options: DocumentOptions = {}) {
-    const { format = FORMAT, logBytesMax = 65_536, random, earlier = [], codecs = [], ...rest } = options;
+    const { format = FORMAT, logBytesMax = 65_536, random, earlier = [], codecs = [] } = options;
     if (type?.fields === undefined) throw new TypeError("A document needs the result of crdtRecord({ … }).");
-    for (const name of Object.keys(rest))
-      throw new TypeError(`"${name}" is no option: use format, logBytesMax, random, earlier or codecs.`);
+    const names = "format logBytesMax random earlier codecs";
+    refuseUnknown("CrdtDocument", options, { names }, (message) => new TypeError(message));
     if (format !== FORMAT) throw new TypeError(`The option "format" is ${shown(format)}. ${ONLY_FORMAT_2}`);
     assertWhole(logBytesMax, 0, "logBytesMax");
     this.#actor = randomActor(random);
@@ -180,6 +175,7 @@ export class CrdtDocument<F extends RecordFields> {
       }),
       recorders: this.#recorders,
       follow: (follower) => this.#listeners.follow(follower),
+      isChangedByOthers: (path) => this.#history.isChangedByOthers(path, this.#actor),
       isUpdating: () => this.#states.isUpdating,
       update: (edit, origin) => this.#atomically(() => edit(this.#place({ editsHidden: true })), origin),
     });
@@ -224,26 +220,28 @@ export class CrdtDocument<F extends RecordFields> {
    */
   update<R>(edit: (fields: Editors<F>) => R, options?: ChangeOptions): R {
     if (edit?.constructor.name === "AsyncFunction") throw new TypeError(ASYNC_UPDATE);
-    const unknown =
-      typeof options === "string" ? options : options && Object.keys(options).find((it) => it !== "origin");
-    if (unknown !== undefined && unknown !== null)
-      throw new TypeError(`The options of an update have ${shown(unknown)}, expected { origin }.`);
     let isRefused = false;
     // Each update gets its own editors, so that they can be disabled if `edit` returns a promise. Its async code keeps
     // running after the update is rolled back.
     const place = this.#place({ isRefused: () => isRefused });
-    return this.#atomically(() => {
-      const result = edit(lazyEditorsOf(this.#type.fields, place) as Editors<F>);
-      isRefused = discardPromise(result);
-      if (isRefused) throw new TypeError(ASYNC_UPDATE);
-      return result;
-    }, options?.origin);
+    return this.#atomically(
+      () => {
+        const result = edit(lazyEditorsOf(this.#type.fields, place) as Editors<F>);
+        isRefused = discardPromise(result);
+        if (isRefused) throw new TypeError(ASYNC_UPDATE);
+        return result;
+      },
+      originOf("update", options),
+    );
   }
 
   #place({ isRefused, editsHidden = false }: { isRefused?: () => boolean; editsHidden?: boolean } = {}): Place {
     const emit = (op: RecordOp): void => {
       if (isRefused?.()) throw new TypeError(ASYNC_UPDATE);
-      this.#atomically(() => this.#edit(op));
+      this.#atomically(() => {
+        this.#edit(op);
+        if (!editsHidden) this.#claim(op);
+      });
     };
     return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden, emit });
   }
@@ -260,6 +258,9 @@ export class CrdtDocument<F extends RecordFields> {
       const watcher = recorder.begin(origin);
       if (watcher !== null) call.watchers.push(watcher);
     }
+    const { committed, draft } = this.#states;
+    if (this.#listeners.hasSubscribers && hasDeletedContent(this.#shape, draft, ops))
+      call.footprint = footprintOf(this.#shape, committed.state, draft, ops);
     this.#commit(changeOf(this.#schema, version.next(this.#actor), needs, ops), call);
     this.#notify(call);
     return result;
@@ -289,7 +290,8 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Returns the changes that a peer with the given `version()` lacks, for that peer's `receive`.
+   * Returns the changes that a peer with the given `version()` lacks, for that peer's `receive`. They have no deleted
+   * or overwritten content.
    *
    * @throws {DecodeError} Like `receive`, if the version is damaged or its record is incompatible.
    */
@@ -300,21 +302,24 @@ export class CrdtDocument<F extends RecordFields> {
   #changesSince(theirs: Clock): Uint8Array {
     const { committed } = this.#states;
     const missing = this.#log.between(theirs, committed.version);
-    const updates = missing === null ? null : encodeChanges(this.#schema, missing);
+    const schema = this.#schema;
+    const ops = missing?.flatMap((update) => operationsOf(schema, update)) ?? [];
+    const canSend = missing !== null && !hasDeletedContent(schema.shape, committed.state, ops);
+    const updates = canSend ? encodeChanges(schema, missing) : null;
     if (updates !== null && (updates.length <= FEW_BYTES || missing!.length === 1)) return updates;
-    const state = encodeDelta(this.#schema, this.#history.since(this.#schema.shape, committed, theirs));
+    const state = encodeDelta(schema, this.#history.since(schema.shape, committed, theirs));
     return updates !== null && updates.length <= state.length ? updates : state;
   }
 
-  /** Returns the whole document, for `load` or `receive`. */
+  /** Returns the whole document with the changes that still wait, for `load` or `receive`. */
   save(): Uint8Array {
     const { committed } = this.#states;
-    return encodeDelta(this.#schema, this.#history.whole(committed));
+    return encodeDelta(this.#schema, this.#history.whole(committed), this.#waiting.encode(this.#schema));
   }
 
   /**
    * Applies changes or a save, in any order and any number of times. Returns false if some of the changes must wait for
-   * earlier ones. Waiting changes are not included in saves. The bytes may come from a record with fewer fields. They
+   * earlier ones. The bytes may come from a record with fewer fields. They
    * may also have unknown fields, which the document keeps and forwards.
    *
    * @throws {DecodeError} If the bytes are damaged, or with the code "incompatible-record" if their record has a retyped
@@ -324,11 +329,13 @@ export class CrdtDocument<F extends RecordFields> {
    */
   receive(bytes: Uint8Array | ArrayBuffer, options?: ChangeOptions): boolean {
     if (this.#states.isUpdating) throw new TypeError("A document cannot receive changes inside an update.");
-    const { version } = this.#states.committed;
+    const { version, heads } = this.#states.committed;
     const message = decodeChanges(this.#schema, bytes, version);
-    const call = this.#begin(options?.origin, false);
+    const call = this.#begin(originOf("receive", options), false);
+    const isNext = message.snapshot?.base.isEmpty === false && message.snapshot.base.covers(heads);
     try {
       this.#take(message, call);
+      if (isNext && this.#listeners.hasSubscribers) call.relayed = copyOf(bytes);
       this.#release(call);
     } finally {
       if (call.before !== null || call.applied.length > 0) this.#notify(call);
@@ -340,26 +347,28 @@ export class CrdtDocument<F extends RecordFields> {
    * Applies the updates and the state in a received message if their causal dependencies have arrived, and buffers them
    * otherwise.
    */
-  #take({ schema, changes, snapshot, early }: Message, call: Call): void {
+  #take({ schema, changes, snapshot, early, waiting }: Message, call: Call): void {
     const { version } = this.#states.committed;
     this.#adopt(schema);
-    if (early !== undefined && this.#early.length < EARLY_COUNT_MAX) this.#early.push(early);
+    if (early !== undefined) this.#waiting.addState(early, version);
     if (snapshot !== undefined && !version.covers(snapshot.version)) this.#merge(snapshot, call);
     for (const change of changes) {
       if (isDeliverable(change, version)) this.#apply(change, call);
-      else if (!version.has(change.actor, change.sequence)) this.#waiting.add(change);
+      else if (!version.has(change.actor, change.sequence)) this.#waiting.updates.add(change);
     }
+    for (const message of waiting ?? []) this.#take(message, call);
   }
 
   /** Applies the waiting updates and partial states whose dependencies have arrived. */
   #release(call: Call): void {
     const { version } = this.#states.committed;
-    while (this.#waiting.size + this.#early.length > 0) {
-      for (let next = this.#waiting.takeReady(version); next !== null; next = this.#waiting.takeReady(version))
+    const { updates } = this.#waiting;
+    while (!this.#waiting.isEmpty) {
+      for (let next = updates.takeReady(version); next !== null; next = updates.takeReady(version))
         this.#apply(next, call);
-      const ready = this.#early.findIndex(({ base }) => version.covers(base));
-      if (ready < 0) return;
-      this.#take(decodeChanges(this.#schema, this.#early.splice(ready, 1)[0]!.bytes, version), call);
+      const ready = this.#waiting.takeState(version);
+      if (ready === null) return;
+      this.#take(decodeChanges(this.#schema, ready.bytes, version), call);
     }
   }
 
@@ -376,6 +385,12 @@ export class CrdtDocument<F extends RecordFields> {
     this.#states.stage(validateAndDecode(this.#type, this.#states.draft, given, true, ExtendedReader));
   }
 
+  /** Stages the claims of the keys and items that a local operation has edited. */
+  #claim(op: RecordOp): void {
+    const claimant = { actor: this.#actor, canUndo: this.#recorders.size > 0 };
+    for (const claim of claimsOf(this.#shape, this.#states.draft, op, claimant)) this.#states.stage(claim as RecordOp);
+  }
+
   #begin(origin: unknown, isLocal: boolean): Call {
     const patches = this.#listeners.hasObservers ? [] : null;
     const { state } = this.#states.committed;
@@ -385,8 +400,8 @@ export class CrdtDocument<F extends RecordFields> {
       origin,
       isLocal,
       applied: [],
-      touchesErased: false,
-      onlyErases: true,
+      footprint: null,
+      relayed: null,
       before: null,
       merged: [],
       patches,
@@ -405,29 +420,21 @@ export class CrdtDocument<F extends RecordFields> {
     const { committed } = this.#states;
     this.#states.commit(change, call.watchers);
     this.#history.record(shape, committed, change);
-    let touchesErased = false;
-    for (const op of change.ops) {
-      const role = erasureRoleOf(shape, committed.state, op);
-      touchesErased ||= role !== "neither";
-      call.onlyErases &&= role === "erases";
-    }
-    // Clear the log of recent updates, so that peers cannot get erased content from it. They receive a state delta
-    // instead.
-    if (touchesErased) this.#log.clear();
-    else this.#log.add(change);
-    call.touchesErased ||= touchesErased;
+    this.#log.add(change);
     call.applied.push(change);
   }
 
   #merge(theirs: Delta, call: Call): void {
     const { committed } = this.#states;
     const before = committed.version.copy();
+    call.relayed = null;
     const isPartial = !theirs.base.isEmpty;
     this.#states.merge(theirs, isPartial, (old, merged) => {
       call.before ??= withoutChanges(before, call.applied);
       for (const [field, shape] of this.#shape.fields) {
         if (theirs.state[field] === undefined) continue;
-        if (call.patches !== null) diff(shape, old[field], merged[field], new PatchWriter(call.patches).at(field));
+        if (call.patches !== null)
+          diff(shape, old[field], merged[field], new PatchWriter(call.patches).at(field), theirs.state[field]);
         if (!this.#listeners.hasSubscribers) continue;
         // A partial state comes with an index (`marks`) of the updates that changed each field. Use it to detect a
         // change, instead of encoding the field twice to compare it.
@@ -438,23 +445,41 @@ export class CrdtDocument<F extends RecordFields> {
       }
     });
     this.#history.merge(this.#schema.shape, committed.state, theirs, before);
-    // The log may hold content that the other side has erased.
-    this.#log.clear();
   }
 
-  #notify({ origin, isLocal, applied, touchesErased, onlyErases, before, merged, patches }: Call): void {
+  #notify(call: Call): void {
+    const { origin, isLocal, applied, merged, patches } = call;
     let event: DocumentEvent | null = null;
     if (this.#listeners.hasSubscribers) {
       const fields = new Set(merged);
       for (const { ops } of applied) for (const { field } of ops) if (this.#shape.fields.has(field)) fields.add(field);
-      // Subscribers store and forward their events, so they get a partial state if the updates may hold erased content.
-      const { version } = this.#states.committed;
-      const start = before ?? (touchesErased && !onlyErases ? withoutChanges(version, applied) : null);
-      const changes = start === null ? encodeChanges(this.#schema, applied) : this.#changesSince(start);
-      event = { fields: [...fields], changes, isLocal, origin };
+      event = { fields: [...fields], changes: this.#changesOf(call), isLocal, origin };
     }
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });
   }
+
+  /** Encodes what a call has changed. Subscribers store and forward this, so it must have no deleted content. */
+  #changesOf({ isLocal, applied, before, footprint, relayed }: Call): Uint8Array {
+    const { committed, draft } = this.#states;
+    const schema = this.#schema;
+    if (relayed !== null && applied.length === 0) return relayed;
+    if (before !== null) return this.#changesSince(before);
+    const ops = applied.length === 1 ? applied[0]!.ops : applied.flatMap((change) => change.ops);
+    const isClean = isLocal ? footprint === null : !hasDeletedContent(schema.shape, committed.state, ops);
+    if (isClean) return encodeChanges(schema, applied);
+    const start = withoutChanges(committed.version, applied);
+    if (footprint === null) return this.#changesSince(start);
+    // The footprint refers to the draft's objects.
+    const ours = { ...committed, state: draft };
+    return encodeDelta(schema, this.#history.ofLastUpdate(schema.shape, ours, start, applied[0]!, footprint));
+  }
+}
+
+/** Returns the origin in the options of the method `owner`. Throws TypeError if they have anything else. */
+function originOf(owner: string, options: ChangeOptions | undefined): unknown {
+  if (typeof options === "string") throw new TypeError(`The options of ${owner} are a string, expected { origin }.`);
+  refuseUnknown(owner, options, { names: "origin" }, (message) => new TypeError(message));
+  return options?.origin;
 }
 
 /** Returns the version vector from before `changes` were applied, given the `version` after them. */

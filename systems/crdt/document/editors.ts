@@ -77,8 +77,7 @@ export type MapEditor<K, E> = {
   /** Deletes the key with the writes that this document has seen. Concurrent writes keep the key. */
   delete(key: K): void;
   /**
-   * Like `delete`, but no user can undo it, and the value also leaves the log of recent updates. It accepts a deleted
-   * key.
+   * Like `delete`, but no user can undo it. It accepts a deleted key.
    */
   erase(key: K): void;
   /** Whether the key is present. */

@@ -6,14 +6,9 @@ import { ByteWriter } from "../../kit/bytes.ts";
 import { crc32 } from "../../kit/checksum.ts";
 import { Clock, type Dot } from "../causal/clock.ts";
 import type { MovableList } from "../lists/movable-state.ts";
-import type { MapOp } from "../types/or-map.ts";
-import type { RecordOp, RecordState } from "../types/record.ts";
-import { type Erasure, generationOf, isErasure, type TableOp } from "../types/table.ts";
-import { type AnyTable, tableOf } from "./container.ts";
+import { type Erasure, generationOf } from "../types/table.ts";
+import type { AnyTable } from "./container.ts";
 import type { Place } from "./place.ts";
-import type { Shape } from "./shape.ts";
-
-type ErasureRole = "erases" | "edits-erased" | "neither";
 
 /** Erases a key or an item of `parent`, which is a table, a movable list or a map. */
 export function erase(parent: Place, key: unknown): void {
@@ -29,30 +24,6 @@ export function erase(parent: Place, key: unknown): void {
  */
 export function generationsOf({ parent, key }: Place): number[] {
   return parent === null ? [] : [...generationsOf(parent), generationAt(parent, key)];
-}
-
-/**
- * Classifies `op`: it erases something, edits a value that has been erased, or does neither. `state` must already
- * contain the operation. In a sequence of updates, erased content can occur only up to the last operation that erases
- * or that edits an erased value.
- */
-export function erasureRoleOf(shape: Shape, state: unknown, op: unknown): ErasureRole {
-  if (shape.kind === "record") {
-    const { field, op: inner } = op as RecordOp;
-    return erasureRoleOf(shape.fields.get(field)!, (state as RecordState)[field], inner);
-  }
-  if (shape.kind === "causal") return erasureRoleOf(shape.inner, null, op);
-  if (shape.kind === "map") {
-    const edit = op as MapOp<unknown, unknown>;
-    if (edit.kind === "update") return erasureRoleOf(shape.inner, null, edit.op);
-    return "erasure" in edit ? "erases" : "neither";
-  }
-  if (shape.kind !== "table" && shape.kind !== "movable") return "neither";
-  const edit = op as TableOp<unknown, unknown>;
-  if (isErasure(edit)) return "erases";
-  const entry = tableOf(state).get(shape.kind === "table" ? shape.codec.keyOf(edit.key) : (edit.key as string));
-  if (entry === undefined || generationOf(edit) < generationOf(entry)) return "edits-erased";
-  return edit.kind === "update" ? erasureRoleOf(shape.inner, entry.value, edit.op) : "neither";
 }
 
 /** Returns a CRC-32 of JSON data, such as a path. */

@@ -4,7 +4,8 @@
  *
  * The kind byte follows, which also says whether the record's signature is next. The rest is a clock, a list of changes,
  * or a whole or partial state with its history. The signature is in every version and save, and accompanies each
- * actor's first update. So a document that has any update of an actor knows that actor's fields.
+ * actor's first update. So a document that has any update of an actor knows that actor's fields. A save may end with
+ * the messages that were waiting for earlier ones.
  */
 import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { CHECKSUM_BYTES, openChecksum, sealChecksum } from "../../kit/checksum.ts";
@@ -51,11 +52,15 @@ export type Message = {
   readonly changes: readonly Received[];
   readonly snapshot?: Delta | undefined;
   readonly early?: EarlyDelta;
+  /** The messages that were waiting in the document that made this save. */
+  readonly waiting?: readonly Message[];
 };
 
 const KIND = { version: 0, changes: 1, snapshot: 2 } as const;
 /** The flag in the header's kind byte that is set if the record's type signature follows. */
 const HAS_SIGNATURE = 4;
+/** The flag in the kind byte of a save that is set if waiting messages follow the state. */
+const HAS_WAITING = 8;
 /**
  * The flags that an encoded state has for each actor in its version vector. They say whether the actor's
  * last update is a causal head, whether a later update that depends on it follows, and whether the delta's `base` has
@@ -71,9 +76,14 @@ export function changeOf(schema: Schema, dot: Dot, needs: Clock, ops: readonly R
   return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes: writer.finish() };
 }
 
+/** Returns the operations of an update that the document has applied. */
+export function operationsOf(schema: Schema, { bytes }: Encoded): readonly RecordOp[] {
+  return readChange(schema, bytes, () => true).ops!;
+}
+
 /** Returns a received update with its operations. */
 export function completed(schema: Schema, update: Received): Change {
-  return (update.ops === null ? readChange(schema, update.bytes, () => true) : update) as Change;
+  return update.ops === null ? { ...update, ops: operationsOf(schema, update) } : (update as Change);
 }
 
 export function encodeVersion(schema: Schema, version: Clock): Uint8Array {
@@ -99,9 +109,11 @@ export function encodeChanges(schema: Schema, changes: readonly Encoded[]): Uint
   return sealChecksum(writer.finish());
 }
 
-export function encodeDelta(schema: Schema, delta: Delta): Uint8Array {
+/** Encodes a partial or whole state. Only a save has `waiting` messages. */
+export function encodeDelta(schema: Schema, delta: Delta, waiting: readonly Uint8Array[] = []): Uint8Array {
   const { version, base } = delta;
-  const writer = begin(schema, KIND.snapshot, base.isEmpty || base.size < version.size);
+  const kind = waiting.length === 0 ? KIND.snapshot : KIND.snapshot | HAS_WAITING;
+  const writer = begin(schema, kind, base.isEmpty || base.size < version.size);
   writer.uint(version.size);
   for (const dot of version.entries) {
     const have = base.get(dot.actor);
@@ -116,27 +128,45 @@ export function encodeDelta(schema: Schema, delta: Delta): Uint8Array {
   delta.unmarked.write(writer);
   schema.named.writeState(writer, delta.state);
   delta.marks.write(writer, schema.shape, delta.state);
+  for (const bytes of waiting) writer.blob(bytes);
   return sealChecksum(writer.finish());
 }
 
 /** Decodes the result of `changesSince` or `save` for a document that has the version `ours`. */
-export function decodeChanges(current: Schema, given: Uint8Array | ArrayBuffer, ours: Clock): Message {
+export function decodeChanges(
+  current: Schema,
+  given: Uint8Array | ArrayBuffer,
+  ours: Clock,
+  isInSave: boolean = false,
+): Message {
   const { reader, isFormat1 } = open(given);
   if (isFormat1) {
     const { schema, updates, snapshot } = readChangesOfFormat1(current, reader);
     return { schema, changes: updates.map(({ dot, needs, ops }) => changeOf(schema, dot, needs, ops)), snapshot };
   }
   const { kind, schema, hasSignature } = readHeader(current, reader);
-  if (kind === KIND.snapshot) {
+  const hasWaiting = kind === (KIND.snapshot | HAS_WAITING) && !isInSave;
+  if (kind === KIND.snapshot || hasWaiting) {
     const actors = readActors(reader);
-    if (ours.covers(actors.base)) return { schema, changes: [], snapshot: readDelta(reader, schema, actors) };
-    return { schema, changes: [], early: { base: actors.base, bytes: new Uint8Array(new Uint8Array(given)) } };
+    if (hasWaiting && !actors.base.isEmpty) reader.fail("only a whole state has waiting messages.");
+    if (!ours.covers(actors.base)) return { schema, changes: [], early: { base: actors.base, bytes: copyOf(given) } };
+    const snapshot = readDelta(reader, schema, actors);
+    const waiting: Message[] = [];
+    while (hasWaiting && reader.remaining > 0)
+      waiting.push(decodeChanges(waiting.at(-1)?.schema ?? schema, reader.blob("a waiting message"), ours, true));
+    reader.end();
+    return { schema, changes: [], snapshot, waiting };
   }
   if (kind !== KIND.changes) reader.failBefore("expected the result of changesSince() or save().");
   const isKnown = (actor: Actor): boolean => hasSignature || ours.has(actor, 1);
   const changes: Received[] = [];
   while (reader.remaining > 0) changes.push(readChange(schema, reader.blob("a change"), isKnown));
   return { schema, changes };
+}
+
+/** Returns a copy of received bytes, which the caller may reuse. */
+export function copyOf(given: Uint8Array | ArrayBuffer): Uint8Array {
+  return given instanceof Uint8Array ? new Uint8Array(given) : new Uint8Array(given).slice();
 }
 
 function readActors(reader: ByteReader): Pick<Delta, "version" | "heads" | "base" | "successors"> {
@@ -163,7 +193,6 @@ function readDelta(reader: ByteReader, schema: Schema, actors: ReturnType<typeof
   if (!actors.version.covers(unmarked)) reader.fail("an unmarked update is one that the state lacks.");
   const state = schema.named.readState(reader);
   const marks = Marks.read(reader, schema.shape, state, actors.version);
-  reader.end();
   return { ...actors, unmarked, state, marks };
 }
 

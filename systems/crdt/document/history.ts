@@ -4,6 +4,8 @@
  */
 import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import type { RecordState } from "../types/record.ts";
+import type { ValueKey } from "../value-codec.ts";
+import type { Footprint } from "./footprint.ts";
 import type { Change, Delta, Snapshot } from "./format.ts";
 import { Marks } from "./marks.ts";
 import { cut } from "./partial.ts";
@@ -28,8 +30,7 @@ export class History {
   /** Records a change that has been committed. */
   record(shape: Shape, { state, version }: Snapshot, change: Change): void {
     const dot = { actor: change.actor, counter: change.sequence };
-    const bytes = Math.max(1, Math.floor(change.bytes.length / change.ops.length) - UPDATE_OVERHEAD_BYTES);
-    for (const op of change.ops) this.#marks.record(shape, state, op, { dot, bytes });
+    mark(this.#marks, shape, state, change);
     for (const { actor, counter } of change.needs.entries)
       if (version.get(actor) === counter && !this.#successors.has(actor)) this.#successors.set(actor, dot);
     this.#successors.delete(change.actor);
@@ -56,16 +57,45 @@ export class History {
 
   /** Returns the part of the document's state that a peer with the version `theirs` lacks. */
   since(shape: Shape, ours: Snapshot, theirs: Clock): Delta {
-    if (!theirs.covers(this.#unmarked)) return this.whole(ours);
+    const actors = this.#actorsSince(ours, theirs);
+    if (actors === null) return this.whole(ours);
+    const marks = this.#marks.since(theirs) ?? new Marks();
+    return { ...actors, marks, state: cut(shape, ours.state, marks) as RecordState };
+  }
+
+  /** Returns the part of the state that the last update has changed, in time that depends only on that update. */
+  ofLastUpdate(shape: Shape, ours: Snapshot, before: Clock, change: Change, footprint: Footprint): Delta {
+    const actors = this.#actorsSince(ours, before);
+    if (actors === null) return this.whole(ours);
+    const marks = new Marks();
+    mark(marks, shape, ours.state, change);
+    return { ...actors, marks, state: cut(shape, ours.state, marks, footprint) as RecordState };
+  }
+
+  /** Returns the versions of a partial state for a peer with the version `theirs`, or null if it needs the whole state. */
+  #actorsSince(ours: Snapshot, theirs: Clock): Omit<Delta, "marks" | "state"> | null {
+    if (!theirs.covers(this.#unmarked)) return null;
     const version = ours.version.copy();
     version.retain((actor, counter) => {
       const successor = this.#successors.get(actor);
       return !theirs.has(actor, counter) || successor === undefined || !theirs.has(successor.actor, successor.counter);
     });
     const base = version.greatestLowerBound(theirs);
-    if (base.isEmpty) return this.whole(ours);
-    const marks = this.#marks.since(theirs) ?? new Marks();
-    const state = cut(shape, ours.state, marks) as RecordState;
-    return { version, heads: ours.heads, state, base, marks, unmarked: new Clock(), successors: this.#successors };
+    return base.isEmpty
+      ? null
+      : { version, heads: ours.heads, base, unmarked: new Clock(), successors: this.#successors };
   }
+
+  /** True if an actor other than `actor` has changed the value at `path`, a list of fields, keys and item ids. */
+  isChangedByOthers(path: readonly ValueKey[], actor: Actor): boolean {
+    const marks = path.reduce((outer: Marks | undefined, name) => outer?.children?.get(name), this.#marks);
+    return marks !== undefined && marks.since(Clock.of([{ actor, counter: Infinity }])) !== null;
+  }
+}
+
+/** Records in `marks` a change that `state` contains. */
+function mark(marks: Marks, shape: Shape, state: RecordState, { actor, sequence, ops, bytes }: Change): void {
+  const size = Math.max(1, Math.floor(bytes.length / ops.length) - UPDATE_OVERHEAD_BYTES);
+  const cause = { dot: { actor, counter: sequence }, bytes: size };
+  for (const op of ops) marks.record(shape, state, op, cause);
 }

@@ -4,6 +4,7 @@
  */
 import type { Actor } from "../causal/clock.ts";
 import type { Renaming } from "../undo/step.ts";
+import type { ValueKey } from "../value-codec.ts";
 import type { Follower } from "./listeners.ts";
 import type { Place } from "./place.ts";
 import type { Watcher } from "./states.ts";
@@ -25,6 +26,8 @@ export type Internals = {
   readonly committed: Place;
   readonly recorders: Set<Recorder>;
   isUpdating(): boolean;
+  /** True if another actor has changed the value at `path`, a list of fields, keys and item ids. */
+  isChangedByOthers(path: readonly ValueKey[]): boolean;
   /**
    * Registers a callback that gets the patches of each change before any listener does. Returns the function that
    * removes the callback.

@@ -14,7 +14,7 @@ export type DocumentEvent<Field = string> = {
    * be empty.
    */
   fields: readonly Field[];
-  /** The encoded change. It has only what was new to the document. */
+  /** The encoded change. It has only what was new to the document, and nothing that the change has deleted. */
   changes: Uint8Array;
   /** True if the change was made locally, and false if it came from `receive`. */
   isLocal: boolean;

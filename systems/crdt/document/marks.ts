@@ -10,13 +10,12 @@ import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MvOp } from "../types/mv-store.ts";
-import type { MapOp } from "../types/or-map.ts";
+import { erasureOf, type MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import { isStillErased } from "../types/table.ts";
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
-import { erasureRoleOf } from "./erasure.ts";
 import type { ListOp, Shape } from "./shape.ts";
 
 /**
@@ -57,6 +56,13 @@ export class Marks {
     return this.spans?.get(actor)?.reduce((lowest, { counter }) => Math.min(lowest, counter), Infinity) ?? Infinity;
   }
 
+  /** Raises `clock` to the updates that this node and those below it record. */
+  addUpdatesTo(clock: Clock): void {
+    clock.merge(this.changed);
+    for (const [actor, spans] of this.spans ?? []) clock.raise(actor, spans.at(-1)!.sequence);
+    for (const child of this.children?.values() ?? []) child.addUpdatesTo(clock);
+  }
+
   /** Records an operation that has been applied to `state`, the value of this node. */
   record(shape: Shape, state: unknown, op: unknown, cause: Cause): void {
     switch (shape.kind) {
@@ -67,7 +73,7 @@ export class Marks {
       }
       case "causal":
         // An erasure in a map changes the causal context, even if the erased key is nested or absent.
-        if (erasureRoleOf(shape, state, op) !== "neither") this.#insert(cause.dot, 0, 0);
+        if (erasureOf(op as MapOp<unknown, unknown>) !== undefined) this.#insert(cause.dot, 0, 0);
         this.record(shape.inner, (state as Causal<unknown>).store, op, cause);
         return;
       case "list": {
@@ -156,8 +162,10 @@ export class Marks {
       const part = partOf(shape, state, id);
       if (part !== null) this.#child(id).absorb(part.shape, part.state, child);
     }
-    if (news.changed.isEmpty) return;
-    for (const id of this.children?.keys() ?? []) if (partOf(shape, state, id) === null) this.children!.delete(id);
+    // The nodes of removed keys are never encoded, so they are dropped only once they are the majority.
+    const entries = entriesOf(shape, state);
+    if (entries === null || (this.children?.size ?? 0) <= 2 * entries.size) return;
+    for (const id of this.children!.keys()) if (!entries.has(id)) this.children!.delete(id);
   }
 
   /**

@@ -16,6 +16,7 @@ import type { RecordState } from "../types/record.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { type AnyTable, tableOf } from "./container.ts";
 import { isErasureActor } from "./erasure.ts";
+import { cutToFootprint, type Footprint } from "./footprint.ts";
 import { Marks } from "./marks.ts";
 import type { AnyMap, MovableShape, Shape, TableShape } from "./shape.ts";
 
@@ -25,29 +26,33 @@ const NO_MARKS = new Marks();
 
 /**
  * Returns a delta with the parts of `state` that the change index `marks` lists as changed. Registers and plain
- * counters are included whole.
+ * counters are included whole. If `marks` index one update, its `footprint` makes the delta smaller.
  */
-export function cut(shape: Shape, state: unknown, marks: Marks): unknown {
+export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Footprint): unknown {
   switch (shape.kind) {
     case "record": {
       const part = { ...shape.blank };
       for (const [field, inner] of shape.fields) {
         const child = marks.children?.get(field);
-        part[field] = child && cut(inner, (state as RecordState)[field], child);
+        part[field] = child && cut(inner, (state as RecordState)[field], child, footprint);
       }
       return part;
     }
     case "table":
-      return cutTable(shape, tableOf(state), marks, []);
+      return cutTable(shape, tableOf(state), marks, [], footprint);
     case "movable": {
       const slots = cutOrigins((state as MovableList<unknown>).slots, marks);
       const ids = [...slots.runs(), ...slots.pending()].flatMap(({ content }) => content?.map(({ id }) => id) ?? []);
-      return new MovableList(slots, cutTable(shape, tableOf(state), marks, ids) as MovableList<unknown>["table"]);
+      return new MovableList(
+        slots,
+        cutTable(shape, tableOf(state), marks, ids, footprint) as MovableList<unknown>["table"],
+      );
     }
     case "list":
       if (shape.family === "origin") return cutOrigins(state as OriginList<unknown>, marks);
       return shape.family === "identifier" ? cutIdentifiers(state as IdentifierList<unknown>, marks) : state;
     case "causal": {
+      if (footprint !== undefined) return cutToFootprint(footprint, shape.inner, state, marks);
       const { seen, store } = state as Causal<unknown>;
       const omitted: DotRange[] = [];
       const omit: OmitDot = (actor, counter) => void omitted.push({ actor, counter, length: 1 });
@@ -66,14 +71,20 @@ export function cut(shape: Shape, state: unknown, marks: Marks): unknown {
 /**
  * Returns a table with only the entries that the change index `marks` lists as changed, and those with the given `ids`.
  */
-function cutTable(shape: TableShape | MovableShape, table: AnyTable, marks: Marks, ids: readonly ValueKey[]): AnyTable {
+function cutTable(
+  shape: TableShape | MovableShape,
+  table: AnyTable,
+  marks: Marks,
+  ids: readonly ValueKey[],
+  footprint?: Footprint,
+): AnyTable {
   const part: AnyTable = new Map();
   for (const id of new Set([...(marks.children?.keys() ?? []), ...ids])) {
     const entry = table.get(id);
     if (entry === undefined) continue;
     const child = marks.children?.get(id);
     const value = child === undefined ? shape.type.inner.create() : entry.value;
-    part.set(id, { ...entry, value: cut(shape.inner, value, child ?? NO_MARKS) });
+    part.set(id, { ...entry, value: cut(shape.inner, value, child ?? NO_MARKS, footprint) });
   }
   return part;
 }

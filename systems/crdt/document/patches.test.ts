@@ -89,7 +89,7 @@ test("an event has the origin of its outermost call, also if it was queued behin
 test("misplaced options and observers are refused", () => {
   const [document] = pair({ text: fugueText });
   for (const options of ["me", { orign: 1 }])
-    expect(() => document.update(({ text }) => text.push("a"), options)).toThrow("expected { origin }");
+    expect(() => document.update(({ text }) => text.push("a"), options)).toThrow(/expected { origin }|has no option/);
   expect(() => document.update(() => document.observe(() => {}))).toThrow("inside an update");
   expect(() => document.observe(null)).toThrow("must be a function");
   expect(document.read().text).toBe("");

@@ -54,18 +54,23 @@ export function watch(shape: Shape, state: unknown, op: unknown, out: PatchWrite
 }
 
 /**
- * Writes to `out` the patches that turn the state `before` into `after`. `after` must be the result of a merge into
- * `before`.
+ * Writes to `out` the patches that turn the state `before` into `after`, which is the result of merging the whole or
+ * partial state `theirs` into `before`. It skips the fields, items and keys of tables that `theirs` lacks.
  */
-export function diff(shape: Shape, before: unknown, after: unknown, out: PatchWriter): void {
+export function diff(shape: Shape, before: unknown, after: unknown, out: PatchWriter, theirs?: unknown): void {
   if (shape.kind === "record") {
-    for (const [field, inner] of shape.fields)
-      diff(inner, (before as RecordState)[field], (after as RecordState)[field], out.at(field));
+    for (const [field, inner] of shape.fields) {
+      const part = (theirs as RecordState)[field];
+      if (part !== undefined)
+        diff(inner, (before as RecordState)[field], (after as RecordState)[field], out.at(field), part);
+    }
   } else if (shape.kind === "causal")
     diff(shape.inner, (before as Causal<unknown>).store, (after as Causal<unknown>).store, out);
   else if (shape.kind === "list") diffLists(shape, before as ListState, after as ListState, out);
-  else if (shape.kind === "map" || shape.kind === "table") diffKeys(shape, before, after, out);
-  else if (shape.kind === "movable") diffMovables(shape, before as AnyMovable, after as AnyMovable, out);
+  else if (shape.kind === "map" || shape.kind === "table")
+    diffKeys(shape, before, after, out, theirs as AnyTable | undefined);
+  else if (shape.kind === "movable")
+    diffMovables(shape, before as AnyMovable, after as AnyMovable, out, theirs as AnyMovable);
   else if (shape.kind === "set") diffSets(shape, before as AnySet, after as AnySet, out);
   else diffValues(shape, shape.read(before), shape.read(after), out);
 }
@@ -104,18 +109,27 @@ function watchTable(shape: TableShape, table: AnyTable, op: TableOp<unknown, unk
   };
 }
 
-function diffKeys(shape: MapShape | TableShape, before: unknown, after: unknown, out: PatchWriter): void {
+/** `theirs` is undefined for a map, because a merge can remove keys that the merged state does not name. */
+function diffKeys(
+  shape: MapShape | TableShape,
+  before: unknown,
+  after: unknown,
+  out: PatchWriter,
+  theirs?: AnyTable,
+): void {
   const { type, codec, inner } = shape;
-  for (const key of type.keys(before as never))
-    if (type.get(after as never, key) === undefined) out.at(codec.keyOf(key)).remove();
-  for (const key of type.keys(after as never)) {
+  const named = theirs && [...theirs.values()].map(({ key }) => key);
+  const keysIn = (state: unknown): unknown[] =>
+    named?.filter((key) => type.get(state as never, key) !== undefined) ?? type.keys(state as never);
+  for (const key of keysIn(before)) if (type.get(after as never, key) === undefined) out.at(codec.keyOf(key)).remove();
+  for (const key of keysIn(after)) {
     const old = type.get(before as never, key);
     const value = type.get(after as never, key);
     const id = codec.keyOf(key);
     const generationIn = (table: unknown): number => generationOf((table as AnyTable).get(id));
     const wasErased = shape.kind === "table" && generationIn(before) !== generationIn(after);
     if (old === undefined || wasErased) out.at(id).set(plainOf(inner, value));
-    else diff(inner, old, value, out.at(id));
+    else diff(inner, old, value, out.at(id), theirs?.get(id)?.value);
   }
 }
 
@@ -132,7 +146,25 @@ function watchMovable(shape: MovableShape, list: AnyMovable, op: MovableOp<unkno
   };
 }
 
-function diffMovables({ type, inner }: MovableShape, before: AnyMovable, after: AnyMovable, out: PatchWriter): void {
+function diffMovables(
+  shape: MovableShape,
+  before: AnyMovable,
+  after: AnyMovable,
+  out: PatchWriter,
+  theirs: AnyMovable,
+): void {
+  const { type, inner } = shape;
+  const named = [...theirs.table.keys()] as string[];
+  if (theirs.hasSlots || named.some((id) => before.has(id) !== after.has(id))) diffOrders(shape, before, after, out);
+  for (const id of named) {
+    if (!before.has(id) || !after.has(id)) continue;
+    const own = out.atItem(after.positionOf(id)!, id);
+    diff(inner, type.get(before, id), type.get(after, id), own, theirs.table.get(id)!.value);
+  }
+}
+
+/** Writes the patches that remove, move and insert items. */
+function diffOrders({ type, inner }: MovableShape, before: AnyMovable, after: AnyMovable, out: PatchWriter): void {
   const order = new RunTree<Item>();
   const items = new Map<string, Item>();
   for (const id of before.ids()) {
@@ -155,8 +187,6 @@ function diffMovables({ type, inner }: MovableShape, before: AnyMovable, after: 
   }
   for (const [position, id] of ids.entries())
     if (!before.has(id)) out.splice(position, 0, [plainOf(inner, type.get(after, id))], [id]);
-  for (const [position, id] of ids.entries())
-    if (before.has(id)) diff(inner, type.get(before, id), type.get(after, id), out.atItem(position, id));
 }
 
 function watchSet({ codec }: SetShape, { entries }: AnySet, op: OrSetOp<unknown>, out: PatchWriter): () => void {

@@ -8,7 +8,7 @@ import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { CrdtError } from "../violation.ts";
 import type { Change, Snapshot } from "./format.ts";
 import { widen } from "./schema.ts";
-import { reshare, unshare } from "./unshare.ts";
+import { reshare, unshare, unshareMerged } from "./unshare.ts";
 
 /**
  * A callback that runs before an operation is applied to the committed state. The function that it returns runs
@@ -97,20 +97,13 @@ export class States {
     if (found !== null) throw new CrdtError(found);
     const isEmpty = version.isEmpty;
     if (isEmpty) Object.assign(this.draft, theirs.state);
-    else this.#type.merge(this.#draftForMerge(theirs.state), theirs.state);
+    else this.#type.merge(unshareMerged(this.#type, this.draft, state, theirs.state) as RecordState, theirs.state);
     compare(state, this.draft);
     if (isEmpty) Object.assign(state, theirs.state);
     else this.#type.merge(state, theirs.state);
     heads.retain((actor, counter) => !theirs.version.has(actor, counter) || theirs.heads.get(actor) === counter);
     for (const dot of theirs.heads.entries) if (!version.has(dot.actor, dot.counter)) heads.raiseTo(dot);
     version.merge(theirs.version);
-  }
-
-  #draftForMerge(other: RecordState): RecordState {
-    for (const [field, inner] of Object.entries(this.#type.fields))
-      if (other[field] !== undefined)
-        this.draft[field] = unshare(inner, this.draft[field], this.committed.state[field], null);
-    return this.draft;
   }
 
   #draftFor(op: RecordOp): RecordState {

@@ -7,29 +7,50 @@ import type { MovableOp } from "../lists/movable-list.ts";
 import { MovableList } from "../lists/movable-state.ts";
 import { OriginList } from "../lists/origin-list.ts";
 import { isRecord, type RecordOp, type RecordState } from "../types/record.ts";
-import { disableWinsFlag } from "../types/registers.ts";
+import { disableWinsFlag, type Flag } from "../types/registers.ts";
 import { generationOf, isErasure, type TableOp } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { type Container, isContainer, tableOf } from "./container.ts";
 
-/**
- * Returns the draft, or a copy of it, in which no part that `op` changes is shared with `committed`. If `op` is null,
- * no part at all is shared.
- */
-export function unshare(type: CrdtType<unknown, unknown>, draft: unknown, committed: unknown, op: unknown): unknown {
+type AnyType = CrdtType<unknown, unknown>;
+/** Returns a value of the draft, or a copy of it, that shares no part which will change with the committed value. */
+type Unshare = (value: unknown, committed: unknown) => unknown;
+
+/** Returns the draft, or a copy of it, in which no part that `op` changes is shared with `committed`. */
+export function unshare(type: AnyType, draft: unknown, committed: unknown, op: unknown): unknown {
   if (isRecord(type)) {
     const own = (draft === committed ? { ...(draft as RecordState) } : draft) as RecordState;
-    const edit = op as RecordOp | null;
-    for (const field of edit === null ? Object.keys(own) : [edit.field])
-      own[field] = unshare(
-        type.fields[field]!,
-        own[field],
-        (committed as RecordState)[field],
-        edit === null ? null : edit.op,
-      );
+    const { field, op: inner } = op as RecordOp;
+    own[field] = unshare(type.fields[field]!, own[field], (committed as RecordState)[field], inner);
     return own;
   }
-  if (isContainer(type)) return unshareEntries(type, draft, committed, op as TableOp<unknown, unknown> | null);
+  if (!isContainer(type)) return unshareWhole(type, draft, committed);
+  const edit = op as TableOp<unknown, unknown>;
+  const own = unshareContainer(draft, committed);
+  const ofValue: Unshare = (value, other) =>
+    edit.kind === "update" ? unshare(type.inner, value, other, edit.op) : value;
+  unshareEntry(own, committed, idOf(type, edit.key), edit.kind === "presence", ofValue);
+  return own;
+}
+
+/** Like `unshare`, for the parts that a merge of the whole or partial state `theirs` can change. */
+export function unshareMerged(type: AnyType, draft: unknown, committed: unknown, theirs: unknown): unknown {
+  if (isRecord(type)) {
+    const own = (draft === committed ? { ...(draft as RecordState) } : draft) as RecordState;
+    for (const [field, inner] of Object.entries(type.fields)) {
+      const part = (theirs as RecordState)[field];
+      if (part !== undefined) own[field] = unshareMerged(inner, own[field], (committed as RecordState)[field], part);
+    }
+    return own;
+  }
+  if (!isContainer(type)) return unshareWhole(type, draft, committed);
+  const own = unshareContainer(draft, committed);
+  for (const [id, { value: part }] of tableOf(theirs))
+    unshareEntry(own, committed, id, true, (value, other) => unshareMerged(type.inner, value, other, part));
+  return own;
+}
+
+function unshareWhole(type: AnyType, draft: unknown, committed: unknown): unknown {
   if (draft !== committed) return draft;
   // Copy an `OriginList` directly, because `copyState` merges, which would search for the position of every run again.
   return draft instanceof OriginList ? draft.copy() : copyState(type, draft);
@@ -39,7 +60,7 @@ export function unshare(type: CrdtType<unknown, unknown>, draft: unknown, commit
  * Rolls back `op`, by sharing the part of the draft that it changed with `committed` again. This also rolls back other
  * operations on that part. Returns the new draft.
  */
-export function reshare(type: CrdtType<unknown, unknown>, draft: unknown, committed: unknown, op: unknown): unknown {
+export function reshare(type: AnyType, draft: unknown, committed: unknown, op: unknown): unknown {
   if (draft === committed) return draft;
   if (isRecord(type)) {
     const { field, op: inner } = op as RecordOp;
@@ -68,25 +89,20 @@ function idOf(type: Container, key: unknown): ValueKey {
   return "codec" in type ? type.codec.keyOf(key) : (key as string);
 }
 
-function unshareEntries(
-  type: Container,
-  draft: unknown,
-  committed: unknown,
-  op: TableOp<unknown, unknown> | null,
-): unknown {
-  const table = draft === committed ? new Map(tableOf(draft)) : tableOf(draft);
-  const ids = op === null ? table.keys() : [idOf(type, op.key)];
-  for (const id of ids) {
-    const entry = table.get(id);
-    const other = tableOf(committed).get(id);
-    if (entry === undefined || other === undefined) continue;
-    let { presence, value } = entry;
-    if (op === null || op.kind === "presence")
-      presence = unshare(disableWinsFlag, presence, other.presence, null) as typeof presence;
-    if (op === null || op.kind === "update")
-      value = unshare(type.inner, value, other.value, op === null ? null : op.op);
-    if (presence !== entry.presence || value !== entry.value) table.set(id, { ...entry, presence, value });
-  }
+/** Copies a shared table or movable list. The copy still shares its entries. */
+function unshareContainer(draft: unknown, committed: unknown): unknown {
   if (draft !== committed) return draft;
+  const table = new Map(tableOf(draft));
   return draft instanceof MovableList ? new MovableList(draft.slots.copy(), table as typeof draft.table) : table;
+}
+
+function unshareEntry(own: unknown, committed: unknown, id: ValueKey, withPresence: boolean, ofValue: Unshare): void {
+  const entry = tableOf(own).get(id);
+  const other = tableOf(committed).get(id);
+  if (entry === undefined || other === undefined) return;
+  const presence = withPresence
+    ? (unshareWhole(disableWinsFlag, entry.presence, other.presence) as Flag)
+    : entry.presence;
+  const value = ofValue(entry.value, other.value);
+  if (presence !== entry.presence || value !== entry.value) tableOf(own).set(id, { ...entry, presence, value });
 }

@@ -83,9 +83,12 @@ export function movableList(inner: AnyType): MovableListType<AnyType> {
     validateMerge: (list, other) =>
       list.slots.validateMerge(other.slots) ?? items.validateMerge(list.table, other.table),
     merge: (list, other) => {
+      const ids = [...other.table.keys()] as string[];
+      const keepsOrder = !other.hasSlots && ids.every((id) => list.table.has(id));
       list.slots.merge(other.slots);
       items.merge(list.table, other.table);
-      list.dropIndex();
+      if (keepsOrder) for (const id of ids) list.refresh(id);
+      else list.dropIndex();
     },
     validateOp: (list, op) => {
       if (op.kind !== "place") return list.isErased(op.key) ? null : items.validateOp(list.table, op);

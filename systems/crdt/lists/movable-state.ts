@@ -68,6 +68,12 @@ export class MovableList<S> {
     return this.#indexed().visible.live;
   }
 
+  /** False for a delta that inserts, moves and erases no item. */
+  get hasSlots(): boolean {
+    const { slots } = this;
+    return slots.length > 0 || !slots.deleted.isEmpty || slots.pending().length > 0;
+  }
+
   /** The ids of the present items in order. */
   ids(): string[] {
     return this.#indexed()
@@ -167,7 +173,7 @@ export class MovableList<S> {
 
   /**
    * Discards the cached visible order. Also deletes the slots and entries of erased items that a merge has brought back
-   * from a replica without the erasure. Call this after every merge into the slots or the table.
+   * from a replica without the erasure. Call this after a merge that may have changed the slots or added entries.
    */
   dropIndex(): void {
     this.#index = null;

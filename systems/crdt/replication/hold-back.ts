@@ -61,6 +61,11 @@ export class HoldBack<R extends Ordered = OperationRecord> {
     return null;
   }
 
+  /** Returns the waiting operations. */
+  all(): R[] {
+    return [...this.#waiting.values()].flatMap((own) => [...own.values()]);
+  }
+
   clear(): void {
     this.#waiting.clear();
     this.#size = 0;

@@ -180,7 +180,7 @@ function keepLive<T>(mine: MvEntry<T>[], theirs: readonly MvEntry<T>[], otherSee
   for (let i = 0; i < mine.length; i++) {
     const entry = mine[i]!;
     const { dot } = entry;
-    if (!otherSeen.has(dot.actor, dot.counter) || find(theirs, dot) !== undefined) mine[kept++] = entry;
+    if (!otherSeen.has(dot.actor, dot.counter) || findWrite(theirs, dot) !== undefined) mine[kept++] = entry;
   }
   truncate(mine, kept);
 }
@@ -219,7 +219,7 @@ function validateOp<T>(codec: ValueCodec<T>, store: MvStore<T>, seen: DotContext
   if (op.supersedes.get(op.dot.actor) >= op.dot.counter) {
     return violation("inconsistent", `the write ${op.dot.counter} of "${op.dot.actor}" supersedes itself.`);
   }
-  const known = find(store.entries, op.dot);
+  const known = findWrite(store.entries, op.dot);
   if (known !== undefined && !haveSameValue(codec, known, op)) return doubleSpent(op.dot);
   for (const dot of op.supersedes.entries) {
     if (!seen.has(dot.actor, dot.counter)) {
@@ -231,7 +231,7 @@ function validateOp<T>(codec: ValueCodec<T>, store: MvStore<T>, seen: DotContext
 
 function validateJoin<T>(codec: ValueCodec<T>, store: MvStore<T>, other: MvStore<T>): Violation | null {
   for (const entry of other.entries) {
-    const known = find(store.entries, entry.dot);
+    const known = findWrite(store.entries, entry.dot);
     if (known !== undefined && !haveSameValue(codec, known, entry)) return doubleSpent(entry.dot);
   }
   return null;
@@ -260,7 +260,8 @@ function read<T>(codec: ValueCodec<T>, reader: ByteReader, seen: DotContext): Mv
   return { entries, deferred };
 }
 
-function find<T>(entries: readonly MvEntry<T>[], dot: Dot): MvEntry<T> | undefined {
+/** Returns the live write with this dot, by binary search. */
+export function findWrite<T>(entries: readonly MvEntry<T>[], dot: Dot): MvEntry<T> | undefined {
   const entry = entries[slotOf(entries, dot)];
   return entry !== undefined && compareDots(entry.dot, dot) === 0 ? entry : undefined;
 }

@@ -140,7 +140,7 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
 }
 
 /** Returns the dot that records a permanent erasure, if the operation erases a key of this map or of a nested map. */
-function erasureOf(op: MapOp<unknown, unknown> | null): Dot | undefined {
+export function erasureOf(op: MapOp<unknown, unknown> | null): Dot | undefined {
   if (op?.kind === "update") return erasureOf(op.op as MapOp<unknown, unknown>);
   return op?.kind === "remove" ? op.erasure : undefined;
 }

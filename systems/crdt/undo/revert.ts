@@ -1,5 +1,6 @@
 /** Reverts an undo step by making ordinary operations, so that any peer can receive the undo like any other edit. */
 import { Clock } from "../causal/clock.ts";
+import type { Internals } from "../document/internals.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
 import type { Content, CounterShape, ListShape, MapShape } from "../document/shape.ts";
@@ -11,7 +12,7 @@ import type { MvEntry, MvOp, MvStore } from "../types/mv-store.ts";
 import { CANCELS, counter } from "../types/registers.ts";
 import { type Cell, cellOf, nameOf, ownClockOf } from "./cell.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Renaming, Step } from "./step.ts";
-import { isCreatedBy, liveParts, ownAdditions, partOf } from "./step.ts";
+import { isCreatedBy, isEmptyItem, liveParts, ownAdditions, partOf } from "./step.ts";
 
 /**
  * The result of reverting one entry of an undo step. True means that the undo had an effect: the value changed, or this
@@ -46,6 +47,7 @@ export function revert(
   step: Step,
   root: Place,
   direction: "undo" | "redo",
+  document: Pick<Internals, "isChangedByOthers">,
 ): { readonly isEffective: boolean; readonly renamings: Renaming[] } {
   const renamings: Renaming[] = [];
   const obstacles: (Obstacle & { readonly place: Place })[] = [];
@@ -63,6 +65,7 @@ export function revert(
     if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
     else if (outcome && place.isShown()) isEffective = true;
   }
+  if (isFallback) keepOthersWork(step, root, document);
   // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
   // normally hidden now, but a peer may have kept it visible.
   const blocked = obstacles.find(({ place }) => place.isShown() && !isCreatedBy(step, place));
@@ -71,6 +74,23 @@ export function revert(
     `The edit of ${JSON.stringify(blocked.place.names())} cannot be undone, because ${blocked.obstacle}. ` +
       "The document is unchanged, and the history has dropped this step. Give such edits an origin that it ignores.",
   );
+}
+
+/**
+ * Shows the keys and items again whose creation the undo has taken back, if they still hold what others have written.
+ * Normally a claim (claims.ts) has kept them, but a device of 0.11.0 makes none, and an undo may have withdrawn it.
+ */
+function keepOthersWork(step: Step, root: Place, document: Pick<Internals, "isChangedByOthers">): void {
+  // Start with the last entry, because an item is recorded before the items in it.
+  for (const [part, entry] of [...step].toReversed()) {
+    if (entry.aspect !== "presence" || !entry.isNew) continue;
+    const target = { ...entry, place: entry.place.within(root) };
+    const { place, key } = target;
+    const cell = cellOf(target);
+    const isUndone = cell.value === false && cell.fallbacks.some((name) => name.endsWith(`@${root.actor}`));
+    if (!isUndone || partOf(target) !== part || isEmptyItem(place, key)) continue;
+    if (document.isChangedByOthers([...place.names(), place.nameOf(key)])) cell.replaceOwn!(true, { isFallback: true });
+  }
 }
 
 function revertEntry(entry: Entry, site: Site): Outcome {
@@ -118,8 +138,10 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   if (entry.aspect === "register" && own.has("") && entry.value !== undefined && !sharesWrite)
     others = cell.writes.filter((name) => name !== "" && (!own.has(name) || !name.endsWith(`@${place.actor}`)));
   const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
-  renamings.push({ part, from: entry.replaced, to: cellOf(target).writes.filter((name) => !others.includes(name)) });
-  return outcome;
+  const after = cellOf(target);
+  renamings.push({ part, from: entry.replaced, to: after.writes.filter((name) => !others.includes(name)) });
+  // Withdrawing the last claim of an item hides it, if its creator has undone the creation.
+  return outcome || (entry.aspect === "presence" && after.value !== cell.value);
 }
 
 /** Takes back this user's write of a cell that also holds concurrent writes of others. */

@@ -4,10 +4,12 @@
  */
 import type { Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
+import { tableOf } from "../document/container.ts";
 import { generationsOf } from "../document/erasure.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
 import type { AnyMap, Content, CounterShape, ListOp, ListShape, ListState, MapShape } from "../document/shape.ts";
+import { type MovableShape, plainOf, type TableShape } from "../document/shape.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
 import type { DotRange } from "../lists/origin-run.ts";
@@ -38,6 +40,8 @@ export type CellEntry = CellTarget & {
   readonly own: Set<string>;
   /** True if this entry is for the presence of a key or item that was absent before the step. */
   readonly isCreation: boolean;
+  /** True if that key or item also had no hidden value. */
+  readonly isNew: boolean;
 };
 export type CounterEntry = {
   readonly aspect: "counter";
@@ -130,6 +134,14 @@ export function isCreatedBy(step: Step, { parent, key }: Place): boolean {
   return (entry?.aspect === "presence" && entry.isCreation) || isCreatedBy(step, parent);
 }
 
+/** True if a key of a table or an item of a movable list, present or hidden, has the value with which it started. */
+export function isEmptyItem(container: Place, key: unknown): boolean {
+  const { type, inner } = container.shape as TableShape | MovableShape;
+  const entry = tableOf(container.get()).get(container.nameOf(key));
+  const textOf = (state: unknown): string => JSON.stringify(plainOf(inner, state));
+  return entry === undefined || textOf(entry.value) === textOf(type.inner.create());
+}
+
 /** Returns the step's additions that are still live in the `counter`. */
 export function liveParts({ parts }: CounterEntry, place: Place): CounterEntry["parts"] {
   if (parts.length === 0) return [];
@@ -199,6 +211,7 @@ function recordCell(step: Step, target: CellTarget): () => void {
   // to the peer's value.
   const isContinued = earlier !== undefined && writes.every((name) => earlier.own.has(name));
   const isCreation = earlier?.isCreation ?? (target.aspect === "presence" && before.value === false);
+  const isNew = earlier?.isNew ?? (isCreation && isEmptyItem(target.place, target.key));
   return () => {
     const after = cellOf(target);
     const kept = new Set(after.writes.filter((name) => name !== "" && writes.includes(name)));
@@ -212,7 +225,7 @@ function recordCell(step: Step, target: CellTarget): () => void {
     const own = new Set(added.length > 0 ? added : [...kept, ""]);
     step.set(
       part,
-      isContinued ? { ...earlier, own, written } : { ...target, value, replaced, written, own, isCreation },
+      isContinued ? { ...earlier, own, written } : { ...target, value, replaced, written, own, isCreation, isNew },
     );
   };
 }

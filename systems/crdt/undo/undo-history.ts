@@ -1,10 +1,11 @@
 /** Undo and redo of one user's edits. The history is kept in memory, and is not saved with the document. */
+import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import type { CrdtDocument } from "../document/document.ts";
 import { type Internals, internalsOf, type Recorder } from "../document/internals.ts";
 import type { RecordFields } from "../types/record.ts";
 import { assertWhole } from "../violation.ts";
 import { revert } from "./revert.ts";
-import { record, rename, type Step } from "./step.ts";
+import { type Entry, record, rename, type Step } from "./step.ts";
 
 export type UndoOptions = {
   /** Only local updates with one of these origins are recorded. Default: all local updates. */
@@ -50,10 +51,11 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
    * @throws {TypeError} If `document` is not a `CrdtDocument`, an option is unknown, or `origins` is not an array.
    * @throws {CrdtError} With the code "out-of-range" if `stepsMax` is not a positive integer.
    */
-  constructor(document: CrdtDocument<F>, { origins, stepsMax = 100, ...rest }: UndoOptions = {}) {
+  constructor(document: CrdtDocument<F>, options: UndoOptions = {}) {
+    const { origins, stepsMax = 100 } = options;
     const internals = internalsOf(document);
     if (internals === undefined) throw new TypeError("An undo history needs a CrdtDocument.");
-    for (const name of Object.keys(rest)) throw new TypeError(`"${name}" is no option: use origins or stepsMax.`);
+    refuseUnknown("UndoHistory", options, { names: "origins stepsMax" }, (message) => new TypeError(message));
     if (origins !== undefined && !Array.isArray(origins)) throw new TypeError('The option "origins" must be an array.');
     assertWhole(stepsMax, 1, "stepsMax");
     this.#document = internals;
@@ -101,6 +103,21 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     return this.#redos.length > 0;
   }
 
+  /**
+   * True if undoing or redoing one of the steps would show a deleted key of a table, or item of a movable list, again.
+   * `path` has the fields, keys and item ids that lead to it, as in `["cards", id]`. Once this is false, you can erase
+   * what this user has deleted, without taking an undo away.
+   */
+  canRestore(path: readonly (string | number)[]): boolean {
+    const wanted = JSON.stringify(path);
+    const restores = (entry: Entry): boolean =>
+      entry.aspect === "presence" &&
+      entry.value === true &&
+      entry.written === false &&
+      JSON.stringify([...entry.place.names(), entry.place.nameOf(entry.key)]) === wanted;
+    return [...this.#undos, ...this.#redos].some((step) => [...step.values()].some(restores));
+  }
+
   /** Ends the current undo step, so that the next update begins a new one. */
   endStep(): void {
     this.#isOpen = false;
@@ -120,7 +137,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
       const step = from.pop()!;
       this.endStep();
       const isEffective = this.#document.update((root) => {
-        const { isEffective, renamings } = revert(step, root, from === this.#undos ? "undo" : "redo");
+        const { isEffective, renamings } = revert(step, root, from === this.#undos ? "undo" : "redo", this.#document);
         // Apply the renamed dots to all histories now. The update can no longer fail, and its listeners, which may undo
         // again, have not run yet.
         for (const recorder of this.#document.recorders) recorder.rename(renamings, root.actor);

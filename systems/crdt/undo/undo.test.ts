@@ -215,7 +215,7 @@ test("a listener may undo again or throw, and misuse is refused", () => {
   expect([document.read().text, history.redo(), history.redo(), document.read().text]).toEqual(["", true, true, "ab"]);
   expect(() => document.update(() => history.undo())).toThrow("cannot be part of an update");
   expect(() => new UndoHistory({})).toThrow("needs a CrdtDocument");
-  expect(() => new UndoHistory(document, { origin: [] })).toThrow('"origin" is no option');
+  expect(() => new UndoHistory(document, { origin: [] })).toThrow('Did you mean "origins"');
   expect(() => new UndoHistory(document, { origins: "me" })).toThrow("must be an array");
   expect(() => new UndoHistory(document, { stepsMax: 0 })).toThrow("stepsMax is 0");
 });

@@ -1,0 +1,54 @@
+/**
+ * Protects a user's edits of a key or an item from an undo of its creation by another user.
+ *
+ * With its first edit of another user's key or item, a document also writes "present" to its presence flag. This claim
+ * supersedes nothing of others, so it counts like a concurrent creation: an undo loses to it, even one that has not seen
+ * it, and a delete still wins. Every release that reads the flag resolves it in the same way.
+ */
+import { type Actor, Clock } from "../causal/clock.ts";
+import type { MovableOp } from "../lists/movable-list.ts";
+import type { RecordOp, RecordState } from "../types/record.ts";
+import type { Flag } from "../types/registers.ts";
+import { generationOf, inGeneration } from "../types/table.ts";
+import { entryEditedBy } from "./container.ts";
+import type { Shape } from "./shape.ts";
+
+/**
+ * A flag with this many ordinary writes gets no further claims, because every session would otherwise add one for good.
+ * All these writers would have to undo their edits to hide the item.
+ */
+const CLAIMS_MAX = 8;
+
+/** The writing actor, and whether an undo history records its updates. */
+type Claimant = { readonly actor: Actor; readonly canUndo: boolean };
+
+/**
+ * Returns the claims that must follow `op`, which `state` already contains. A new item of a movable list needs no write
+ * of its flag to be present. It gets one only if it can be undone, so that other items are never claimed.
+ */
+export function claimsOf(shape: Shape, state: unknown, op: unknown, claimant: Claimant): unknown[] {
+  if (shape.kind === "record") {
+    const { field, op: inner } = op as RecordOp;
+    const claims = claimsOf(shape.fields.get(field)!, (state as RecordState)[field], inner, claimant);
+    return claims.map((claim) => ({ field, op: claim }));
+  }
+  if (shape.kind !== "table" && shape.kind !== "movable") return [];
+  const edit = op as MovableOp<unknown>;
+  const entry = edit.kind === "presence" ? undefined : entryEditedBy(shape, state, edit);
+  if (entry === undefined) return [];
+  const { actor, canUndo } = claimant;
+  const { presence, value } = entry;
+  const isUpdate = edit.kind === "update";
+  const claims = isUpdate ? claimsOf(shape.inner, value, edit.op, claimant).map((it) => ({ ...edit, op: it })) : [];
+  const isInsert = edit.kind === "place" && edit.op.content[0]!.rank === 0;
+  if (!(isUpdate ? needsClaim(presence, actor) : isInsert && canUndo)) return claims;
+  const supersedes = Clock.of(presence.store.entries.flatMap(({ dot }) => (dot.actor === actor ? [dot] : [])));
+  const write = { dot: presence.seen.next(actor), supersedes, value: true };
+  return [...claims, inGeneration({ kind: "presence", key: edit.key, op: write }, generationOf(entry))];
+}
+
+function needsClaim({ store: { entries } }: Flag, actor: Actor): boolean {
+  if (entries.every(({ dot }) => dot.actor === actor)) return false;
+  const ordinary = entries.filter(({ fallback }) => fallback === undefined);
+  return ordinary.length < CLAIMS_MAX && ordinary.every(({ dot }) => dot.actor !== actor);
+}

@@ -1,0 +1,106 @@
+/**
+ * The dots that one local update adds to and removes from sets, maps and registers. An update that deletes a member or a
+ * key is sent as a partial state, so that it does not name what it deletes. With the footprint, that state is as small as
+ * the update, whereas the change index alone would list every dot that was ever removed from the collection.
+ */
+import { Clock } from "../causal/clock.ts";
+import { DotContext } from "../causal/dot-context.ts";
+import type { Causal } from "../causal/dot-store.ts";
+import type { MovableOp } from "../lists/movable-list.ts";
+import type { MvOp, MvStore } from "../types/mv-store.ts";
+import type { MapOp } from "../types/or-map.ts";
+import type { OrSetOp, OrSetStore } from "../types/or-set.ts";
+import type { RecordOp, RecordState } from "../types/record.ts";
+import type { ValueKey } from "../value-codec.ts";
+import { entryEditedBy } from "./container.ts";
+import type { Marks } from "./marks.ts";
+import type { AnyMap, Shape } from "./shape.ts";
+
+/** The added and removed dots of each causal value, by that value's state after the update. */
+export type Footprint = Map<unknown, DotContext>;
+
+/** Returns the footprint of the operations that have turned the state `before` into `after`. */
+export function footprintOf(
+  shape: Shape,
+  before: RecordState,
+  after: RecordState,
+  ops: readonly RecordOp[],
+): Footprint {
+  const footprint: Footprint = new Map();
+  for (const op of ops) addOperation(footprint, shape, before, after, op);
+  return footprint;
+}
+
+/** Returns the delta of a causal value that has exactly the update's dots. `marks` index only that update, and may change. */
+export function cutToFootprint(footprint: Footprint, inner: Shape, state: unknown, marks: Marks): Causal<unknown> {
+  const seen = footprint.get(state) ?? new DotContext();
+  return { seen, store: restrict(inner, (state as Causal<unknown>).store, marks, seen) };
+}
+
+/** `before` is undefined inside a key or an item that the update has created or erased. */
+function addOperation(footprint: Footprint, shape: Shape, before: unknown, after: unknown, op: unknown): void {
+  if (shape.kind === "record") {
+    const { field, op: inner } = op as RecordOp;
+    const old = (before as RecordState | undefined)?.[field];
+    addOperation(footprint, shape.fields.get(field)!, old, (after as RecordState)[field], inner);
+  } else if (shape.kind === "table" || shape.kind === "movable") {
+    const edit = op as MovableOp<unknown>;
+    const entry = edit.kind === "update" ? entryEditedBy(shape, after, edit) : undefined;
+    const old = before === undefined ? undefined : entryEditedBy(shape, before, edit);
+    if (entry !== undefined) addOperation(footprint, shape.inner, old?.value, entry.value, edit.op);
+  } else if (shape.kind === "causal") {
+    if (!footprint.has(after)) footprint.set(after, new DotContext());
+    addDots(footprint.get(after)!, shape.inner, (before as Causal<unknown> | undefined)?.store, op);
+  }
+}
+
+/** Adds the operation's own dot, and the dots that it removes from the earlier `store`. */
+function addDots(dots: DotContext, shape: Shape, store: unknown, op: unknown): void {
+  const edit = op as MapOp<unknown, unknown> | OrSetOp<unknown> | MvOp<unknown>;
+  const addIfIn = (clock: Clock) => (actor: string, counter: number) =>
+    void (clock.has(actor, counter) && dots.add(actor, counter));
+  if ("dot" in edit) dots.add(edit.dot.actor, edit.dot.counter);
+  if ("erasure" in edit) dots.add(edit.erasure!.actor, edit.erasure!.counter);
+  if (!("kind" in edit)) {
+    const add = addIfIn(edit.supersedes);
+    if (!edit.supersedes.isEmpty)
+      for (const { dot } of (store as MvStore<unknown> | undefined)?.entries ?? []) add(dot.actor, dot.counter);
+  } else if (shape.kind === "set" && "values" in edit) {
+    const entries = (store as OrSetStore<unknown> | undefined)?.entries;
+    for (const member of edit.values) entries?.get(shape.codec.keyOf(member))?.adds.forEach(addIfIn(edit.clock));
+  } else if (shape.kind === "map") {
+    const entryOf = (key: unknown) => (store as AnyMap | undefined)?.entries.get(shape.codec.keyOf(key));
+    if (edit.kind === "update") addDots(dots, shape.inner, entryOf(edit.key)?.value, edit.op);
+    if (!("keys" in edit)) return;
+    for (const { updates, value } of edit.keys.flatMap((key) => entryOf(key) ?? [])) {
+      updates.forEach(addIfIn(edit.clock));
+      shape.type.store.nested!.forEachLive(value, addIfIn(edit.clock));
+    }
+  }
+}
+
+/** Returns the part of a store whose dots are in `dots`. It visits only the keys and members that `marks` list. */
+function restrict(shape: Shape, store: unknown, marks: Marks, dots: DotContext): unknown {
+  if (shape.kind !== "set" && shape.kind !== "map") {
+    const { entries } = store as MvStore<unknown>;
+    return { entries: entries.filter(({ dot }) => dots.has(dot.actor, dot.counter)), deferred: new Clock() };
+  }
+  const part = new Map<ValueKey, unknown>();
+  for (const [id, child] of marks.children ?? []) {
+    const entry = (store as OrSetStore<unknown> | AnyMap).entries.get(id);
+    if (entry === undefined) continue;
+    const live = ("adds" in entry ? entry.adds : entry.updates).copy();
+    live.retain((actor, counter) => dots.has(actor, counter));
+    if (shape.kind === "set") {
+      if (!live.isEmpty) part.set(id, { ...entry, adds: live });
+      continue;
+    }
+    const value = restrict(shape.inner, entry.value, child, dots);
+    // A key's updates must cover the dots in its value. A removed member's dot can still be live in an inner key.
+    shape.type.store.nested!.forEachLive(value, (actor, counter) => live.raise(actor, counter));
+    if (!live.isEmpty) part.set(id, { ...entry, updates: live, value });
+    // The key's own node is not encoded without the key, so its map records the removal inside it.
+    else child.addUpdatesTo(marks.changed);
+  }
+  return { entries: part, deferred: new Map() };
+}

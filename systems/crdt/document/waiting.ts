@@ -1,0 +1,62 @@
+/** The received updates and partial states that wait for their causal dependencies. */
+import type { Actor, Clock } from "../causal/clock.ts";
+import { equalBytes } from "../crdt.ts";
+import { HoldBack } from "../replication/hold-back.ts";
+import { type EarlyDelta, encodeChanges, type Received } from "./format.ts";
+import type { Schema } from "./schema.ts";
+
+/**
+ * Maximum number of waiting updates, and of waiting partial states. Further ones are dropped. The version excludes them,
+ * so a peer's `changesSince` sends them again.
+ */
+const COUNT_MAX = 100_000;
+
+/** A partial state, filed under one update of its base that the document lacks: an actor's update `counter`. */
+type Filed = { readonly counter: number; readonly delta: EarlyDelta };
+
+export class Waiting {
+  readonly updates: HoldBack<Received> = new HoldBack(COUNT_MAX);
+  // Invariant: each array is in descending order of `counter`, and is not empty.
+  readonly #states: Map<Actor, Filed[]> = new Map();
+  #stateCount = 0;
+
+  get isEmpty(): boolean {
+    return this.updates.size + this.#stateCount === 0;
+  }
+
+  /** Adds a partial state, unless it is already there. If `version` covers its base, `takeState` returns it next. */
+  addState(delta: EarlyDelta, version: Clock): void {
+    const { entries } = delta.base;
+    const { actor, counter } = entries.find((dot) => !version.has(dot.actor, dot.counter)) ?? entries[0]!;
+    const filed = this.#states.get(actor) ?? [];
+    const at = filed.findLastIndex((other) => other.counter > counter) + 1;
+    for (let i = at; filed[i]?.counter === counter; i++) if (equalBytes(filed[i]!.delta.bytes, delta.bytes)) return;
+    if (this.#stateCount >= COUNT_MAX) return;
+    filed.splice(at, 0, { counter, delta });
+    this.#states.set(actor, filed);
+    this.#stateCount += 1;
+  }
+
+  /** Removes and returns a partial state whose base `version` covers, or returns null if there is none. */
+  takeState(version: Clock): EarlyDelta | null {
+    for (const [actor, filed] of this.#states) {
+      while (filed.length > 0 && version.has(actor, filed.at(-1)!.counter)) {
+        const { delta } = filed.pop()!;
+        this.#stateCount -= 1;
+        if (filed.length === 0) this.#states.delete(actor);
+        if (version.covers(delta.base)) return delta;
+        this.addState(delta, version);
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Returns all that waits, as messages for `decodeChanges`. Each update is a message of its own, because its writer's
+   * record may still be unknown, and a message that has a record must be decoded whole.
+   */
+  encode(schema: Schema): Uint8Array[] {
+    const states = [...this.#states.values()].flatMap((filed) => filed.map(({ delta }) => delta.bytes));
+    return [...this.updates.all().map((update) => encodeChanges(schema, [update])), ...states];
+  }
+}
