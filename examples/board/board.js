@@ -4,13 +4,16 @@ import { persist } from "./browser-storage.js";
 import { createEditor, TYPING } from "./card-editor.js";
 import { Client } from "./client.js";
 import { createBoard } from "./record.js";
+import { openTrash } from "./trash.js";
 
 const PAUSE_MS = 500;
 
 const name = new URLSearchParams(location.search).get("board") ?? "main";
 const board = createBoard();
 const { cards } = board.fields;
-const history = new UndoHistory(board);
+// The buttons make updates without an origin.
+const history = new UndoHistory(board, { origins: [TYPING, undefined] });
+const { deleteCard, eraseExpired } = openTrash(board, history);
 const list = document.querySelector("ol");
 const editors = new Map();
 let client;
@@ -22,15 +25,15 @@ board.observe(({ patches, origin }) => {
     pause = setTimeout(() => history.endStep(), PAUSE_MS);
     return;
   }
-  for (const patch of patches) apply(patch);
+  for (const patch of patches) apply(patch, origin === history);
   showCursors();
 });
 
-function apply(patch) {
+function apply(patch, isUndo) {
   // A patch inside a card has the path ["cards", position, field]. Show any fields that you add here.
   const [field, , cardField] = patch.path;
   if (field !== "cards" || (patch.ids && cardField !== "text")) return;
-  if (patch.ids) editors.get(patch.ids[0]).apply(patch);
+  if (patch.ids) editors.get(patch.ids[0]).apply(patch, { movesCaret: isUndo });
   else if ("from" in patch) {
     const focused = document.activeElement;
     const row = list.removeChild(list.children[patch.from]);
@@ -57,7 +60,7 @@ function createRow(id, { text }) {
     editor.view.dom,
     button("Up", () => cards.move(id, Math.max(0, cards.positionOf(id) - 1))),
     button("Down", () => cards.move(id, Math.min(cards.length - 1, cards.positionOf(id) + 1))),
-    button("Delete", () => cards.delete(id)),
+    button("Delete", () => deleteCard(id)),
   );
   return row;
 }
@@ -78,6 +81,7 @@ function showConnection() {
   const { status, error } = client;
   document.querySelector("#status").textContent = error === null ? status : `${status}: ${error}`;
   showCursors();
+  if (status === "saved") eraseExpired();
 }
 
 function showStorageError(error) {
@@ -89,9 +93,10 @@ document.querySelector("#undo").onclick = () => history.undo();
 document.querySelector("#redo").onclick = () => history.redo();
 document.querySelector("#offline").onchange = ({ target }) => (target.checked ? client.disconnect() : client.connect());
 addEventListener("keydown", (event) => {
-  if (!(event.ctrlKey || event.metaKey) || event.key.toLowerCase() !== "z") return;
+  const key = event.key.toLowerCase();
+  if (!(event.ctrlKey || event.metaKey) || event.altKey || (key !== "z" && key !== "y")) return;
   event.preventDefault();
-  if (event.shiftKey) history.redo();
+  if (event.shiftKey || key === "y") history.redo();
   else history.undo();
 });
 

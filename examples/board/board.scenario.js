@@ -2,7 +2,7 @@
 import { replicas } from "seedbed/workloads";
 
 export const board = replicas({
-  server: { file: "./server.js", env: { ADDRESS: "0.0.0.0", DATA_FOLDER: "/data" } },
+  server: { file: "./server.js", env: { ADDRESS: "0.0.0.0", DATA_FOLDER: "/data", HOSTS: "n1" } },
   participant: "./participant.js",
   guarantee: "durable",
   hasActions: true,

@@ -30,11 +30,10 @@ export async function persist(document, name, onError) {
     changeCount = 0;
     const log = openLog();
     const entries = await resultOf(log.getAll());
-    const waiting = entries.filter((changes) => !document.receive(changes, { origin: STORAGE }));
+    for (const changes of entries) document.receive(changes, { origin: STORAGE });
     const save = document.save();
     log.clear();
-    // A save omits changes that wait for earlier ones, so those stay in the log.
-    for (const bytes of [save, ...waiting]) log.add(bytes);
+    log.add(save);
   }
 
   await compact();

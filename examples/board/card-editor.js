@@ -1,6 +1,7 @@
 // Binds CodeMirror to the text of one card.
+import { defaultKeymap } from "@codemirror/commands";
 import { Annotation, EditorState, StateEffect, StateField } from "@codemirror/state";
-import { Decoration, EditorView, WidgetType } from "@codemirror/view";
+import { Decoration, EditorView, keymap, WidgetType } from "@codemirror/view";
 
 /** The origin of updates that an editor already shows. */
 export const TYPING = "typing";
@@ -32,7 +33,7 @@ export function createEditor(board, { id, text, onSelect }) {
   const view = new EditorView({
     doc: text,
     // By default, CodeMirror counts "\r\n" as one position.
-    extensions: [peers, EditorState.lineSeparator.of("\n"), EditorView.lineWrapping],
+    extensions: [peers, keymap.of(defaultKeymap), EditorState.lineSeparator.of("\n"), EditorView.lineWrapping],
     dispatchTransactions: (transactions) => {
       view.update(transactions);
       const own = transactions.filter((it) => !it.annotation(fromPatch) && (it.docChanged || it.selection));
@@ -43,9 +44,10 @@ export function createEditor(board, { id, text, onSelect }) {
 
   return {
     view,
-    apply({ position, deleteCount, insert }) {
+    apply({ position, deleteCount, insert }, { movesCaret }) {
       const changes = { from: position, to: position + deleteCount, insert };
-      view.dispatch({ changes, annotations: fromPatch.of(true) });
+      const selection = movesCaret ? { anchor: position + insert.length } : undefined;
+      view.dispatch({ changes, selection, annotations: fromPatch.of(true) });
     },
     showCursors(cursors) {
       const { text } = board.fields.cards.get(id);

@@ -1,6 +1,7 @@
 // Serves the page, and relays and stores documents at ws://HOST/NAME. Anyone who can connect can read and edit them.
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { isIP } from "node:net";
 import { WebSocketServer } from "ws";
 import {
   CHANGES,
@@ -17,7 +18,11 @@ import {
 } from "./protocol.js";
 import { openDocument, prepareFolder } from "./server-storage.js";
 
-const { ADDRESS = "127.0.0.1", PORT = "8000", DATA_FOLDER = "data" } = process.env;
+// There is no login, so any ADDRESS beyond loopback opens every board to that network. HOSTS has the names under which
+// browsers reach this server, such as that of a proxy, separated by commas.
+const { ADDRESS = "127.0.0.1", PORT = "8000", DATA_FOLDER = "data", HOSTS = "" } = process.env;
+const NAMES = ["localhost", ...(HOSTS.toLowerCase().match(/[^\s,]+/g) ?? [])];
+const UNKNOWN_HOST = "This is not a name of the server. To allow it, list it in the environment variable HOSTS.";
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const PAGES = new Map([
   ["/", { file: "index.html", type: "text/html" }],
@@ -31,10 +36,11 @@ let peerCount = 0;
 
 await prepareFolder(DATA_FOLDER);
 const server = createServer(servePage);
-new WebSocketServer({ server, maxPayload: MESSAGE_BYTES_MAX, verifyClient: isOwnPage }).on("connection", serveClient);
+new WebSocketServer({ server, maxPayload: MESSAGE_BYTES_MAX, verifyClient }).on("connection", serveClient);
 server.listen(Number(PORT), ADDRESS, () => console.log(`The board is at http://${ADDRESS}:${PORT}/`));
 
-async function servePage({ url }, response) {
+async function servePage({ url, headers }, response) {
+  if (!isOwnHost(headers)) return response.writeHead(403, { "content-type": "text/plain" }).end(UNKNOWN_HOST);
   const page = PAGES.get(url.split("?")[0]);
   const body = page && (await readFile(new URL(page.file, import.meta.url)).catch(console.error));
   if (body) response.writeHead(200, { "content-type": page.type, "cache-control": "no-cache" }).end(body);
@@ -42,8 +48,15 @@ async function servePage({ url }, response) {
 }
 
 /** Browsers let any site open a WebSocket to this server, so it checks their origin. Check a user's login here too. */
-function isOwnPage({ origin, req }) {
-  return origin === undefined || origin.endsWith(`://${req.headers.host}`);
+function verifyClient({ origin, req: { headers } }, accept) {
+  if (!isOwnHost(headers)) accept(false, 403, UNKNOWN_HOST);
+  else accept(origin === undefined || origin.endsWith(`://${headers.host}`), 401);
+}
+
+/** Another site can make its own name resolve to this server (DNS rebinding), and its page then passes as this origin. */
+function isOwnHost({ host = "" }) {
+  const name = host.toLowerCase().replace(/:\d+$/, "");
+  return NAMES.includes(name) || isIP(name.replace(/^\[(.*)\]$/, "$1")) !== 0;
 }
 
 function serveClient(socket, { url }) {
@@ -61,7 +74,7 @@ function serveClient(socket, { url }) {
     else if (kind === CURSOR) shareCursor(room, socket, fromJson(payload));
     else if (kind === CHANGES) {
       const saved = encode(SAVED, toJson(++receivedCount));
-      // Changes that wait for earlier ones are not stored. The client's next handshake brings them all.
+      // Changes that wait for earlier ones cause no write. The client's next handshake brings them all.
       if (!room.document.receive(payload, { origin: socket })) socket.terminate();
       else room.synced().then(() => socket.send(saved));
     }

@@ -30,7 +30,7 @@ test.each([
   600_000,
 );
 
-test("the server refuses bad names, messages, records and origins, and leaves a damaged file alone", async () => {
+test("the server refuses bad names, messages, records, origins and hosts, and leaves a damaged file alone", async () => {
   const folder = await copyBoard(await project(), "refusals");
   folder.write({ "data/damaged.crdt": "not a save" });
   const { url } = await startServer(folder);
@@ -64,6 +64,11 @@ test("the server refuses bad names, messages, records and origins, and leaves a 
   expect(await outcomeOf("good", [new Uint8Array(17 << 20)])).toMatch("1009");
   expect(await outcomeOf("damaged", text)).toMatch(`${REFUSED} `);
   await expect(outcomeOf("good", text, { origin: "http://127.0.0.1:1" })).rejects.toThrow("401");
+  const { port } = new URL(url);
+  const from = (name: string) => ({ origin: `http://${name}:${port}`, headers: { host: `${name}:${port}` } });
+  for (const name of ["other-site.example", "127.0.0.1.example", "localhost.example"])
+    await expect(outcomeOf("good", text, from(name)), name).rejects.toThrow("403");
+  for (const name of ["localhost", "[::1]"]) expect(await outcomeOf("good", text, from(name)), name).toBe("saved");
   expect((await fetch(`${url}data/good.crdt`)).status).toBe(404);
 
   expect(await outcomeOf("good", text)).toBe("saved");

@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { boardSurvives } from "./board.ts";
+import { boardKeepsAndErases, boardSurvives } from "./board.ts";
 import { FEATURES } from "./features.ts";
 import { lazyProject } from "./project.ts";
 
@@ -7,6 +7,10 @@ const project = lazyProject("board");
 
 test("two tabs edit one board, go offline and merge, with the peer's cursor and undo", async () => {
   await FEATURES.board(await project());
+}, 600_000);
+
+test("an undo keeps the other tab's text, the usual keys work, and a deleted card is erased", async () => {
+  await boardKeepsAndErases(await project());
 }, 600_000);
 
 test("two tabs work offline, reload, and survive a killed server and a deploy that adds fields", async () => {

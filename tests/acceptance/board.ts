@@ -58,6 +58,50 @@ export async function boardExample(project: Project): Promise<void> {
   expect(problems).toEqual([]);
 }
 
+/** An undo keeps the other tab's text, the usual keys work next to its cursor, and a deleted card leaves the server. */
+export async function boardKeepsAndErases(project: Project): Promise<void> {
+  const folder = await copyBoard(project, "erases");
+  const { a, b, problems } = await openTabs(folder);
+  await a.getByRole("button", { name: "Add a card" }).click();
+  await typeAt(b, 0, "End", "abcd");
+  await hasTexts(a, "abcd");
+  await a.keyboard.press("Control+z");
+  for (const tab of [b, a]) {
+    await typeAt(tab, 0, "Home", "");
+    for (let i = 0; i < 2; i++) await tab.keyboard.press("ArrowRight");
+  }
+  await shows(a, "ab|cd");
+  for (const key of ["Delete", "Backspace"]) await a.keyboard.press(key);
+  await hasTexts(b, "ad");
+
+  // Undoing a replacement leaves the caret after the restored text.
+  await a.keyboard.press("Control+z");
+  await a.keyboard.press("Control+y");
+  await hasTexts(b, "ad");
+  await a.keyboard.press("Control+a");
+  await a.keyboard.insertText("x");
+  await a.keyboard.press("Control+z");
+  await a.keyboard.insertText(" first secret");
+  await hasTexts(b, "ad first secret");
+
+  const isStored = (text: string): boolean => folder.read("data/main.crdt").includes(text);
+  await addCard(a, "second secret");
+  await press(a, 0, "Delete");
+  await a.getByRole("button", { name: "Undo" }).click();
+  await hasTexts(b, "ad first secret", "second secret");
+  await a.getByRole("button", { name: "Redo" }).click();
+  await hasStatus(a, "saved");
+  expect(isStored("first secret")).toBe(true);
+  await a.evaluate("for (let i = 0; i < 100; i++) document.querySelector('#add').click()");
+  await expect.poll(() => isStored("first secret"), WAIT).toBe(false);
+  await press(a, 0, "Delete");
+  await hasStatus(a, "saved");
+  expect(isStored("second secret")).toBe(true);
+  await reload(a);
+  await expect.poll(() => isStored("second secret"), WAIT).toBe(false);
+  expect(problems).toEqual([]);
+}
+
 /** Two tabs work offline, reload, and survive a killed server, a deploy that adds fields, and its rollback. */
 export async function boardSurvives(project: Project): Promise<void> {
   const folder = await copyBoard(project, "survives");
@@ -91,7 +135,7 @@ export async function boardSurvives(project: Project): Promise<void> {
   const first = { "record.js": folder.read("record.js"), "board.js": folder.read("board.js") };
   const second = {
     "record.js": first["record.js"]
-      .replace("movableList }", "movableList, pnCounter }")
+      .replace("movableList,", "movableList, pnCounter,")
       .replace("{ text: fugueText }", "{ text: fugueText, votes: pnCounter }")
       .replace("{ cards:", "{ title: fugueText, cards:"),
     "board.js": `${first["board.js"]}\nwindow.board = board;`,
@@ -130,6 +174,7 @@ export async function boardSurvives(project: Project): Promise<void> {
       { text: "from a, new, old, back", votes: 3 },
       { text: `${markup} from b`, votes: 0 },
     ],
+    trash: {},
   });
 
   // Enough keystrokes to compact the log in IndexedDB.
