@@ -21,7 +21,7 @@ const FAILOVER = { kind: "failover", pool: "a", acceptsLoss: false } as const;
 /** One pool with the rows 0 to 3. */
 function withPool(body: (bench: Bench, manager: mysql.Manager) => Promise<void>): Promise<void> {
   return withServers(SERVERS, async (bench) => {
-    const manager = mysql.createManager(bench.host, { ...bench, chunkRows: 3 });
+    const manager = mysql.createManager(bench.host, { driver: bench.driver, store: bench.store, chunkRows: 3 });
     await manager.init(LAYOUT);
     for (const id of [0, 1, 2, 3]) expect(await bench.client.write("db1", id, `v${id}`)).toBe("ok");
     await body(bench, manager);
@@ -34,7 +34,7 @@ test("a split whose manager dies before each step is resumed, and leaves each ro
     const onStep = (): void => {
       if (calls++ % 2 === 0) throw new Error("killed");
     };
-    const mortal = mysql.createManager(bench.host, { ...bench, onStep });
+    const mortal = mysql.createManager(bench.host, { driver: bench.driver, store: bench.store, onStep });
     const rest = (["split-reads", "split-writes", "split-cleanup"] as const).map((kind) => ({ kind, pool: "a" }));
     for (const request of [{ kind: "split", pool: "a", children: CHILDREN, replicas: 1 } as const, ...rest]) {
       await expect(mortal.run(request)).rejects.toThrow("killed");
@@ -59,7 +59,7 @@ test("a child's replica that misses the order to acknowledge is attached only on
       if (acknowledges && misses-- > 0) throw new mysql.ServerError("unreachable", target.server, "no answer.");
       return bench.driver.replicate(target, source, acknowledges);
     };
-    const unlucky = mysql.createManager(bench.host, { ...bench, driver: { ...bench.driver, replicate } });
+    const unlucky = mysql.createManager(bench.host, { store: bench.store, driver: { ...bench.driver, replicate } });
     expect(await unlucky.run({ kind: "split-writes", pool: "a" })).toMatchObject({ notAttached: [] });
     expect(await bench.client.write("db4", 0, "new")).toBe("ok");
   }));
@@ -68,7 +68,7 @@ test("a copy with a changed value stalls, and is not attached", () =>
   withPool(async (bench, manager) => {
     const load: mysql.Driver["load"] = (target, chunk) =>
       bench.driver.load(target, JSON.parse(JSON.stringify(chunk).replace("v2", "?")));
-    const careless = mysql.createManager(bench.host, { ...bench, driver: { ...bench.driver, load } });
+    const careless = mysql.createManager(bench.host, { store: bench.store, driver: { ...bench.driver, load } });
     await expect(careless.run({ kind: "clone", pool: "a", role: "active" })).rejects.toThrow("copy of rows differs");
     expect((await manager.topology()).pools[0].replicas.at(-1)).toMatchObject({ state: "copying" });
     expect(await manager.resume()).toMatchObject([{ notAttached: [] }]);
@@ -96,7 +96,7 @@ test("a paused manager cannot open a primary that another has replaced", () =>
       await manager.run({ kind: "promote", pool: "a", to: "db3" });
       return bench.driver.openForWrites(...args);
     };
-    const paused = mysql.createManager(bench.host, { ...bench, driver: { ...bench.driver, openForWrites } });
+    const paused = mysql.createManager(bench.host, { store: bench.store, driver: { ...bench.driver, openForWrites } });
     await expect(paused.run({ kind: "promote", pool: "a", to: "db2" })).rejects.toMatchObject({ code: "fenced" });
     expect(await bench.client.write("db2", 0, "late")).toBe("refused");
   }));

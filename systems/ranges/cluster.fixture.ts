@@ -66,11 +66,14 @@ function clientOf(host: Host, router: Router): Client {
   return { host, router, admin: adminOf(router), add };
 }
 
-export function withCluster(given: ClusterOptions, body: (cluster: Cluster) => Promise<void>): Promise<void> {
+export function withCluster(
+  { seed = "ranges", ...given }: ClusterOptions,
+  body: (cluster: Cluster) => Promise<void>,
+): Promise<void> {
   const limits = { mergeBytes: 0, isBalancing: false, reportUs: 300_000, ...given.limits };
   const options = { nodes: ["n1", "n2", "n3"], services: [COUNTERS], ...given, limits };
   return withNodeEngine({}, async (engine) => {
-    const control = new Control({ seed: given.seed ?? "ranges", engine, clocks: { offsetUsMax: 50_000 } });
+    const control = new Control({ seed, engine, clocks: { offsetUsMax: 50_000 } });
     const nodes = new Map<string, RangeNode>();
     const clients = new Map<string, Client>();
     const changed = new Map<string, Partial<RangeNodeOptions>>();
