@@ -1,6 +1,7 @@
 /**
  * Reports a message that its codec alters or rejects, which would otherwise be visible only through its consequences.
  */
+import { ALLOWING } from "./production-limits.ts";
 import { showCompactly } from "../checkers/differences.ts";
 import { compareText } from "../checkers/values.ts";
 import type { Run } from "./run.ts";
@@ -34,8 +35,9 @@ export function checkCodecs({ control: { network, world }, scenario, warnings }:
     }
     if (change === null) return;
     known.set(type, null);
-    const details = `the codec cannot carry a message of type ${type}: message${change}`;
-    if (scenario.hasProductionLimits === false) return void warnings.add(details);
+    const problem = `the codec cannot carry a message of type ${type}: message${change}`;
+    if (scenario.hasProductionLimits === false) return void warnings.add(problem);
+    const details = `${problem} (${ALLOWING})`;
     const property = "codec-round-trip";
     world.trace("property.violated", host, { property, details });
     // Record the violation without stopping the run, so that this check does not change the run's digest.

@@ -3,10 +3,13 @@ import type { Control } from "../sim/control.ts";
 import { DATAGRAM_BYTES_MAX } from "../sim/host.ts";
 import { OVERSIZED_MARK } from "../sim/net/datagrams.ts";
 
+/** The advice for a system that never runs on a real network, and so need not keep these limits. */
+export const ALLOWING = "hasProductionLimits: false allows that";
+
 export function enforceProductionLimits({ network, world }: Control): void {
   network.limitDatagrams(({ host, type, sizeBytes }) => {
     const property = "datagram-size";
-    const details = { type, sizeBytes, sizeBytesMax: DATAGRAM_BYTES_MAX };
+    const details = { type, sizeBytes, sizeBytesMax: DATAGRAM_BYTES_MAX, advice: ALLOWING };
     world.trace("property.violated", host, { property, details });
     world.properties.violate({ property, host, timeUs: world.nowUs, eventIndex: world.eventCount, details });
   });
