@@ -71,7 +71,7 @@ describe("the data directory", () => {
   it("counts boots, also when the program's files are erased", async () => {
     const directory = place();
     const first = await open({ directory });
-    expect(first.host.boot).toMatchObject({ incarnation: 1, isClusterFirst: true });
+    expect(first.host.boot).toMatchObject({ incarnation: 1, isClusterFirst: true, isAssumed: true });
     await first.close();
     fs.rmSync(join(directory, "data"), { recursive: true });
     const records: LogRecord[] = [];

@@ -123,9 +123,11 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
 
   let onStop = (): boolean => false;
   const nowMs = Date.now();
+  const boot = directory?.boot ?? { incarnation: nowMs, id: nowMs, isClusterFirst: false };
+  const isAssumed = boot.isClusterFirst && options.isClusterFirst === undefined;
   const host: Host = {
     name,
-    boot: directory?.boot ?? { incarnation: nowMs, id: nowMs, isClusterFirst: false },
+    boot: isAssumed ? { ...boot, isAssumed } : boot,
     clock: realClock(options),
     timers: timers.timers,
     random: realRandom(),

@@ -56,7 +56,8 @@ export type HostOptions = {
   readonly isPlainPort?: (port: number, protocol: "TCP" | "UDP") => boolean;
   /**
    * Whether an empty data directory means that the cluster is new. If false, an empty directory requires `incarnation`.
-   * It has no effect on a directory that was used before. Default: true unless `peers` names another host.
+   * It has no effect on a directory that was used before. Default: true without `resolve`, unless `peers` names
+   * another host.
    */
   readonly isClusterFirst?: boolean;
   /**
@@ -183,7 +184,7 @@ export async function resolveOptions(options: AnyHostOptions): Promise<Resolved>
     exposed === undefined || keys !== null || options.acceptsOpenAccess === true,
     `The host has no cluster key, so anyone who reaches ${exposed} could use its ports. Give every host the option clusterKey. If a firewall keeps others out, set acceptsOpenAccess: true.`,
   );
-  const isAlone = Object.keys(peers).every((peer) => peer === name);
+  const isAlone = options.resolve === undefined && Object.keys(peers).every((peer) => peer === name);
   // The value often comes from an environment variable, and the string "false" must not count as true.
   const isClusterFirst = /^(true|1|yes|on)$/i.test(String(options.isClusterFirst ?? isAlone));
   return { name, format, isClusterFirst, own, reservations, keys };

@@ -57,6 +57,7 @@ export class Applier {
     while (this.#index < commit && this.#inFlight === null && !this.#isHeld && isPaused?.() !== true) {
       const entry = log.at(this.#index + 1);
       const isCommand = entry.data.length > 0 && entry.isConfiguration !== true;
+      if (isCommand && "defers" in this.#stateMachine && this.#stateMachine.defers?.(entry) === true) return;
       const result = isCommand ? this.#stateMachine.apply(entry) : 0;
       if (this.#isHalted()) return;
       if (typeof result === "number") this.#count(entry, result);

@@ -4,8 +4,6 @@
  */
 import type { NodeId } from "./message.ts";
 
-type Place = { readonly id: NodeId };
-
 /**
  * Returns the member id for a disk that is formatted in this boot. `place` is the host's position, from 1, among
  * `count` hosts. In a host's first boot, the id equals its position.
@@ -18,6 +16,6 @@ export function newIdAt(place: number, count: number, incarnation: number): Node
  * Returns the host on which a member runs, given the hosts in the order of their positions. Returns undefined for the
  * id 0, which means no member.
  */
-export function hostOf<T extends Place>(hosts: readonly T[], id: NodeId): T | undefined {
+export function hostOf<T>(hosts: readonly T[], id: NodeId): T | undefined {
   return id === 0 ? undefined : hosts[(id - 1) % hosts.length];
 }

@@ -16,7 +16,9 @@ import type { ReplicaStatus } from "./replica/notices.ts";
 import {
   type GivenOptions,
   type JoinOptions,
+  type MachineDefinition,
   type ReplicaOptions,
+  type Settings,
   type WithVersion,
   settingsOf,
 } from "./replica/options.ts";
@@ -29,7 +31,8 @@ export type Replica<State, Command, Result> = {
    * it rejects with that error. With `options.client` and `options.sequence`, the call can be repeated safely.
    *
    * @throws {ReplicaError} With the code "indeterminate" if the command may or may not take effect. With "unavailable",
-   * "too-large" or "refused" if this call certainly has no effect.
+   * "too-large" or "refused" if this call certainly has no effect. "refused" means that the client has used the sequence
+   * number for another command.
    * @throws {RangeError} If an option is invalid.
    * @throws {TypeError} If the command is not JSON data and was not applied, or if it was applied but `structuredClone`
    * cannot copy its result.
@@ -139,6 +142,8 @@ export function startReplica<State, Command, Result>(
  * resolves if the member cannot participate yet, and `status()` then gives the reason.
  *
  * @throws {RangeError} If an option is invalid, or the folder is already in use on this host.
+ * @throws {ReplicaError} With the code "refused" if a command throws in the replay of the log, although it had
+ * succeeded before.
  * @example
  * ```ts
  * import type { Program } from "seedbed/host";
@@ -164,15 +169,38 @@ export async function startReplica<State, Command, Result>(
   host: Host,
   options: GivenOptions<State, Command, Result>,
 ): Promise<Replica<State, Command, Result>> {
-  const settings = settingsOf(host, options);
+  const member = await startMember(host, settingsOf(host, options), options);
+  return replicaOf(host, member);
+}
+
+/** Starts a member with validated options. The KV store uses it directly, to supply the format of its commands. */
+export async function startMember<State, Command>(
+  host: Host,
+  settings: Settings,
+  options: MachineDefinition<State, Command>,
+): Promise<Member<State, Command>> {
   demandTransport(host, settings);
   const member = new Member(host, settings, options);
+  const start = (): Promise<void> => withFolders(host, [settings.folder], () => member.start());
+  await untilHostEnds(host, start, () => throwEnded(false));
+  const { machine } = member;
+  if (machine.hasFailedReplay) {
+    await member.stop();
+    throw new ReplicaError("refused", machine.problem!);
+  }
+  machine.checkReplay(host);
+  member.watchHost();
+  return member;
+}
+
+/** Returns the public interface of a member. */
+export function replicaOf<State, Command, Result>(
+  host: Host,
+  member: Member<State, Command>,
+): Replica<State, Command, Result> {
   // These wrappers reject a call if the host ends. A write that has begun may still take effect.
   const reading = <T>(call: () => Promise<T>): Promise<T> => untilHostEnds(host, call, () => throwEnded(false));
   const writing = <T>(call: () => Promise<T>): Promise<T> => untilHostEnds(host, call, throwEnded);
-  await reading(() => withFolders(host, [settings.folder], () => member.start()));
-  member.machine.checkReplay(host);
-  member.watchHost();
   const { calls, machine, group, requests, notices } = member;
   const change = (kind: "add" | "remove" | "replace") => (name: string, given?: CallOptions) =>
     writing(() => requests.change({ kind, name }, optionsOf(given)));

@@ -30,6 +30,8 @@ export type StateMachine = {
    * applied, and no further entry is applied. The machine's owner must stop the node.
    */
   readonly isHalted?: boolean;
+  /** Returns true if this entry must not be applied yet. The node asks again after its next input. */
+  defers?(entry: Entry): boolean;
 };
 
 /**

@@ -2,8 +2,8 @@
  * Deploys and rolls back releases of the KV store that runs on `startReplica`, and checks the library's response.
  *
  * In a run with versions, release N declares version N - 1 of the state machine. Some runs also submit probes: commands
- * for which `apply` throws on some members only, as after a code change without a new version. Members then really
- * diverge, and must report it. A probe changes no key of the store, so the clients' history stays linearizable.
+ * that change no key of the store, and for which `apply` may throw. Under faults, a probe has one outcome everywhere, and
+ * must raise no alarm. After the faults, one probe throws on a single member, which must halt and is then replaced.
  */
 import type { Eventually } from "../../../run/scenario.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -24,11 +24,6 @@ type Additions = {
    * nested data.
    */
   schema: { version: number };
-  /**
-   * The ids of the probes for which `apply` threw on the way to this state, separated by spaces. A probe is a test
-   * command that throws on some members only.
-   */
-  thrown?: string;
 };
 /**
  * The state machine of one release of the store. If the release declares no version, `apply` gets no third argument.
@@ -41,11 +36,18 @@ export type Definition<State, Command, Result> = Pick<
     readonly apply: (state: State, command: Command, context?: ApplyContext) => Result;
   };
 
+/** A command for which `apply` throws always, never, or only in the replica with this number. */
+type Probe = { readonly probe: boolean | number };
+/** The test in which the replica `start` on `host` diverges. `index` is at least that of the probe, once that is known. */
+type Drill = { readonly host: string; readonly start: number; index: number; hasThrown: boolean; turns: number };
+type Submitter = { status(): ReplicaStatus; submit(command: never): Promise<unknown> };
+
 const NEWEST = 3;
 const DEPLOY_PER_MILLION = 250_000;
 const ROLLBACK_PER_MILLION = 50_000;
 const PROBE_PER_MILLION = 100_000;
-const OLD_CODE_PER_MILLION = 400_000;
+/** Number of steps of the leader's operator within which a member that has diverged must halt. */
+const HALT_TURNS_MAX = 200;
 const WITHIN_US = 20_000_000;
 
 export class Releases {
@@ -58,16 +60,13 @@ export class Releases {
   readonly #highest: Map<string, number> = new Map();
   /** The release with which each host last started. */
   readonly #running: Map<string, number> = new Map();
-  /**
-   * For each probe (a test command that throws on some members only), whether it threw on the first member that applied
-   * it.
-   */
-  readonly #outcomes: Map<number, boolean> = new Map();
+  /** For each host, a number that identifies its latest replica. */
+  readonly #starts: Map<string, number> = new Map();
   readonly #first: number;
   /** The highest version that an operator has seen the group at. */
   #groupVersion = 0;
-  #probeCount = 0;
-  #hasDiverged = false;
+  #startCount = 0;
+  #drill: Drill | null = null;
 
   constructor(ledger: Ledger, seed: string) {
     const random = new Random(seed, "releases");
@@ -87,7 +86,8 @@ export class Releases {
     if (this.#running.has(host.name) && this.#ledger.isUnderFaults()) this.#drawRelease(host, random);
     const release = this.#installed.get(host.name) ?? this.#first;
     const version = release - 1;
-    const throwsForProbes = this.#hasProbes && random.chance(OLD_CODE_PER_MILLION);
+    const start = ++this.#startCount;
+    this.#starts.set(host.name, start);
     this.#running.set(host.name, release);
     this.#highest.set(host.name, Math.max(version, this.#highest.get(host.name) ?? 0));
     return {
@@ -99,9 +99,11 @@ export class Releases {
         const details = (): string =>
           `code of version ${version} applies a command at version ${groupVersion} to a state of version ${schema}`;
         host.always(schema === groupVersion && schema <= version, "replica-versions", details);
-        const { probe } = command as { readonly probe?: number };
+        const { probe } = command as Partial<Probe>;
         if (probe === undefined) return store.apply(state, command);
-        return this.#probe(state as Additions, probe, throwsForProbes) as Result;
+        if (probe === start) this.#drill!.hasThrown = true;
+        if (probe === start || probe === true) throw new RangeError("This code does not know probes.");
+        return undefined as Result;
       },
     };
   }
@@ -117,12 +119,32 @@ export class Releases {
     schema.version = to;
   }
 
-  #probe(state: Additions, id: number, throws: boolean): undefined {
-    if (!this.#outcomes.has(id)) this.#outcomes.set(id, throws);
-    this.#hasDiverged ||= this.#outcomes.get(id) !== throws;
-    if (!throws) return;
-    state.thrown = `${state.thrown ?? ""} ${id}`;
-    throw new RangeError("This code does not know probes.");
+  /**
+   * Runs one step of the test in which a follower diverges. The leader's operator calls it once the group is repaired.
+   * Resolves with false when the test is over, or if the run has none.
+   */
+  async testDivergence(host: Host, replica: Submitter): Promise<boolean> {
+    const ledger = this.#ledger;
+    const drill = this.#drill;
+    if (drill === null) {
+      const { voters } = ledger;
+      const isFit = ledger.staying.every(
+        ({ name }) => voters.includes(name) && ledger.isSound(name) && ledger.isServing(name),
+      );
+      if (!this.#hasProbes || !ledger.canChange || !isFit || voters.length < 3) return false;
+      const name = voters.find((voter) => voter !== host.name)!;
+      const begun = { host: name, start: this.#starts.get(name)!, index: 0, hasThrown: false, turns: 0 };
+      this.#drill = begun;
+      await submitProbe(replica, begun.start);
+      begun.index = replica.status().applied;
+      return true;
+    }
+    const status = ledger.statusOf(drill.host);
+    if (status === undefined || this.#starts.get(drill.host) !== drill.start) return status?.role === "stopped";
+    if (!drill.hasThrown) return status.applied < drill.index;
+    const details = (): string => `a command threw only on ${drill.host}, but that member keeps serving`;
+    host.always(status.problem !== null || ++drill.turns < HALT_TURNS_MAX, "replica-reports-divergence", details);
+    return true;
   }
 
   #drawRelease(host: Host, random: Random): void {
@@ -133,17 +155,12 @@ export class Releases {
   }
 
   /**
-   * Runs one step of a host's simulated operator, which may install another release, or submit a command that throws on
-   * some members only. Returns true if the replica must be restarted.
+   * Runs one step of a host's simulated operator, which may install another release, or submit a probe. Returns true if the replica must be restarted.
    */
-  takeTurn(
-    host: Host,
-    replica: { status(): ReplicaStatus; submit(command: never): Promise<unknown> },
-    random: Random,
-  ): boolean {
+  takeTurn(host: Host, replica: Submitter, random: Random): boolean {
     const { role, version, divergence } = replica.status();
     const falseAlarm = (): string => `every command had one outcome everywhere, but the status says: ${divergence}`;
-    host.always(divergence === null || this.#hasDiverged, "replica-no-false-alarm", falseAlarm);
+    host.always(divergence === null || this.#drill?.hasThrown === true, "replica-no-false-alarm", falseAlarm);
     const release = this.#running.get(host.name)!;
     this.#groupVersion = Math.max(this.#groupVersion, version);
     const hasHalted = role === "refused" && version >= release;
@@ -155,23 +172,14 @@ export class Releases {
       return true;
     }
     if (!this.#ledger.isUnderFaults()) return false;
-    if (this.#hasProbes && random.chance(PROBE_PER_MILLION))
-      replica.submit({ probe: ++this.#probeCount } as never).catch((error: unknown) => {
-        if (!(error instanceof ReplicaError || error instanceof RangeError)) throw error;
-      });
+    if (this.#hasProbes && random.chance(PROBE_PER_MILLION)) void submitProbe(replica, random.chance(500_000));
     this.#drawRelease(host, random);
     return (this.#installed.get(host.name) ?? release) !== release;
   }
 
-  /**
-   * Returns two liveness conditions: the group moves to the highest version that all voters support, and members whose
-   * states have diverged report that.
-   */
+  /** Returns the liveness condition that the group moves to the highest version that all voters support. */
   conditions(): Eventually[] {
-    return [
-      { name: "replica-moves-to-version", withinUs: WITHIN_US, pending: () => this.#missingMove() },
-      { name: "replica-reports-divergence", withinUs: WITHIN_US, pending: () => this.#missingAlarm() },
-    ];
+    return [{ name: "replica-moves-to-version", withinUs: WITHIN_US, pending: () => this.#missingMove() }];
   }
 
   #missingMove(): string | null {
@@ -184,15 +192,10 @@ export class Releases {
     const behind = voters.find(({ name }) => ledger.statusOf(name)!.version < common);
     return behind === undefined ? null : `all voters have version ${common}, but ${behind.name} has not moved to it`;
   }
+}
 
-  #missingAlarm(): string | null {
-    const ledger = this.#ledger;
-    const serving = ledger.staying.filter(({ id, name }) => ledger.isServing(name) && ledger.ids.get(name) === id);
-    const histories = serving.map(({ name }) =>
-      ledger.running.get(name)!.replica.readLocal((state) => (state as Additions).thrown ?? ""),
-    );
-    const silent = serving.find(({ name }) => ledger.statusOf(name)!.divergence === null);
-    if (new Set(histories).size <= 1 || silent === undefined) return null;
-    return `the members have thrown for different probes (${histories.join(" /")}), but ${silent.name} reports nothing`;
-  }
+async function submitProbe(replica: Submitter, probe: Probe["probe"]): Promise<void> {
+  await replica.submit({ probe } as never).catch((error: unknown) => {
+    if (!(error instanceof ReplicaError || error instanceof RangeError)) throw error;
+  });
 }

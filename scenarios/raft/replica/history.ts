@@ -20,6 +20,8 @@ export type Call = {
    * for a call without them.
    */
   readonly identity: string;
+  /** All calls with this `identity`, in order. The command carries the name of the first, because it must not vary. */
+  readonly attempts: Call[];
   /** The code with which the call has failed, or null if it has not. */
   code: ReplicaErrorCode | null;
   /** The results and errors of the call's command or query on all members, as texts. */
@@ -40,9 +42,16 @@ export class History {
    */
   acknowledged = 0;
 
+  readonly #attempts: Map<string, Call[]> = new Map();
+
   begin(identity?: string): Call {
     const name = `call ${this.calls.size + 1}`;
-    return this.calls.set(name, { name, identity: identity ?? name, code: null, outcomes: new Set() }).get(name)!;
+    const attempts = this.#attempts.get(identity ?? name) ?? [];
+    const call: Call = { name, identity: identity ?? name, attempts, code: null, outcomes: new Set() };
+    attempts.push(call);
+    if (identity !== undefined) this.#attempts.set(identity, attempts);
+    this.calls.set(name, call);
+    return call;
   }
 
   /** Checks that a member may apply the command of this call at this position. */
@@ -56,10 +65,11 @@ export class History {
     this.checkEffect(host, call);
   }
 
-  /** Checks that a call whose error promises no effect has had none. Call it when the call fails or takes effect. */
+  /** Checks that a command has had no effect if the errors of all its attempts promise that. */
   checkEffect(host: Host, call: Call): void {
-    const actual = { code: call.code, isApplied: this.applied.get(call.identity)?.call === call };
-    if (deniesEffect(call)) expectEqual(host, "replica-no-effect", call.name, actual, { ...actual, isApplied: false });
+    const actual = { code: call.code, isApplied: this.applied.has(call.identity) };
+    if (call.attempts.every(deniesEffect))
+      expectEqual(host, "replica-no-effect", call.name, actual, { ...actual, isApplied: false });
   }
 }
 

@@ -77,7 +77,7 @@ export class CheckedReplica<State, Command, Result> {
   submit(command: Command, options: raft.SubmitOptions = {}): Promise<Result> {
     const { history } = this.#ledger;
     const call = history.begin(options.client && JSON.stringify([options.client, options.sequence]));
-    const start = (): Promise<Result> => this.unchecked.submit({ call: call.name, command }, options);
+    const start = (): Promise<Result> => this.unchecked.submit({ call: call.attempts[0]!.name, command }, options);
     return this.#invoke({ ...options, call, method: "submit", argument: command }, start, (outcome) => {
       history.checkEffect(this.#host, call);
       if (call.code !== null) return;

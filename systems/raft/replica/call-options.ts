@@ -17,7 +17,8 @@ export type CallOptions = {
 export type SubmitOptions = CallOptions & {
   /**
    * The id of the client that the command comes from, of at most 128 characters. A command with the same `client` and
-   * `sequence` as an earlier one is not applied, and returns that one's result or error, on any member.
+   * `sequence` as an earlier one is not applied, and returns that one's result or error, on any member. If the two
+   * commands differ, the call rejects with "refused".
    */
   readonly client?: string | undefined;
   /**

@@ -21,8 +21,7 @@ import { SendWindow } from "./send-window.ts";
 
 /**
  * Why a call of a replica failed. After "indeterminate", the command or membership change may or may not take effect.
- * After any other code, it certainly does not. "refused" applies only to membership changes, and means that retrying
- * will not help.
+ * After any other code, it certainly does not. "refused" means that retrying will not help.
  */
 export type ReplicaErrorCode = "unavailable" | "too-large" | "indeterminate" | "refused";
 
@@ -361,6 +360,7 @@ function usageOf(host: Host, folder: string): Usage {
 
 /** Returns a deep copy of the result of a command or query. Throws TypeError if it cannot be copied. */
 export function copyOfResult<T>(result: T, isQuery: boolean): T {
+  if (result === null || ["undefined", "boolean", "number", "string"].includes(typeof result)) return result;
   try {
     return structuredClone(result);
   } catch (cause) {

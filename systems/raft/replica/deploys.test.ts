@@ -201,11 +201,11 @@ test("all members report a command that threw on one, until that member has appl
   }));
 
 test("a difference that is in a snapshot is reported again after restarts", () =>
-  withHosts({ ...GROUP, raft: OFTEN }, async (hosts) => {
+  withHosts({ ...GROUP, raft: { snapshotThresholdEntries: 1 } }, async (hosts) => {
     await hosts.start(["n3"], STRICT, true);
     await hosts.start(["n1", "n2"], {}, true);
     await hosts.add("n3", -30);
-    await addZeros(hosts, "n3");
+    await hosts.wait(1);
     await hosts.start(THREE, {});
     await hosts.wait(2);
     expect(fieldOf(hosts, "divergence")).not.toContain(null);

@@ -4,18 +4,24 @@
  * Two hashes are compared only for the same number of commands, so lag, restarts and snapshots cause no false alarm. A
  * member sends its digest only if a command has thrown in its state's history, or if it knows of a difference. A group
  * in which nothing throws therefore sends nothing.
+ *
+ * A member that knows of a difference serves only once a quorum is known to agree with it. It halts if a quorum differs.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { LimitedLog } from "../../kit/limited-log.ts";
+import { isQuorum } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
+import type { RaftNode } from "../node.ts";
 import type { Machine } from "./machine.ts";
 import type { Settings } from "./options.ts";
 import type { Port, ThrowsNote } from "./port.ts";
+import type { Seat } from "./roster.ts";
 import type { ThrowDigest } from "./throws.ts";
 import { textOf } from "./versions.ts";
 
 type Owner = {
-  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "throws">;
+  readonly node: RaftNode | null;
+  readonly machine: Pick<Machine<unknown, unknown>, "id" | "roster" | "throws" | "halt" | "isHalted">;
   readonly group: { readonly port: Pick<Port, "sendNote"> };
   readonly log: LimitedLog;
 };
@@ -26,10 +32,20 @@ type Owner = {
  */
 const REPEAT_TIMEOUTS = 2;
 const REMEDY = "Run the same apply on all members, and replace each member whose state is wrong.";
+const NO_AGREEMENT = `This member serves no calls, because no quorum is known to share its state. ${REMEDY}`;
+const OUTVOTED =
+  "Its state differs from that of a quorum, because a command threw on one side only. Restart it with their apply. " +
+  "If it still differs, move its folder away, and call replaceMember.";
 
 export class Divergence {
   /** The text of `status().divergence`, or null while no difference is known. */
   message: string | null = null;
+  /** The number of commands at which a difference is known, while no quorum is known to agree. Otherwise 0. */
+  doubtedAt = 0;
+  /** The time at which `doubtedAt` was set. */
+  #doubtedUs = 0;
+  /** The doubt that the member had before its restart. The peers that differed may be down now. */
+  #earlierDoubtAt = 0;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #owner: Owner;
@@ -43,6 +59,8 @@ export class Divergence {
    * this member's.
    */
   readonly #differences: Map<NodeId, number> = new Map();
+  /** For each peer, the highest command count at which its hash was equal to this member's. */
+  readonly #agreements: Map<NodeId, number> = new Map();
   /** The hash that was last sent to all members, or null if the digest should be sent again soon. */
   #sentHash: number | null = 0;
   #sentUs = -Infinity;
@@ -53,9 +71,25 @@ export class Divergence {
     this.#owner = owner;
   }
 
+  /** The reason to refuse calls, or null. A doubt that a round trip resolves only delays calls. */
+  get objection(): string | null {
+    if (this.doubtedAt === 0) return null;
+    const isLasting = this.#host.clock.monotonicUs() - this.#doubtedUs >= this.#settings.raft.electionTimeoutUsMax;
+    return isLasting ? NO_AGREEMENT : null;
+  }
+
+  /** Forgets all comparisons, and continues with the doubt that the folder has stored. */
+  reset(doubtedAt: number): void {
+    for (const map of [this.#pending, this.#differences, this.#agreements]) map.clear();
+    this.message = null;
+    this.doubtedAt = doubtedAt;
+    this.#earlierDoubtAt = doubtedAt;
+    this.#doubtedUs = this.#host.clock.monotonicUs();
+  }
+
   onNote(note: ThrowsNote): void {
-    const { roster, throws } = this.#owner.machine;
-    if (!roster.seats.some(({ id, name }) => id === note.id && name === note.name)) return;
+    const { roster, throws, isHalted } = this.#owner.machine;
+    if (isHalted || !roster.seats.some(({ id, name }) => id === note.id && name === note.name)) return;
     if (note.wantsReply) this.#send(note.name, false);
     // A digest that is ahead of this member waits in `#pending`. Keep the older of two such digests, because a member
     // that always lags would never reach the newest.
@@ -68,8 +102,8 @@ export class Divergence {
    * Also sends this member's own digest if it is due. Call it after each input of the Raft node.
    */
   follow(): void {
-    const { throws, roster } = this.#owner.machine;
-    if (throws.hash === 0 && this.#pending.size === 0 && this.message === null) return;
+    const { throws } = this.#owner.machine;
+    if (throws.hash === 0 && this.#pending.size === 0 && this.message === null && this.doubtedAt === 0) return;
     for (const [id, digest] of this.#pending) {
       if (digest.count > throws.count) continue;
       this.#pending.delete(id);
@@ -77,12 +111,18 @@ export class Divergence {
     }
     const { heartbeatUs, electionTimeoutUsMax } = this.#settings.raft;
     const nowUs = this.#host.clock.monotonicUs();
-    const pauseUs = throws.hash === this.#sentHash ? REPEAT_TIMEOUTS * electionTimeoutUsMax : heartbeatUs;
+    const isUrgent = throws.hash !== this.#sentHash || this.doubtedAt > 0;
+    const pauseUs = isUrgent ? heartbeatUs : REPEAT_TIMEOUTS * electionTimeoutUsMax;
     if (nowUs < this.#sentUs + pauseUs) return;
     this.#sentHash = throws.hash;
     this.#sentUs = nowUs;
-    for (const { id, name, isLeaving } of roster.seats) if (!isLeaving) this.#send(name, this.#differences.has(id));
-    this.#report();
+    this.#broadcast();
+    this.#review();
+  }
+
+  #broadcast(): void {
+    for (const { id, name, isLeaving } of this.#owner.machine.roster.seats)
+      if (!isLeaving) this.#send(name, this.doubtedAt > 0 || this.#differences.has(id));
   }
 
   #send(to: string, wantsReply: boolean): void {
@@ -102,12 +142,32 @@ export class Divergence {
     // Clear a mismatch only if the hashes are equal at or after its position. A peer that replays its log also sends
     // hashes from before that position, and those prove nothing.
     else if (count >= knownAt) this.#differences.delete(id);
-    this.#report();
+    if (own === hash) this.#agreements.set(id, Math.max(count, this.#agreements.get(id) ?? 0));
+    this.#review();
   }
 
-  #report(): void {
-    const { log, machine } = this.#owner;
+  #review(): void {
+    const { node, machine } = this.#owner;
+    if (node === null || machine.isHalted) return;
     const seats = machine.roster.seats.filter(({ id, isLeaving }) => !isLeaving && this.#differences.has(id));
+    this.#report(seats);
+    const count = Math.max(this.#earlierDoubtAt, ...seats.map(({ id }) => this.#differences.get(id)!));
+    const differs = (id: NodeId): boolean => seats.some((seat) => seat.id === id);
+    const agrees = (id: NodeId): boolean =>
+      id === node.id || (!differs(id) && (this.#agreements.get(id) ?? 0) >= count);
+    const { appliedConfiguration } = node;
+    const wasInDoubt = this.doubtedAt > 0;
+    this.doubtedAt = isQuorum(appliedConfiguration, agrees) ? 0 : count;
+    if (this.doubtedAt === 0) this.#earlierDoubtAt = 0;
+    else if (!wasInDoubt) {
+      this.#doubtedUs = this.#host.clock.monotonicUs();
+      this.#broadcast();
+    }
+    if (this.doubtedAt > 0 && isQuorum(appliedConfiguration, differs)) machine.halt(OUTVOTED);
+  }
+
+  #report(seats: readonly Seat[]): void {
+    const { log, machine } = this.#owner;
     const names = seats.map(({ name }) => name).join(", ");
     const finding = `This member's state may differ from that of ${names}: a command threw on one side only.`;
     const message = seats.length === 0 ? null : `${finding} ${REMEDY}`;

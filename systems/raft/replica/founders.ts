@@ -16,6 +16,7 @@ import { type DiskHost, listFolder, makeFolder, readFile, replaceFile } from "..
 import { seal, unseal, VersionError, withVersion } from "../../kit/sealed.ts";
 import { listOf, nullable, struct, TEXT } from "../../kit/shape.ts";
 import { FROM_INITIAL, GROUP_ID, type GroupId } from "../group-id.ts";
+import { hostOf } from "../identities.ts";
 import type { NodeId } from "../message.ts";
 import { segmentOf, UntrustedDiskError } from "../recovery.ts";
 import { decodeImage } from "../snapshot-image.ts";
@@ -51,6 +52,7 @@ export type Start = {
   /** True if the group is being created, so that an empty folder may be formatted as an initial member. */
   readonly isFirst: boolean;
   readonly canChange: boolean;
+  readonly earlierHosts: readonly string[] | undefined;
   /**
    * Where a new group with these options would get its initial state: `FROM_INITIAL`, or the checksum of the backup to
    * restore (group-id.ts).
@@ -64,6 +66,9 @@ export type Start = {
 export class MismatchError extends Error {}
 
 const FILE_NAME = "founders";
+/** The file that marks a folder which lacks entries that its member has acknowledged. It holds the evidence as text. */
+const OLDER_COPY_NAME = "older-copy";
+export const OLDER_COPY = "Its folder is an older copy, or has lost writes that it had acknowledged.";
 const OLD_FOUNDERS = withVersion(1, listOf(TEXT));
 const FOUNDERS = withVersion(
   2,
@@ -79,6 +84,7 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
   const { name, folder, members } = start;
   const id = await readOwner(host, folder);
   if (id === null) return await beginFounding(host, start);
+  if ((await host.disk.list(folder)).includes(OLDER_COPY_NAME)) throw new UntrustedDiskError(OLDER_COPY);
   const file = await readFounders(host, folder);
   const { founders = null, group = null, ballot = null } = file ?? {};
   if (start.origin !== FROM_INITIAL && start.origin !== (group ?? ballot)?.origin)
@@ -87,6 +93,7 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
         "Move the folder away to restore, or remove the option to keep its group.",
     );
   if (file !== null && (members === null || file.founders.length === 0)) return { ...file, id, isRecorded: true };
+  if (file === null && start.earlierHosts !== undefined) return await identifyEarlier(host, start, id);
   if (members === null)
     throw new MismatchError("Its disk was written by an earlier version. Start it once with its list of members.");
   if (members[id - 1] !== name) {
@@ -108,6 +115,24 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
   return identity;
 }
 
+/** Identifies the folder of a KV store of release 0.11.0 whose membership may have changed. */
+async function identifyEarlier(host: DiskHost, start: Start, id: NodeId): Promise<Identity> {
+  const { name, folder, members } = start;
+  const owner = hostOf(start.earlierHosts!, id);
+  if (owner !== name) throw new MismatchError(`The disk belongs to ${owner}. If you reordered the members, undo that.`);
+  const founders = members !== null && id <= members.length ? members : [];
+  if (founders.length === 0) {
+    const { snapshot, entries } = await verifyStorage(host, folder, id);
+    if (snapshot === null && entries.length === 0) throw new UntrustedDiskError("It has not been added yet.");
+  }
+  return { id, founders, group: null, ballot: null, isRecorded: true };
+}
+
+/** Marks a folder, so that no later start takes part in the group with it. */
+export function markOlderCopy(host: DiskHost, folder: string, evidence: string): Promise<void> {
+  return replaceFile(host, { folder, name: OLDER_COPY_NAME }, new TextEncoder().encode(`${OLDER_COPY} ${evidence}\n`));
+}
+
 /**
  * Prepares a folder without a member id for an initial member of a new group. It records the list of initial members
  * and a Paxos ballot, and rejects if this start may not create a group.
@@ -123,7 +148,8 @@ async function beginFounding(host: DiskHost, start: Start): Promise<Identity> {
   if (members === null || !(start.isFirst || (isInterrupted && begun.origin === origin)))
     throw new UntrustedDiskError(
       origin === FROM_INITIAL
-        ? "Its disk holds no member of the group."
+        ? "Its disk holds no member of the group. To found a new group, give each founder a new directory and set " +
+            "isClusterFirst for that start."
         : "Its disk holds no member of the group, and options.restore founds one only with isClusterFirst. " +
             "That flag counts only at the first start of a host's directory, so repeat a restore in a new directory.",
     );

@@ -47,6 +47,7 @@ const STORED = withVersion(
   1,
   struct<Stored>({ isCurrent: FLAG, upgradedTo: nullable(GROUP_ID), founders: SIGHTINGS, pieces: listOf(BLOB) }),
 );
+const ENTRY_PREFIX = partEntry(NAME, new Uint8Array(0)).subarray(0, -1);
 const EMPTY: Stored = { isCurrent: false, upgradedTo: null, founders: [], pieces: [] };
 
 /**
@@ -62,11 +63,16 @@ export function recordEntry(change: RecordChange): Uint8Array {
   return partEntry(NAME, encode(CHANGE, change));
 }
 
+/** Returns true if `recordEntry` has made this entry. */
+export function isRecordEntry(data: Uint8Array): boolean {
+  return ENTRY_PREFIX.every((byte, i) => data[i] === byte);
+}
+
 export class GroupRecord implements Part {
   readonly name: string = NAME;
   /**
    * True once the group's initial state, or its upgrade from release 0.10.0, has been applied from the log. From then
-   * on, the group uses formats that 0.10.0 cannot read.
+   * on, the group has sessions, and counts its commands.
    */
   isCurrent = false;
   /** The identity that the upgrade from release 0.10.0 has given the group, or null if there was no such upgrade. */

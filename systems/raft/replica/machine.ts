@@ -2,7 +2,7 @@
  * The state machine of a replica. It contains the user's state and the roster, which is the group's intended
  * membership.
  *
- * A command entry is JSON. A roster entry begins with its format's version byte instead. envelope.ts has the formats of
+ * command-format.ts defines a command entry. A roster entry begins with its format's version byte instead. envelope.ts has the formats of
  * the other entries and of snapshots. A snapshot of release 0.10.0 or earlier has only the user's bytes, preceded by
  * `MAGIC` and the roster if the membership had ever changed.
  */
@@ -18,10 +18,12 @@ import { jsonState, type StateCodec, toJson } from "../replica-json.ts";
 import { type StateMachine, UnstorableStateError } from "../state-machine.ts";
 import type { CallOptions, SubmitOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
+import { type CommandFormat, type EarlierLog, jsonCommands } from "./command-format.ts";
 import { applyPartEntry, ENVELOPE_VERSION, hasMagic, loadParts, MAGIC, type Part, unwrap, wrap } from "./envelope.ts";
-import { GroupRecord, RESTORED_RECORD } from "./group-record.ts";
-import type { MachineOptions } from "./options.ts";
+import { GroupRecord, isRecordEntry, RESTORED_RECORD } from "./group-record.ts";
+import type { MachineDefinition } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
+import { hasSucceeded, type StoredOutcomes } from "./outcome-file.ts";
 import { firstRoster, ROSTER, type Roster } from "./roster.ts";
 import { Sessions } from "./sessions.ts";
 import { isLargerThan } from "./state-size.ts";
@@ -31,11 +33,18 @@ import { Watchers } from "./watchers.ts";
 
 type RosterEntry = { readonly from: NodeId; readonly number: number; readonly roster: Roster };
 
-const OPENING_BRACE = 0x7b;
+const REPLAY_REMEDY =
+  "Its state would lack that command. Restore the earlier code, or declare the change with options.version. If apply " +
+  "uses its replica, write replica?.method(), because the replica does not exist yet during a replay.";
 /** Matches the errors that JavaScript throws for the use of a variable that has no value yet. */
 const UNSET_VARIABLE = /before initialization|Cannot destructure|Cannot read properties of (undefined|null)/;
 const ROSTER_ENTRY = withVersion(1, struct<RosterEntry>({ from: U16, number: U48, roster: ROSTER }));
 const STORED_ROSTER = withVersion(1, ROSTER);
+
+/** Encodes a log entry with the next version of the roster, for which no call waits. */
+export function rosterEntry(roster: Roster): Uint8Array {
+  return encode(ROSTER_ENTRY, { from: 0, number: 0, roster });
+}
 
 export class Machine<State, Command> implements StateMachine {
   state: State;
@@ -48,9 +57,19 @@ export class Machine<State, Command> implements StateMachine {
   readonly record: GroupRecord = new GroupRecord((bytes, version) => this.#takeFirstState(bytes, version));
   readonly versions: Versions;
   readonly throws: Throws = new Throws();
-  readonly #sessions = new Sessions();
+  readonly sessions: Sessions;
+  /** The outcomes of the commands before this start, or null if they are unknown. */
+  earlierOutcomes: StoredOutcomes | null = null;
+  /** True until the program has its replica. */
+  isStarting = false;
+  /** The reason why this member can apply no further entries, with the remedy, or null if it has not halted. */
+  problem: string | null = null;
+  /** True if the member has halted because a command threw that had succeeded before. */
+  hasFailedReplay = false;
+  /** Called with `problem` when the member halts, which may happen inside `apply` or `restore`. */
+  onHalt: (problem: string) => void = () => {};
   /** The parts of the library's replicated state that belong to the user's data, and so are also kept in backups. */
-  readonly parts: Part[] = [this.#sessions];
+  readonly parts: Part[];
   readonly #rosterPart: Part = {
     name: "roster",
     save: () => (this.roster.version === 0 ? null : encode(STORED_ROSTER, this.roster)),
@@ -58,29 +77,47 @@ export class Machine<State, Command> implements StateMachine {
       if (bytes !== null) this.roster = decode(STORED_ROSTER, bytes);
     },
   };
-  readonly #definition: MachineOptions<State, Command, unknown>;
+  readonly #definition: MachineDefinition<State, Command>;
   readonly #codec: StateCodec<State>;
   readonly #calls: Calls;
   readonly #encoder = new TextEncoder();
-  readonly #decoder = new TextDecoder();
+  readonly #format: CommandFormat<State, Command>;
   /** The first command whose error matches `UNSET_VARIABLE`, or null if there is none. */
   #unsetUse: { readonly index: number; readonly text: string } | null = null;
 
   /** Creates the initial state. Throws if that state cannot be serialized. */
-  constructor(definition: MachineOptions<State, Command, unknown>, calls: Calls) {
+  constructor(definition: MachineDefinition<State, Command>, calls: Calls) {
+    this.#format = definition.format ?? jsonCommands();
+    this.sessions = new Sessions(this.#format.recordsPerClient);
     this.#definition = definition;
     this.#codec = definition.stateCodec ?? jsonState();
     this.#calls = calls;
     this.state = this.#initialState();
-    this.versions = new Versions(definition.version ?? 0, (from, to) => {
+    const migrate = (from: number, to: number): void => {
       this.#migrate(this.state, from, to);
       if (definition.upgrade !== undefined) this.watchers.skip();
-    });
-    this.parts.push(this.versions, this.throws);
+    };
+    this.versions = new Versions(definition.version ?? 0, migrate, (reason) => this.halt(reason));
+    this.parts = [this.sessions, this.versions, this.throws];
   }
 
   get isHalted(): boolean {
-    return this.versions.problem !== null;
+    return this.problem !== null;
+  }
+
+  halt(reason: string): void {
+    if (this.problem !== null) return;
+    this.problem = `This member has stopped serving. ${reason}`;
+    this.onHalt(this.problem);
+  }
+
+  /**
+   * Returns true for a command that must wait until the program has its replica. Its earlier outcome is unknown, so
+   * the replay could not tell whether it throws only because `apply` uses that replica.
+   */
+  defers({ data }: Entry): boolean {
+    if (!this.isStarting || this.earlierOutcomes === null) return false;
+    return data[0] === this.#format.firstByte && this.throws.count >= this.earlierOutcomes.count;
   }
 
   /** True once the group has left the format of release 0.10.0. In a new group, that is before its first command. */
@@ -114,10 +151,9 @@ export class Machine<State, Command> implements StateMachine {
 
   submit<Result>(command: Command, options: SubmitOptions): Promise<Result> {
     const { client, sequence } = options;
-    return this.#calls.submit((number) => {
-      const fields = { from: this.id, number, command };
-      return this.#encoder.encode(toJson(client === undefined ? fields : { ...fields, client, sequence }));
-    }, options);
+    const dataOf = (number: number): Uint8Array =>
+      this.#format.encode({ from: this.id, number, command, client, sequence });
+    return this.#calls.submit(dataOf, options);
   }
 
   /**
@@ -130,18 +166,38 @@ export class Machine<State, Command> implements StateMachine {
 
   apply(entry: Entry): number {
     const { data } = entry;
+    const format = this.#format;
+    if (format.earlier !== undefined && !this.isCurrent) return this.#applyEarlier(format.earlier, entry);
     if (data[0] === ENVELOPE_VERSION) return applyPartEntry(this.#allParts(), entry);
-    if (data[0] !== OPENING_BRACE) return this.#applyRoster(data);
-    const { from, number, command, client, sequence } = JSON.parse(this.#decoder.decode(data));
-    const earlier = client === undefined ? null : this.#sessions.recall(client, sequence);
+    if (data[0] !== format.firstByte) return this.#applyRoster(data);
+    const submission = format.decode(data);
+    const { from, number, command, client, sequence = 0 } = submission;
+    // Hash the command first, because `apply` may change it.
+    const fingerprint = client === undefined ? 0 : format.fingerprintOf(command, data);
+    const earlier = client === undefined ? null : this.sessions.recall(client, sequence, fingerprint);
     const outcome = earlier ?? this.#execute(entry, command);
+    if (this.isHalted) return 0;
+    format.onApplied?.(entry, submission, outcome, earlier !== null);
     if (earlier === null) {
-      if (client !== undefined) this.#sessions.record(client, sequence, outcome);
+      if (client !== undefined) this.sessions.record(client, sequence, outcome, fingerprint);
       this.watchers.push(entry, outcome);
     }
     this.#calls.onApplied(from, data.length, from === this.id ? number : null);
     if (from === this.id) this.#calls.finish(number, () => resultOf(outcome));
     return 0;
+  }
+
+  /** Applies an entry from before the group got its initial state, or its upgrade to a group of replicas. */
+  #applyEarlier(earlier: EarlierLog<State>, entry: Entry): number {
+    if (isRecordEntry(entry.data)) applyPartEntry(this.#allParts(), entry);
+    else earlier.apply(this.state, entry);
+    if (this.isCurrent) this.adoptEarlierSessions();
+    return 0;
+  }
+
+  adoptEarlierSessions(): void {
+    for (const { client, sequence, result } of this.#format.earlier?.takeSessions(this.state) ?? [])
+      this.sessions.adopt(client, sequence, { result });
   }
 
   /** Calls the user's `apply` for one command. */
@@ -157,6 +213,11 @@ export class Machine<State, Command> implements StateMachine {
       return { result };
     } catch (error) {
       if (this.isCurrent) this.throws.countThrow(index, error);
+      if (this.isCurrent && this.earlierOutcomes !== null && hasSucceeded(this.earlierOutcomes, this.throws.count)) {
+        this.hasFailedReplay = true;
+        const finding = `options.apply threw for the command at index ${index}, which had succeeded before`;
+        this.halt(`${finding}: ${textOf(error)} ${REPLAY_REMEDY}`);
+      }
       const isBuiltIn = error instanceof ReferenceError || error instanceof TypeError;
       if (isBuiltIn && UNSET_VARIABLE.test(error.message)) this.#unsetUse ??= { index, text: textOf(error) };
       // Pass the error to the caller instead of crashing. Every member gets the same error, and a crash would repeat at
@@ -168,6 +229,7 @@ export class Machine<State, Command> implements StateMachine {
   /**
    * Logs a warning if `apply` seems to have used its replica during the replay of the log, when the program does not
    * have it yet. The error may have cut short a command that had succeeded before, and no caller receives that error.
+   * It covers the commands whose earlier outcomes are unknown.
    */
   checkReplay(host: Pick<Host, "log">): void {
     if (this.#unsetUse === null) return;
@@ -226,13 +288,13 @@ export class Machine<State, Command> implements StateMachine {
 
   /** Serializes the user's state. Throws if that is impossible. */
   encodeState(): Uint8Array {
-    // Refuse if the machine has halted at a version change. The user's state may then be half migrated, or older than
-    // the library's own replicated state.
-    if (this.versions.problem !== null) throw new Error(this.versions.problem);
+    // Refuse if the machine has halted. The user's state may then be wrong, half migrated, or older than the library's
+    // own replicated state.
+    if (this.problem !== null) throw new Error(this.problem);
     const bytes = this.#encode(this.state);
     // Check that the user's codec can decode its own output. A snapshot replaces the log, so an unreadable snapshot
-    // would make every later boot fail.
-    this.#definition.stateCodec?.decode(bytes.slice());
+    // would make every later boot fail. The codec of a built-in state machine needs no such check.
+    if (this.#definition.format === undefined) this.#definition.stateCodec?.decode(bytes.slice());
     return bytes;
   }
 

@@ -13,31 +13,39 @@ import type { NodeId } from "../message.ts";
 import { type RaftNode, reportRefusal, startRaftNode } from "../node.ts";
 import { UntrustedDiskError } from "../recovery.ts";
 import { discardStorage } from "../storage.ts";
+import { Acknowledgements } from "./acknowledgements.ts";
 import { Affiliation } from "./affiliation.ts";
 import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls } from "./calls.ts";
 import { Deploys } from "./deploys.ts";
 import { Divergence } from "./divergence.ts";
 import { EventLog } from "./event-log.ts";
-import { type Identity, identify, MismatchError, readGroup, recordFounders } from "./founders.ts";
+import {
+  type Identity,
+  identify,
+  MismatchError,
+  markOlderCopy,
+  OLDER_COPY,
+  readGroup,
+  recordFounders,
+} from "./founders.ts";
 import { Founding } from "./founding.ts";
 import { Group, type GroupMember, NO_SURVEY } from "./group.ts";
+import { handOver } from "./handover.ts";
 import type { Facts } from "./hello.ts";
 import { Machine } from "./machine.ts";
 import { Notices, type ReplicaStatus } from "./notices.ts";
-import type { GivenOptions, Settings } from "./options.ts";
+import type { MachineDefinition, Settings } from "./options.ts";
+import { readOutcomes, writeOutcomes } from "./outcome-file.ts";
 import { Polls } from "./polls.ts";
 import { type Requester, Requests } from "./requests.ts";
 import { firstRoster } from "./roster.ts";
+import { MemberState } from "./state.ts";
 
 const STOPPED = "This replica has been stopped.";
 export const HOST_ENDED = "The host of this replica has ended.";
 const REMOVED = "This member has been removed. To add it again, start it with an empty folder and the option join.";
 const HOW_TO_JOIN = "Start it with the option join, and call addMember or replaceMember on a member with canChange.";
-/**
- * Number of times per heartbeat interval that a stopping member checks whether its handover and its calls are complete.
- */
-const STOP_TICKS = 5;
 
 export class Member<State, Command> implements GroupMember, Requester {
   readonly calls: Calls;
@@ -50,15 +58,23 @@ export class Member<State, Command> implements GroupMember, Requester {
   readonly log: LimitedLog;
   readonly divergence: Divergence;
   readonly deploys: Deploys;
+  readonly acknowledgements: Acknowledgements;
   node: RaftNode | null = null;
   isRecorded = true;
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #storageHost: DiskHost;
-  /** The role and the problem that `status` reports while the replica has no Raft node. */
-  #absence: { readonly role: "waiting" | "refused"; readonly problem: string };
-  /** The background work on the folder that continues after `start`, such as joining a group. Shutdown waits for it. */
-  #background: Promise<void> | null = null;
+  readonly #state = new MemberState();
+  /**
+   * The background work on the folder that continues after `start`, such as joining a group. Its steps run one after
+   * another, and shutdown waits for them.
+   */
+  #background: Promise<void> = Promise.resolve();
+  /**
+   * What the file `outcomes` has or is about to get, and the time before which it is not written again. Null for a
+   * built-in state machine, which never throws.
+   */
+  #outcomes: { count: number; doubtedAt: number; nextUs: number } | null;
   #events: EventLog | null = null;
   /**
    * Cancels the final status notification, which the listeners get if the host ends. Undefined if that notification is
@@ -72,10 +88,10 @@ export class Member<State, Command> implements GroupMember, Requester {
   #closed: Promise<void> | null = null;
   #isClosed = false;
 
-  constructor(host: Host, settings: Settings, options: GivenOptions<State, Command, unknown>) {
+  constructor(host: Host, settings: Settings, options: MachineDefinition<State, Command>) {
     this.#host = host;
     this.#settings = settings;
-    this.#absence = { role: "refused", problem: "This member stays out of the cluster. Its disk has failed." };
+    this.#outcomes = options.format === undefined ? { count: -1, doubtedAt: 0, nextUs: 0 } : null;
     this.log = new LimitedLog(host);
     this.calls = new Calls(host, settings, this);
     this.machine = new Machine(options, this.calls);
@@ -83,7 +99,8 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.polls = new Polls(host, settings, this);
     this.divergence = new Divergence(host, settings, this);
     this.deploys = new Deploys(host, this);
-    this.machine.versions.onHalt = (problem) => this.#halt(problem);
+    this.acknowledgements = new Acknowledgements(host, settings, this);
+    this.machine.onHalt = (problem) => this.#halt(problem);
     this.group = new Group(host, settings, this);
     this.requests = new Requests(host, settings, this);
     this.notices = new Notices(host, () => this.status());
@@ -96,17 +113,24 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   get problem(): string | null {
-    if (this.#stopped !== null) return STOPPED;
-    if (this.#host.lifetime?.hasEnded === true) return HOST_ENDED;
-    if (this.machine.isHalted) return this.machine.versions.problem;
-    if (this.affiliation.refusal !== null) return this.affiliation.refusal;
-    if (this.node === null) return this.#absence.problem;
-    return this.group.isRemoved ? REMOVED : null;
+    return this.#hasHostEnded() && this.#stopped === null ? HOST_ENDED : this.#state.problem;
+  }
+
+  #hasHostEnded(): boolean {
+    return this.#host.lifetime?.hasEnded === true;
   }
 
   get isReady(): boolean {
-    const { founding, group } = this.affiliation;
-    return founding === null && (this.machine.isCurrent || group === null || group.origin === FROM_UPGRADE);
+    if (this.affiliation.founding !== null || this.divergence.doubtedAt > 0 || this.lacksRoster) return false;
+    return this.machine.isCurrent || this.affiliation.isUpgraded;
+  }
+
+  get lacksRoster(): boolean {
+    const { earlierHosts } = this.#settings;
+    const { affiliation, machine } = this;
+    return (
+      earlierHosts !== undefined && machine.roster.version === 0 && !affiliation.founding && affiliation.isUpgraded
+    );
   }
 
   get isLegacy(): boolean {
@@ -147,19 +171,21 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   #role(): ReplicaStatus["role"] {
-    const { node } = this;
-    if (this.#stopped !== null || this.#host.lifetime?.hasEnded === true) return "stopped";
-    if (this.machine.isHalted || this.affiliation.refusal !== null) return "refused";
-    if (node === null) return this.#absence.role;
-    if (this.group.isRemoved) return "removed";
+    if (this.#hasHostEnded()) return "stopped";
+    const { role } = this.#state;
+    if (role !== null) return role;
+    const node = this.node!;
     if (node.isLeader) return "leader";
     return isVoter(node.appliedConfiguration, node.id) ? "follower" : "learner";
   }
 
   readonly onChange = (): void => {
-    if (this.node !== null && !this.machine.isHalted) this.#follow(this.node);
-    if (this.affiliation.refusal !== null) this.calls.abandonAll(this.affiliation.refusal);
-    if (this.group.isRemoved) this.calls.abandonAll(REMOVED);
+    const state = this.#state;
+    if (this.node !== null && this.#closed === null && !this.machine.isHalted) this.#follow(this.node);
+    state.objection = this.affiliation.refusal ?? this.divergence.objection;
+    if (this.group.isRemoved) state.enter("removed", REMOVED);
+    const reason = state.objection ?? (this.group.isRemoved ? REMOVED : null);
+    if (reason !== null) this.calls.abandonAll(reason);
     this.#events?.update();
     this.notices.update();
   };
@@ -185,19 +211,79 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.polls.follow(node);
     this.deploys.follow();
     this.divergence.follow();
+    if (this.affiliation.founding !== null) return;
+    this.acknowledgements.follow(node);
+    if (this.#areOutcomesDue()) this.#saveOutcomesSoon();
+  }
+
+  /** Returns true if the file `outcomes` is out of date, and has not been written within an election timeout. */
+  #areOutcomesDue(): boolean {
+    return this.#hasNewOutcomes() && this.#host.clock.monotonicUs() >= this.#outcomes!.nextUs;
+  }
+
+  #hasNewOutcomes(): boolean {
+    const stored = this.#outcomes;
+    if (stored === null || this.node === null || this.machine.hasFailedReplay) return false;
+    return this.machine.throws.count > stored.count || this.divergence.doubtedAt !== stored.doubtedAt;
+  }
+
+  #saveOutcomesSoon(): void {
+    this.#outcomes!.nextUs = Infinity;
+    this.#host.timers.after(0, () => this.#inBackground(() => this.#saveOutcomes()));
+  }
+
+  async #saveOutcomes(): Promise<void> {
+    const { folder, raft } = this.#settings;
+    if (this.#hasNewOutcomes()) {
+      const outcomes = { ...this.machine.throws.recent(), doubtedAt: this.divergence.doubtedAt };
+      this.#outcomes = { count: outcomes.count, doubtedAt: outcomes.doubtedAt, nextUs: Infinity };
+      await writeOutcomes(this.#storageHost, folder, outcomes);
+    }
+    if (this.#outcomes !== null) this.#outcomes.nextUs = this.#host.clock.monotonicUs() + raft.electionTimeoutUsMax;
   }
 
   /**
-   * Stops this member from serving, because its code cannot apply the rest of the group's log. The Raft node stops at
-   * once, so that it serves no further read. A node that is still booting is closed by `#boot`.
+   * Stops this member from serving, because its state is wrong or its code cannot apply the rest of the log. The Raft
+   * node stops at once, so that it serves no further read. A node that is still booting is closed by `#boot`.
    */
   #halt(problem: string): void {
+    this.#state.enter("halted", problem);
     this.#host.mark("raft.halted");
     this.#host.log(problem, undefined, "error");
     this.calls.abandonAll(problem);
     this.notices.update();
     this.node?.stop();
     this.#host.timers.after(0, () => this.#closeNode());
+    if (this.#hasNewOutcomes()) this.#saveOutcomesSoon();
+  }
+
+  /** Takes this member out of its group for good, because it lacks entries that it has acknowledged. */
+  onOlderCopy(evidence: string): void {
+    if (this.#state.phase !== "serving") return;
+    const { folder, canChange } = this.#settings;
+    const reason = `${OLDER_COPY} ${evidence}`;
+    this.node!.stop();
+    this.#host.mark("raft.older-copy");
+    this.#stayOut(`${reason} ${HOW_TO_JOIN}`);
+    this.#host.log(this.problem!, undefined, "error");
+    this.calls.abandonAll(this.problem!);
+    this.notices.update();
+    const leave = async (): Promise<void> => {
+      await markOlderCopy(this.#storageHost, folder, evidence);
+      await this.#dropNode();
+      if (canChange) this.#wait(reason, this.affiliation.group);
+      this.onChange();
+    };
+    this.#host.timers.after(0, () => this.#inBackground(leave));
+  }
+
+  /** Closes the node, and forgets its state, so that this process can join the group as a new member. */
+  async #dropNode(): Promise<void> {
+    await this.#closeNode();
+    this.node = null;
+    this.#closed = null;
+    this.#events = null;
+    this.machine.reset();
   }
 
   async #closeNode(): Promise<void> {
@@ -225,14 +311,15 @@ export class Member<State, Command> implements GroupMember, Requester {
 
   async start(): Promise<void> {
     const host = this.#host;
-    const { members, folder, canChange, restore } = this.#settings;
-    const isFirst = host.boot.isClusterFirst && !this.calls.usage.hasStopped;
+    const { members, folder, canChange, restore, earlierHosts } = this.#settings;
+    const isRequested = host.boot.isClusterFirst && (host.boot.isAssumed !== true || members?.length === 1);
+    const isFirst = isRequested && !this.calls.usage.hasStopped;
     const origin = restore?.origin ?? FROM_INITIAL;
     const onFounding = (): void => this.#checkRestore();
     let identity: Identity;
     try {
       identity = await orExit(host, () =>
-        identify(host, { name: host.name, folder, members, isFirst, canChange, origin, onFounding }),
+        identify(host, { name: host.name, folder, members, isFirst, canChange, earlierHosts, origin, onFounding }),
       );
     } catch (error) {
       if (error instanceof UntrustedDiskError && canChange) {
@@ -244,8 +331,21 @@ export class Member<State, Command> implements GroupMember, Requester {
       reportRefusal(host, reason);
       return this.#stayOut(reason);
     }
+    if (identity.isNew !== true && identity.ballot === null) await this.#prepareReplay();
     await this.#boot(identity);
+    this.machine.isStarting = false;
     if (!this.isRecorded) this.#inBackground(() => this.#recordOnceProven());
+  }
+
+  /** Arms the checks of a folder that has been in use: those of the log's replay, and those of its acknowledgements. */
+  async #prepareReplay(): Promise<void> {
+    this.acknowledgements.inquire();
+    const outcomes = this.#outcomes && (await readOutcomes(this.#host, this.#settings.folder));
+    if (outcomes === null) return;
+    this.#outcomes = { count: outcomes.count, doubtedAt: outcomes.doubtedAt, nextUs: 0 };
+    this.machine.earlierOutcomes = outcomes;
+    this.machine.isStarting = true;
+    this.divergence.reset(outcomes.doubtedAt);
   }
 
   /** Throws RangeError if this program cannot read the state in the backup. Every boot would fail on that state. */
@@ -290,18 +390,20 @@ export class Member<State, Command> implements GroupMember, Requester {
         canChange ? this.#wait(reason, ballot === null ? group : undefined) : this.#stayOut(`${reason} ${HOW_TO_JOIN}`),
     });
     if (this.machine.isHalted) return await this.#closeNode();
-    if (this.node !== null) this.#events = new EventLog(this.#host, this.#settings, this, this.node);
     const { node } = this;
     const { founding } = affiliation;
-    if (node !== null && founding !== null) this.#inBackground(() => this.#found(node, founding));
+    if (node === null) return this.onChange();
+    this.#state.enter(founding === null ? "serving" : "founding");
+    this.#events = new EventLog(this.#host, this.#settings, this, node);
+    if (founding !== null) this.#inBackground(() => this.#found(node, founding));
     // A group that was upgraded from release 0.10.0 needs a snapshot that compacts the start of its log. A crash may
     // have prevented that snapshot, so request it again.
-    if (group?.origin === FROM_UPGRADE) node?.compactFirstEntry();
+    if (group?.origin === FROM_UPGRADE) node.compactFirstEntry();
     this.onChange();
   }
 
   #stayOut(reason: string): void {
-    this.#absence = { role: "refused", problem: `This member stays out of the cluster. ${reason}` };
+    this.#state.enter("refused", `This member stays out of the cluster. ${reason}`);
   }
 
   /**
@@ -311,8 +413,12 @@ export class Member<State, Command> implements GroupMember, Requester {
   #wait(reason: string, group: GroupId | null | undefined): void {
     const { name, timers } = this.#host;
     const remedy = `Call addMember("${name}") on a member, or replaceMember("${name}") if the group has that name.`;
-    this.#absence = { role: "waiting", problem: `This member waits to join its group. ${reason} ${remedy}` };
-    this.#host.log(this.#absence.problem, undefined, "warn");
+    const problem = `This member waits to join its group. ${reason} ${remedy}`;
+    this.#state.enter("waiting", problem);
+    this.#host.log(problem, undefined, "warn");
+    this.machine.earlierOutcomes = null;
+    this.#outcomes &&= { count: -1, doubtedAt: 0, nextUs: 0 };
+    this.divergence.reset(0);
     this.affiliation.founding = null;
     this.affiliation.join(group ?? null);
     this.affiliation.isFree = group === undefined;
@@ -349,27 +455,27 @@ export class Member<State, Command> implements GroupMember, Requester {
       isStopped: () => this.#isClosed,
     });
     if (result === undefined) return;
-    if (result === "used") return await this.#withdraw(node);
+    if (result === "used") return await this.#withdraw();
     await this.#record(result);
     affiliation.founding = null;
     affiliation.join(result);
+    this.#state.enter("serving");
     group.port.release();
     this.onChange();
   }
 
   /**
-   * Erases the folder of a new initial member whose id another disk has already used, and waits to be added to the
-   * group. Nothing is lost, because the node has exchanged no Raft message and applied no command.
+   * Erases the folder of a new initial member whose id another disk has already used, and stays out or waits to be
+   * added. Nothing is lost, because the node has exchanged no Raft message and applied no command.
    */
-  async #withdraw(node: RaftNode): Promise<void> {
+  async #withdraw(): Promise<void> {
     const reason = "Its disk is new, although isClusterFirst is set and the group has known an earlier one.";
-    this.node = null;
-    this.#stayOut(reason);
-    this.calls.abandonAll(this.#absence.problem);
-    await node.close();
+    this.#stayOut(`${reason} ${HOW_TO_JOIN}`);
+    this.calls.abandonAll(this.problem!);
+    await this.#dropNode();
     await discardStorage(this.#storageHost, this.#settings.folder);
-    this.machine.reset();
-    this.#wait(reason, undefined);
+    if (this.#settings.canChange) this.#wait(reason, undefined);
+    else reportRefusal(this.#host, `${reason} ${HOW_TO_JOIN}`);
     this.onChange();
   }
 
@@ -387,7 +493,8 @@ export class Member<State, Command> implements GroupMember, Requester {
 
   #inBackground(work: () => Promise<void>): void {
     if (this.#stopped !== null) return;
-    this.#background = orExit(this.#host, () => work().catch((error: unknown) => this.#ignoreIfClosed(error)));
+    const step = (): Promise<void> => work().catch((error: unknown) => this.#ignoreIfClosed(error));
+    this.#background = this.#background.then(() => orExit(this.#host, step));
   }
 
   /**
@@ -402,12 +509,15 @@ export class Member<State, Command> implements GroupMember, Requester {
     // Shut down in a later event, because the caller may be `apply` or a query, which run while the node processes an
     // input.
     this.#stopped ??= this.#host.timers.sleep(0).then(() => this.#shutDown());
+    this.#state.enter("stopped", STOPPED);
     this.notices.update();
     return this.#stopped;
   }
 
   async #shutDown(): Promise<void> {
-    if (this.node !== null && !this.machine.isHalted) await this.#handOver(this.node);
+    const { node, calls, group } = this;
+    if (node !== null && !this.machine.isHalted)
+      await handOver(this.#host, this.#settings.raft, { node, calls, port: group.port });
     this.#isClosed = true;
     this.calls.abandonAll(STOPPED);
     this.notices.update();
@@ -415,6 +525,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     if (this.node === null) await this.#background;
     await this.#closeNode();
     await this.#background;
+    if (this.affiliation.founding === null) await this.#saveOutcomes().catch((error) => this.#ignoreIfClosed(error));
     this.group.port.close();
     // Wait until every call has settled, because the program may exit next. A pending membership change notices the
     // stop at its next poll.
@@ -424,34 +535,5 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.log.close();
     this.#cancelFinalNotice?.();
     this.#notifyNow();
-  }
-
-  /**
-   * Transfers the leadership if this member has it. Waits until another member leads and the pending calls have ended,
-   * but for at most two election timeouts.
-   */
-  async #handOver(node: RaftNode): Promise<void> {
-    const { clock, timers } = this.#host;
-    const { heartbeatUs, electionTimeoutUsMax } = this.#settings.raft;
-    const deadlineUs = clock.monotonicUs() + 2 * electionTimeoutUsMax;
-    let hasLed = false;
-    for (; clock.monotonicUs() < deadlineUs; await timers.sleep(Math.ceil(heartbeatUs / STOP_TICKS))) {
-      const successor = this.#successorOf(node);
-      if (successor !== undefined && !node.isTransferring) node.transferLeadership(successor);
-      hasLed ||= successor !== undefined;
-      // Keep running until a new leader is known, because the successor may need this member's vote.
-      const isVacant = hasLed && (node.isLeader || node.leader === 0);
-      if (!isVacant && (this.calls.isEmpty || node.leader === 0)) return;
-    }
-  }
-
-  /**
-   * Chooses the target of a leadership transfer: the other voter with the longest log, preferring those that have
-   * responded recently. Returns undefined if this member does not lead, or is the only voter.
-   */
-  #successorOf({ matches, configuration }: RaftNode): NodeId | undefined {
-    const rankOf = (id: NodeId): number => Number(this.group.port.isHeard(id));
-    const voters = (matches ?? []).filter(({ node }) => configuration.voters.includes(node));
-    return voters.sort((a, b) => rankOf(b.node) - rankOf(a.node) || b.index - a.index || a.node - b.node)[0]?.node;
   }
 }

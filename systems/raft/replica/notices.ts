@@ -9,8 +9,8 @@ import { inLaterEvent } from "../../kit/host-end.ts";
 export type ReplicaStatus = {
   /**
    * The member's role. A "learner" has been added, but does not vote yet. In the last four roles, the member serves no
-   * calls: a "waiting" member can be added or replaced, and a "refused" member cannot use its disk with these options.
-   * A member is "stopped" from the call of `stop` on, and once its host has ended.
+   * calls: a "waiting" member can be added or replaced, and a "refused" member cannot use its disk with these options,
+   * or cannot trust its state. A member is "stopped" from the call of `stop` on, and once its host has ended.
    */
   readonly role: "leader" | "follower" | "learner" | "waiting" | "refused" | "removed" | "stopped";
   /**
@@ -28,7 +28,7 @@ export type ReplicaStatus = {
   readonly version: number;
   /**
    * Names the members whose state may differ from this member's, because a command threw on one side only. It is null
-   * while no such difference is known. The member keeps serving.
+   * while no such difference is known. The member keeps serving only if a quorum agrees with it.
    */
   readonly divergence: string | null;
   /**

@@ -9,7 +9,15 @@ import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls, ReplicaError } from "./calls.ts";
 import { readGroup } from "./founders.ts";
 import { Machine } from "./machine.ts";
-import { type MachineOptions, type ReplicaOptions, type Settings, type WithVersion, settingsOf } from "./options.ts";
+import { readOutcomes } from "./outcome-file.ts";
+import {
+  type MachineDefinition,
+  type MachineOptions,
+  type ReplicaOptions,
+  type Settings,
+  type WithVersion,
+  settingsOf,
+} from "./options.ts";
 
 /** The options of `backUpFolder`: those of `startReplica` that define the state machine, and the folder. */
 export type BackupOptions<State, Command, Result> = Pick<
@@ -26,7 +34,7 @@ export function backUpFolder<State, Command, Result>(
  * Returns a backup of the state in a stopped member's folder, for a group that has lost its quorum. It applies the whole
  * log, including entries that the member did not know to be committed, because a leader may have acknowledged them.
  * Rejects with RangeError for invalid options or a folder that is in use, with the ReplicaError "refused" if the folder
- * is damaged or holds no state, and with DiskError if the disk fails.
+ * is damaged, holds no state or has a command that throws only in this replay, and with DiskError if the disk fails.
  *
  * Open the host with `isClusterFirst: false` and without `incarnation`. `openHost` then refuses a mistyped directory
  * instead of creating it.
@@ -43,6 +51,15 @@ export async function backUpFolder<State, Command, Result>(
   // Accept the member's own options too. Those that concern the network have no effect on a backup.
   const { join, restore, ...own } = options as typeof options & { join?: unknown; restore?: unknown };
   const settings = settingsOf(host, { ...own, members: [host.name], canChange: false, port: 1 });
+  return await backUpWith(host, settings, options);
+}
+
+/** Takes the backup for `backUpFolder`, with validated options. */
+export async function backUpWith<State, Command>(
+  host: Host,
+  settings: Settings,
+  options: MachineDefinition<State, Command>,
+): Promise<ReplicaBackup> {
   const backup = await withFolders(host, [settings.folder], () =>
     replay(host, settings, options).catch((error: unknown) => {
       if (!(error instanceof UntrustedDiskError)) throw error;
@@ -56,7 +73,7 @@ export async function backUpFolder<State, Command, Result>(
 async function replay<State, Command>(
   host: Host,
   settings: Settings,
-  options: MachineOptions<State, Command, unknown>,
+  options: MachineDefinition<State, Command>,
 ): Promise<ReplicaBackup> {
   const { folder } = settings;
   const id = await readOwner(host, folder);
@@ -66,7 +83,9 @@ async function replay<State, Command>(
     options,
     new Calls(host, settings, { node: null, problem: "It is stopped.", isReady: false, isLegacy: false }),
   );
-  machine.versions.onHalt = () => {
+  machine.earlierOutcomes = await readOutcomes(host, folder);
+  machine.onHalt = (problem) => {
+    if (machine.hasFailedReplay) throw new UntrustedDiskError(problem);
     const { current, declared } = machine.versions;
     const cause = current > declared ? `options.version is ${declared}` : "options.upgrade threw";
     throw new UntrustedDiskError(`It needs the code of version ${current}, but ${cause}.`);
@@ -74,6 +93,7 @@ async function replay<State, Command>(
   if (snapshot !== null) machine.restore(decodeImage(snapshot.data).state);
   for (const entry of entries) if (entry.data.length > 0 && entry.isConfiguration !== true) machine.apply(entry);
   machine.checkReplay(host);
+  machine.adoptEarlierSessions();
   const group = (await readGroup(host, folder)) ?? null;
   const last = entries.at(-1) ?? snapshot;
   if (last === null || (group !== null && group.origin !== FROM_UPGRADE && !machine.isCurrent))

@@ -12,6 +12,7 @@ import {
 } from "../options.ts";
 import { jsonState, type StateCodec } from "../replica-json.ts";
 import { type ApplyContext, VERSION_MAX } from "./versions.ts";
+import type { CommandFormat } from "./command-format.ts";
 import { decodeBackup, type Restore } from "./backup.ts";
 
 /** The options of `startReplica`. */
@@ -43,6 +44,7 @@ export type ReplicaOptions<State, Command, Result> = {
    * Applies a command by changing the state in place, and returns a result. It must be synchronous and deterministic,
    * so put times and random values in the command. If it throws, its earlier changes remain, so validate the command
    * first. After a restart, it replays the log before `startReplica` resolves, so it must work without the replica.
+   * If a command throws in that replay although it had succeeded, `startReplica` rejects.
    */
   readonly apply: (state: State, command: Command) => Result;
   /**
@@ -125,6 +127,11 @@ export type MachineOptions<State, Command, Result> = Pick<
       })
   );
 
+/** A state machine. Only a built-in one has its own format of commands. */
+export type MachineDefinition<State, Command> = MachineOptions<State, Command, unknown> & {
+  readonly format?: CommandFormat<State, Command>;
+};
+
 /** The options of any signature of `startReplica`. */
 export type GivenOptions<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "apply" | "members"> &
   MachineOptions<State, Command, Result> & { readonly members?: readonly string[]; readonly join?: readonly string[] };
@@ -192,6 +199,11 @@ export type Settings = {
   readonly raft: RaftOptions;
   /** The contents of `options.restore`, or null without that option. */
   readonly restore: Restore | null;
+  /**
+   * All hosts of a KV store whose membership release 0.11.0 may have changed. Such a folder has no roster, and each
+   * member id names its host by its remainder (../identities.ts).
+   */
+  readonly earlierHosts?: readonly string[];
 };
 
 /**

@@ -1,7 +1,6 @@
 /** Callbacks of a replica that call the replica. Each command must still be applied exactly once. */
 import { expect, test } from "vitest";
-import { backUpFolder, startReplica } from "../index.ts";
-import { COUNTER, type Counter, type Hosts, THREE, withHosts } from "./hosts.fixture.ts";
+import { type Counter, type Hosts, THREE, withHosts } from "./hosts.fixture.ts";
 
 const CALLS: Record<string, (counter: Counter) => unknown> = {
   submit: (counter) => counter.submit(0),
@@ -95,36 +94,3 @@ test("a state codec may call the replica while a snapshot is taken or installed"
     expect(totalsOf(hosts, THREE)).toEqual([30, 30, 30]);
     expect(await hosts.on(leader, () => Promise.all(reads))).toContain(30);
   }));
-
-test.each([
-  { use: "call", total: 0, warnings: 2 },
-  { use: "destructuring", total: 0, warnings: 2 },
-  { use: "guarded call", total: 5, warnings: 0 },
-])("a replay warns if apply uses a replica that does not exist yet: %j", ({ use, ...expected }) =>
-  withHosts({}, async (hosts) => {
-    await hosts.start(["n1"], { members: ["n1"] }, true);
-    await hosts.add("n1", 5);
-    await hosts.add("n1", 0);
-    const outcome = await hosts.on("n1", async (first, own) => {
-      await first.stop();
-      let warnings = 0;
-      const host = Object.create(own, {
-        log: { value: (line: string) => void (warnings += Number(line.includes("while the log was replayed"))) },
-      });
-      let replica: Counter | undefined;
-      const apply = (state: { total: number }, amount: number): number => {
-        if (use === "guarded call") replica?.status();
-        else if (use === "call") replica!.status();
-        else {
-          const { status } = replica!;
-          status();
-        }
-        return (state.total += amount);
-      };
-      await backUpFolder(host, { ...COUNTER, apply });
-      replica = await startReplica(host, { ...COUNTER, members: ["n1"], apply });
-      return { total: await replica.read((state) => state.total), warnings };
-    });
-    expect(outcome).toEqual(expected);
-  }),
-);

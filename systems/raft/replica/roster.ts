@@ -45,6 +45,19 @@ export function firstRoster(founders: readonly string[]): Roster {
 }
 
 /**
+ * Returns the first roster of a group that has changed without one. `nameOf` returns the host of a member id. If a host
+ * has several ids, the highest replaces the others.
+ */
+export function adoptedRoster(configuration: Configuration, nameOf: (id: NodeId) => string): Roster {
+  const ids = membersOf(configuration);
+  const seats = ids.map((id) => {
+    const isLeaving = ids.some((other) => other > id && nameOf(other) === nameOf(id));
+    return { id, name: nameOf(id), ticket: 0, isLeaving };
+  });
+  return { version: 1, nextId: Math.max(...ids) + 1, seats };
+}
+
+/**
  * Returns the roster's seats, without the leaving members that are already out of the configuration. The roster and the
  * configuration must be from the same log index.
  */

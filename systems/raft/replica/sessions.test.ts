@@ -48,16 +48,34 @@ test("the first call of a new group may have a client id, and a repeat causes no
       await expect(counter.submit(1, options)).rejects.toThrow(RangeError);
   }));
 
+test("a reused sequence number is refused for another command, also after a snapshot", () =>
+  withHosts({ members: THREE, apply: (state, { a }) => (state.total += a) }, async (hosts) => {
+    const raft = { snapshotThresholdEntries: 1 };
+    await hosts.start(THREE, { raft }, true);
+    expect(await hosts.on("n1", submit({ a: 5, b: [1, 2] }, 1))).toBe(5);
+    await hosts.start(THREE, { raft });
+    for (const other of [
+      { a: 700, b: [1, 2] },
+      { a: 5, b: [2, 1] },
+      { a: "5", b: [1, 2] },
+      { a: 5, c: [1, 2] },
+      { a: 5 },
+    ])
+      expect(await hosts.on("n2", submit(other, 1))).toMatchObject({ code: "refused" });
+    expect(await hosts.on("n3", submit({ b: [1, 2], a: 5 }, 1))).toBe(5);
+    expect(await hosts.add("n1", { a: 0 })).toBe(5);
+  }));
+
 test("a client keeps its latest records, and an older repeat is indeterminate", () => {
-  const sessions = new Sessions();
+  const sessions = new Sessions(128);
   for (let sequence = 1; sequence <= 200; sequence++) sessions.record("c", sequence, { result: sequence });
   const recalled = [1, 72, 73, 200, 201].map((sequence) => sessions.recall("c", sequence));
   expect(recalled).toEqual([INDETERMINATE, INDETERMINATE, { result: 73 }, { result: 200 }, null]);
 });
 
 test("the table is bounded, a restored copy expires the same records, and no repeat counts as new", () => {
-  const original = new Sessions();
-  const restored = new Sessions();
+  const original = new Sessions(128);
+  const restored = new Sessions(128);
   for (let i = 0; i < 130_000; i++) {
     if (i === 110_000) restored.load(original.save());
     for (const sessions of i < 110_000 ? [original] : [original, restored]) sessions.record(`c${i}`, i, { result: i });
@@ -71,7 +89,7 @@ test("the table is bounded, a restored copy expires the same records, and no rep
 });
 
 test("large results expire, but their size does not decide which commands are new", () => {
-  const sessions = new Sessions();
+  const sessions = new Sessions(128);
   for (let i = 1; i <= 20; i++) sessions.record("c", 2 * i, { result: "x".repeat(1_000_000) });
   expect(sessions.save()!.length).toBeLessThan(10_000_000);
   expect([sessions.recall("c", 2), sessions.recall("c", 1)]).toEqual([INDETERMINATE, null]);

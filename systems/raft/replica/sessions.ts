@@ -1,6 +1,6 @@
 /**
  * The replicated records of the commands that carry a client id, so that a repeated command is not applied again (Raft
- * thesis, section 6.3). Clients choose their own ids and do not register, unlike those of systems/kv/sessions.ts.
+ * thesis, section 6.3). Clients choose their own ids, and need not register.
  *
  * Each client has a floor: the highest sequence number whose record may have expired. A command without a record is
  * applied only if its number is above that floor. The floor of an evicted client is merged into a bucket that the hash
@@ -20,9 +20,9 @@ import { loadOutcome, storeOutcome } from "./stored-outcome.ts";
 
 /**
  * The deduplication record of an applied command. `outcome` is its encoded result or error, or "" once that has been
- * dropped to save space.
+ * dropped to save space. `fingerprint` is a hash of the command, which records of release 0.11.0 lack.
  */
-type CommandRecord = [sequence: number, outcome: string];
+type CommandRecord = [sequence: number, outcome: string, fingerprint?: number];
 /**
  * The deduplication state of one client. `floor` is the highest sequence number whose record may have expired, or -1.
  * `records` has the client's recent commands, oldest first.
@@ -30,7 +30,6 @@ type CommandRecord = [sequence: number, outcome: string];
 type Session = [floor: number, records: CommandRecord[]];
 type Stored = [sessions: [string, Session][], buckets: [number, number][]];
 
-const RECORDS_PER_CLIENT = 128;
 /** Maximum number of deduplication records, and also of clients, that remain after old ones have been expired. */
 const COUNT_KEPT = 100_000;
 /** Total length of the stored outcomes that remain after an expiry, in characters. */
@@ -42,6 +41,9 @@ const STORED = withVersion(1, converted<Stored, string>(TEXT, JSON.stringify, JS
 
 export class Sessions implements Part {
   readonly name: string = "sessions";
+  /** The highest sequence number that was recorded. A new client that starts above it is never refused. */
+  highest = 0;
+  readonly #recordsPerClient: number;
   /** The sessions by client id. The client whose latest command is the oldest comes first. */
   #sessions: Map<string, Session> = new Map();
   /**
@@ -53,14 +55,20 @@ export class Sessions implements Part {
   /** The total length of the stored outcomes. */
   #length = 0;
 
+  constructor(recordsPerClient: number) {
+    this.#recordsPerClient = recordsPerClient;
+  }
+
   /**
-   * Returns the outcome for a command that must not be applied: that of its first application, or an "indeterminate"
-   * error if its record may have expired. Returns null for a new command.
+   * Returns the outcome for a command that must not be applied: that of its first application, an "indeterminate" error
+   * if its record may have expired, or a "refused" error if another command had its number. Returns null for a new
+   * command.
    */
-  recall(client: string, sequence: number): Outcome | null {
+  recall(client: string, sequence: number, fingerprint: number): Outcome | null {
     const [floor, records] = this.#sessionOf(client);
     const record = records.find(([recorded]) => recorded === sequence);
     if (record === undefined && sequence > floor) return null;
+    if ((record?.[2] ?? fingerprint) !== fingerprint) return { error: reuseError(client, sequence) };
     if (record !== undefined && record[1] !== "") return loadOutcome(record[1]);
     const doubt = `may have been applied earlier. Records up to the sequence number ${floor} may have expired`;
     const reason =
@@ -71,16 +79,24 @@ export class Sessions implements Part {
   }
 
   /** Records the outcome of a command for which `recall` has returned null. */
-  record(client: string, sequence: number, outcome: Outcome): void {
+  record(client: string, sequence: number, outcome: Outcome, fingerprint?: number): void {
     const session = this.#sessionOf(client);
     const text = storeOutcome(outcome);
     this.#sessions.delete(client);
     this.#sessions.set(client, session);
     this.#recordCount += 1;
     this.#length += text.length;
-    if (session[1].push([sequence, text]) > RECORDS_PER_CLIENT) this.#expireOldest(session);
+    this.highest = Math.max(this.highest, sequence);
+    session[1].push(fingerprint === undefined ? [sequence, text] : [sequence, text, fingerprint]);
+    if (session[1].length > this.#recordsPerClient) this.#expireOldest(session);
     if (Math.max(this.#recordCount, this.#sessions.size) > SLACK * COUNT_KEPT) this.#expireIdle();
     if (this.#length > SLACK * LENGTH_KEPT) this.#dropOutcomes();
+  }
+
+  /** Takes over a session whose commands up to `sequence` must not be applied again. `outcome` is that of the last. */
+  adopt(client: string, sequence: number, outcome: Outcome): void {
+    this.record(client, sequence, outcome);
+    this.#sessionOf(client)[0] = sequence;
   }
 
   #sessionOf(client: string): Session {
@@ -131,8 +147,16 @@ export class Sessions implements Part {
     this.#sessions = new Map(sessions);
     this.#buckets = new Map(buckets);
     this.#recordCount = records.length;
+    const floors = [...sessions.map(([, [floor]]) => floor), ...this.#buckets.values()];
+    this.highest = [...floors, ...records.map(([sequence]) => sequence)].reduce((a, b) => Math.max(a, b), 0);
     this.#length = records.reduce((length, [, text]) => length + text.length, 0);
   }
+}
+
+function reuseError(client: string, sequence: number): ReplicaError {
+  const finding = `The client ${JSON.stringify(client)} has used the sequence number ${sequence} for another command`;
+  const remedy = "Give each new command a higher number, also after a restart, and repeat a command unchanged.";
+  return new ReplicaError("refused", `${finding}, so this one was not applied. ${remedy}`);
 }
 
 function bucketOf(client: string): number {

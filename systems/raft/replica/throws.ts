@@ -52,6 +52,12 @@ export class Throws implements Part {
     return this.#history.findLast((digest) => digest.count <= count)?.hash;
   }
 
+  /** Returns the positions of the recent commands that threw. The list is complete after the position `from`. */
+  recent(): { readonly from: number; readonly count: number; readonly thrown: readonly number[] } {
+    const [from, ...thrown] = this.#history.map(({ count }) => count);
+    return { from: from!, count: this.count, thrown };
+  }
+
   save(): Uint8Array | null {
     return this.count === 0 ? null : encode(STORED, { count: this.count, hash: this.hash });
   }

@@ -34,14 +34,15 @@ export class Versions implements Part {
   readonly declared: number;
   /** The group's version at the last applied entry, in the form in which `apply` receives it. */
   context: ApplyContext = Object.freeze({ version: 0 });
-  /** The reason why this member can apply no further entries, with the remedy, or null if it has not halted. */
-  problem: string | null = null;
-  /** Called with `problem` when the member halts, from inside the state machine's `apply` or `restore`. */
-  onHalt: (problem: string) => void = () => {};
+  readonly #halt: (reason: string) => void;
   readonly #migrate: (from: number, to: number) => void;
 
-  /** `migrate` changes the user's state from one version to a later one. */
-  constructor(declared: number, migrate: (from: number, to: number) => void) {
+  /**
+   * `migrate` changes the user's state from one version to a later one. `halt` is called with the reason and the remedy
+   * if this member can apply no further entries.
+   */
+  constructor(declared: number, migrate: (from: number, to: number) => void, halt: (reason: string) => void) {
+    this.#halt = halt;
     this.declared = declared;
     this.#migrate = migrate;
   }
@@ -65,7 +66,7 @@ export class Versions implements Part {
     if (to <= from) return from;
     this.enter(to);
     try {
-      if (this.problem === null) this.#migrate(from, to);
+      if (to <= this.declared) this.#migrate(from, to);
     } catch (error) {
       // The state may be half migrated, and the migration may have succeeded on other members. The disk still has the
       // state from before this entry, so corrected code can apply the entry again.
@@ -81,11 +82,6 @@ export class Versions implements Part {
     if (version <= this.declared) return;
     const cause = `Its group is at version ${version}, but its code has only version ${this.declared}.`;
     this.#halt(`${cause} Restart it with code of version ${version} or later, and keep its folder.`);
-  }
-
-  #halt(reason: string): void {
-    this.problem = `This member has stopped serving. ${reason}`;
-    this.onHalt(this.problem);
   }
 }
 

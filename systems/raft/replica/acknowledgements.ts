@@ -1,0 +1,115 @@
+/**
+ * Detects that a member has less than it has acknowledged, as after its folder was replaced by an older copy. Such a
+ * member could elect a leader that lacks committed entries, so it must leave the group.
+ *
+ * Each member remembers, in memory, up to which index its peers have stored committed entries. No correct log ever
+ * ends below that index. A leader knows the index of each follower, and repeats it in every heartbeat. It also reports
+ * its own to the followers. A member that starts asks its peers what they remember of it.
+ */
+import type { Host } from "../../../sim/host.ts";
+import type { Message, NodeId } from "../message.ts";
+import type { RaftNode } from "../node.ts";
+import type { Machine } from "./machine.ts";
+import type { Settings } from "./options.ts";
+import type { Port, StoredNote } from "./port.ts";
+
+type Owner = {
+  readonly node: RaftNode | null;
+  readonly machine: Pick<Machine<unknown, unknown>, "roster">;
+  readonly group: { readonly port: Pick<Port, "sendNote">; nameOf(id: NodeId): string | undefined };
+  /** Called from a synchronous handler if this member has lost entries. It must stop the node at once. */
+  onOlderCopy(reason: string): void;
+};
+
+export class Acknowledgements {
+  readonly #host: Host;
+  readonly #settings: Settings;
+  readonly #owner: Owner;
+  /** For each peer, the highest committed index that it is known to have stored. */
+  readonly #indexes: Map<NodeId, number> = new Map();
+  /**
+   * The peers that have reported what they remember of this member, and the end of the time in which it waits for the
+   * others. Null once the member has caught up with a leader, and for a new disk.
+   */
+  #inquiry: { readonly replies: Set<NodeId>; readonly untilUs: number } | null = null;
+  #reportedIndex = 0;
+  #nextUs = 0;
+
+  constructor(host: Host, settings: Settings, owner: Owner) {
+    this.#host = host;
+    this.#settings = settings;
+    this.#owner = owner;
+  }
+
+  /** Begins to ask the peers what they remember of this member. Call it when a used folder has been opened. */
+  inquire(): void {
+    const untilUs = this.#host.clock.monotonicUs() + this.#settings.raft.electionTimeoutUsMin;
+    this.#inquiry = { replies: new Set(), untilUs };
+  }
+
+  onSent(message: Message): void {
+    if (message.kind === "heartbeat") this.#remember(message.to, message.commit);
+  }
+
+  /** Checks a received Raft message. Returns false if the node must not see it. */
+  admits(message: Message): boolean {
+    const { node } = this.#owner;
+    if (node === null || message.to !== node.id) return true;
+    if (message.kind === "vote" || message.kind === "pre-vote") return !this.#isAwaitingReplies(node);
+    if (message.kind !== "heartbeat" || message.commit === 0) return true;
+    // A heartbeat has a commit index only if this member has acknowledged an append, and so stored the leader's term.
+    const isWhole = message.term <= node.term && message.commit <= node.lastEntry.index;
+    if (!isWhole) this.#reportLoss(message.from, message.commit);
+    return isWhole;
+  }
+
+  onNote({ name, id, index, to, toIndex, wantsReply }: StoredNote): void {
+    const { node, group } = this.#owner;
+    if (node === null || group.nameOf(id) !== name) return;
+    this.#remember(id, index);
+    if (wantsReply) this.#send(node, { name, id }, false);
+    if (to !== node.id) return;
+    this.#inquiry?.replies.add(id);
+    if (toIndex > node.lastEntry.index) this.#reportLoss(id, toIndex);
+  }
+
+  /** Sends the notes that are due. Call it after each input of the Raft node. */
+  follow(node: RaftNode): void {
+    if (node.leader !== 0 && node.appliedTerm === node.term) this.#inquiry = null;
+    const inquiry = this.#inquiry;
+    if (inquiry === null && !(node.isLeader && storedIndexOf(node) > this.#reportedIndex)) return;
+    const nowUs = this.#host.clock.monotonicUs();
+    if (nowUs < this.#nextUs) return;
+    const { heartbeatUs, electionTimeoutUsMin } = this.#settings.raft;
+    this.#nextUs = nowUs + (inquiry === null ? electionTimeoutUsMin : heartbeatUs);
+    if (inquiry === null) this.#reportedIndex = storedIndexOf(node);
+    for (const seat of this.#owner.machine.roster.seats)
+      if (!seat.isLeaving && inquiry?.replies.has(seat.id) !== true) this.#send(node, seat, inquiry !== null);
+  }
+
+  /** Returns true while a peer may be about to report a loss. The member grants no vote during that time. */
+  #isAwaitingReplies(node: RaftNode): boolean {
+    const inquiry = this.#inquiry;
+    if (inquiry === null || this.#host.clock.monotonicUs() >= inquiry.untilUs) return false;
+    return node.configuration.voters.some((id) => id !== node.id && !inquiry.replies.has(id));
+  }
+
+  #remember(id: NodeId, index: number): void {
+    if (index > (this.#indexes.get(id) ?? 0)) this.#indexes.set(id, index);
+  }
+
+  #send(node: RaftNode, { name, id: to }: { readonly name: string; readonly id: NodeId }, wantsReply: boolean): void {
+    const own = { name: this.#host.name, id: node.id, index: storedIndexOf(node) };
+    const toIndex = this.#indexes.get(to) ?? 0;
+    this.#owner.group.port.sendNote(name, { kind: "stored", ...own, to, toIndex, wantsReply });
+  }
+
+  #reportLoss(witness: NodeId, index: number): void {
+    const name = this.#owner.group.nameOf(witness);
+    this.#owner.onOlderCopy(`${name} knows that it had stored the log up to index ${index}.`);
+  }
+}
+
+function storedIndexOf({ commit, durableIndex }: RaftNode): number {
+  return Math.min(commit, durableIndex);
+}

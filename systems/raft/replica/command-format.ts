@@ -1,0 +1,66 @@
+/** How a replica writes commands to its log. `startReplica` uses JSON, and the KV store has a binary format. */
+import type { Entry, NodeId } from "../message.ts";
+import { toJson } from "../replica-json.ts";
+import type { Outcome } from "./outcome.ts";
+
+/** A command as it is stored in the log. `from` and `number` identify the member and the call that wait for it. */
+export type Submission<Command> = {
+  readonly from: NodeId;
+  readonly number: number;
+  readonly command: Command;
+  readonly client?: string | undefined;
+  readonly sequence?: number | undefined;
+};
+
+export type CommandFormat<State, Command> = {
+  /** The first byte of every encoded command. The values 1 and 2 belong to the library's own entries. */
+  readonly firstByte: number;
+  encode(submission: Submission<Command>): Uint8Array;
+  decode(data: Uint8Array): Submission<Command>;
+  /** Returns a 32-bit hash that is equal for equal commands. `data` is the entry that the command was decoded from. */
+  fingerprintOf(command: Command, data: Uint8Array): number;
+  /** The number of commands for which a client's session keeps the outcome. All members must use the same number. */
+  readonly recordsPerClient: number;
+  /** Called for each command in the log. `isRepeat` is true if its client's session kept it from being applied. */
+  onApplied?(entry: Entry, submission: Submission<Command>, outcome: Outcome, isRepeat: boolean): void;
+  /** Reads the log that the state machine has written before it ran on a replica. */
+  readonly earlier?: EarlierLog<State>;
+};
+
+export type EarlierLog<State> = {
+  apply(state: State, entry: Entry): void;
+  /** Removes the client sessions from the state, and returns the last command of each, least recently used first. */
+  takeSessions(
+    state: State,
+  ): readonly { readonly client: string; readonly sequence: number; readonly result: unknown }[];
+};
+
+const OPENING_BRACE = 0x7b;
+
+export function jsonCommands<State, Command>(): CommandFormat<State, Command> {
+  const encoder = new TextEncoder();
+  const decoder = new TextDecoder();
+  return {
+    firstByte: OPENING_BRACE,
+    encode: (submission) => encoder.encode(toJson(submission)),
+    decode: (data) => JSON.parse(decoder.decode(data)),
+    fingerprintOf: (command) => hashOfJson(command) >>> 0,
+    recordsPerClient: 128,
+  };
+}
+
+/** Hashes JSON data. The order of an object's keys does not matter. Sessions store the result, so it must not change. */
+function hashOfJson(value: unknown): number {
+  if (Array.isArray(value)) return value.reduce((hash: number, item) => mix(hash, hashOfJson(item)), 1);
+  if (typeof value === "object" && value !== null)
+    return Object.entries(value).reduce((sum, pair) => (sum + hashOfJson(pair)) | 0, 2);
+  const text = String(value);
+  let hash = typeof value === "string" ? 3 : 4;
+  for (let i = 0; i < text.length; i++) hash = mix(hash, text.charCodeAt(i));
+  return hash;
+}
+
+function mix(hash: number, value: number): number {
+  const mixed = Math.imul(Math.imul(hash, 0x9e3779b1) ^ value, 0x85ebca6b);
+  return mixed ^ (mixed >>> 15);
+}
