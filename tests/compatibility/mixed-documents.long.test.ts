@@ -2,7 +2,7 @@
 import * as fs from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
-import { canonical, sync } from "../../systems/crdt/document/histories.fixture.ts";
+import { canonical, editRandomly, sync } from "../../systems/crdt/document/histories.fixture.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { editSample, sampleRecordOf } from "./document-samples.ts";
@@ -12,6 +12,11 @@ const folder = temporaryFolder();
 afterAll(() => fs.rmSync(folder, { recursive: true }));
 const released = await librariesOf("c91bbcab", folder)("crdt");
 
+function editUndoably(editors, random: Random): void {
+  const { fields } = sampleRecordOf(crdt).fields.drawn;
+  for (const name of ["cards", "table", "sets", "registers"]) editRandomly(fields[name], editors[name], random);
+}
+
 test("devices of 0.11.0, in either format, exchange all their bytes with today's", () => {
   const [record, oldRecord] = [sampleRecordOf(crdt), sampleRecordOf(released)];
   for (let seed = 0; seed < 20; seed++) {
@@ -20,14 +25,18 @@ test("devices of 0.11.0, in either format, exchange all their bytes with today's
     const olds = [1, 1, 2].map((format) => new released.CrdtDocument(oldRecord, { ...options, format }));
     const news = [0, 1].map(() => new crdt.CrdtDocument(record, options));
     const devices = [...olds, ...news];
-    const stored = [];
+    const [stored, empty] = [[], news[0].version()];
+    // An undo history makes its document write the flags of new items, which other documents then claim.
+    const histories = news.map((document) => new crdt.UndoHistory(document, { origins: ["undoable"] }));
     for (const device of devices) device.subscribe(({ changes }) => stored.push(changes));
     for (let step = 0; step < 30; step++) {
       const [device, other] = random.shuffle([...devices]);
       const action = stored.length === 0 ? 0 : random.below(6);
-      if (action < 2) editSample(device, record, random);
+      if (action === 0) editSample(device, record, random);
+      else if (action === 1) device.update(({ drawn }) => editUndoably(drawn, random), { origin: "undoable" });
+      else if (action === 5 && news.includes(device)) histories[news.indexOf(device)].undo();
       else if (action === 2) sync(device, other);
-      else device.receive(action === 3 ? other.save() : random.pick(stored));
+      else device.receive(action === 3 ? other.changesSince(empty) : random.pick(stored));
     }
     for (const other of [...devices, ...devices]) sync(news[0], other);
     const replayed = [new released.CrdtDocument(oldRecord), new crdt.CrdtDocument(record)];

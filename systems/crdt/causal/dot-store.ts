@@ -207,13 +207,17 @@ export class DotOwners<K> {
     }
   }
 
+  get(actor: Actor, counter: number): K | undefined {
+    return this.#owners.get(actor)?.get(counter);
+  }
+
   /**
    * Returns a "double-spent-dot" violation if one of the dots is live under a key other than `key`, or else null. Pass
    * `liveOf` if dots may have been removed since they were indexed.
    */
   conflict(dots: Clock, key: K, liveOf?: (key: K) => Clock | undefined): Violation | null {
     for (const { actor, counter } of dots.entries) {
-      const owner = this.#owners.get(actor)?.get(counter);
+      const owner = this.get(actor, counter);
       if (owner === undefined || owner === key) continue;
       if (liveOf !== undefined && liveOf(owner)?.get(actor) !== counter) continue;
       const names = `dot ${counter} of "${actor}" names two updates: of ${owner} and of ${key}.`;
@@ -223,9 +227,12 @@ export class DotOwners<K> {
   }
 }
 
+/** A collection is scanned, instead of indexed, unless it has more than this many entries for each dot to look up. */
+const ENTRIES_PER_LOOKUP = 64;
+
 /**
- * Caches a `DotOwners` index for each set or map, so that validating a redelivered update does not scan all entries. An
- * index is built on first use. It retains removed dots, so it is discarded once it may have doubled in size.
+ * Caches a `DotOwners` index for each set or map, so that neither validating a redelivered update nor merging a small
+ * removal scans all entries. An index is built on first use. It retains removed dots, so it is discarded once it may have doubled in size.
  */
 export class OwnerCache<E> {
   readonly #indexes: WeakMap<object, { readonly owners: DotOwners<ValueKey>; room: number }> = new WeakMap();
@@ -255,11 +262,40 @@ export class OwnerCache<E> {
    */
   conflict(entries: Map<ValueKey, E>, id: ValueKey, dots: Clock): Violation | null {
     if (dots.isEmpty) return null;
+    const liveOf = (key: ValueKey) => (entries.has(key) ? this.#dotsOf(entries.get(key)!) : undefined);
+    return this.#ownersOf(entries).conflict(dots, id, liveOf);
+  }
+
+  /**
+   * Returns entries among which are all that hold one of the dots in both `dots` and `seen`. The index has only the
+   * entries' own dots, so pass `forEachNested` if their values have dots too. If a dot is not found, it returns all.
+   */
+  holdersOf(
+    entries: Map<ValueKey, E>,
+    { dots, seen }: { readonly dots: DotContext; readonly seen: DotContext },
+    forEachNested?: (entry: E, visit: (actor: Actor, counter: number) => void) => void,
+  ): Map<ValueKey, E> {
+    if (dots.count() * ENTRIES_PER_LOOKUP >= entries.size) return entries;
+    const owners = this.#ownersOf(entries);
+    const holders = new Map<ValueKey, E>();
+    const unfound = new Set<string>();
+    dots.forEachRange((actor, low, high) => {
+      for (let counter = low; counter <= high; counter++) {
+        const id = owners.get(actor, counter);
+        if (id === undefined && seen.has(actor, counter)) unfound.add(`${counter}@${actor}`);
+        else if (id !== undefined && entries.has(id)) holders.set(id, entries.get(id)!);
+      }
+    });
+    for (const entry of unfound.size > 0 ? holders.values() : [])
+      forEachNested?.(entry, (actor, counter) => unfound.delete(`${counter}@${actor}`));
+    return unfound.size === 0 ? holders : entries;
+  }
+
+  #ownersOf(entries: Map<ValueKey, E>): DotOwners<ValueKey> {
     if (!this.#indexes.has(entries)) {
       this.#indexes.set(entries, { owners: new DotOwners(), room: 2 * entries.size });
       this.update(entries, entries.keys());
     }
-    const liveOf = (key: ValueKey) => (entries.has(key) ? this.#dotsOf(entries.get(key)!) : undefined);
-    return this.#indexes.get(entries)!.owners.conflict(dots, id, liveOf);
+    return this.#indexes.get(entries)!.owners;
   }
 }

@@ -30,7 +30,7 @@ export function claimsOf(shape: Shape, state: unknown, op: unknown, claimant: Cl
   if (shape.kind === "record") {
     const { field, op: inner } = op as RecordOp;
     const claims = claimsOf(shape.fields.get(field)!, (state as RecordState)[field], inner, claimant);
-    return claims.map((claim) => ({ field, op: claim }));
+    return claims.length === 0 ? claims : claims.map((claim) => ({ field, op: claim }));
   }
   if (shape.kind !== "table" && shape.kind !== "movable") return [];
   const edit = op as MovableOp<unknown>;

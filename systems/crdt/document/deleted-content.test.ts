@@ -1,5 +1,6 @@
 /** Once a document has applied a deletion, none of its bytes has the deleted content. */
 import { expect, test, vi } from "vitest";
+import { Random } from "../../../sim/random.ts";
 import { sweep } from "../../../tests/sweep.ts";
 import * as crdt from "../index.ts";
 import { canonical, drawHistory, follow, last, pair, sync } from "./histories.fixture.ts";
@@ -133,6 +134,26 @@ test("the event that removes a member keeps the keys around it", () => {
   writer.subscribe(({ changes }) => peer.receive(changes));
   writer.fields.deep.at("a").at("x").at("b").delete("member");
   expect(peer.read().deep).toEqual({ a: { x: { b: [] }, y: { b: ["member"] } } });
+});
+
+test("a large map and a large set merge removals like small ones, whatever their peer has written meanwhile", () => {
+  const random = new Random("1", "large");
+  const keys = Array.from({ length: 400 }, (_, i) => `${i}`);
+  const fill = (all) => keys.map((key) => [all.set.add(key), [..."ab"].map((member) => all.sets.at(key).add(member))]);
+  const [a, b] = pair({ set, sets }, fill);
+  const events = eventsOf(a);
+  for (let step = 0; step < 150; step++) {
+    const key = random.pick(keys.slice(0, 30));
+    const { fields } = random.pick([a, a, b]);
+    const editor = random.pick([fields.set, fields.sets, fields.sets.at(key)]);
+    const name = editor === fields.set || editor === fields.sets ? key : random.pick([..."abc"]);
+    editor[editor === fields.sets ? "delete" : random.pick(["add", "delete"])](name);
+    if (random.below(3) === 0) for (const bytes of events.splice(0)) b.receive(bytes);
+  }
+  for (const bytes of events.splice(0)) b.receive(bytes);
+  // A removal that b has missed would stay there, and a has the right result of all its own edits.
+  a.receive(b.save());
+  expect(b.read()).toEqual(a.read());
 });
 
 test("the event of a removal stays small, also on a relay, however much was removed before", () => {

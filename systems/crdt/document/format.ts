@@ -218,9 +218,8 @@ function begin(schema: Schema, kind: number, hasSignature: boolean): ByteWriter 
 function open(given: Uint8Array | ArrayBuffer): { reader: ByteReader; isFormat1: boolean } {
   if (typeof given?.byteLength !== "number") throw new TypeError("Expected a Uint8Array or an ArrayBuffer.");
   // A plain view, so that decoded byte arrays are not Buffers just because the input was one.
-  const bytes = ArrayBuffer.isView(given)
-    ? new Uint8Array(given.buffer, given.byteOffset, given.byteLength)
-    : new Uint8Array(given);
+  const view = given instanceof Uint8Array ? given : new Uint8Array(given);
+  const bytes = view.constructor === Uint8Array ? view : new Uint8Array(view.buffer, view.byteOffset, view.length);
   const reader = openChecksum(bytes);
   const format = reader.byte("the format");
   if (format === 1) return { reader, isFormat1: true };

@@ -294,7 +294,10 @@ function dropUnheld<K, T, O>(
   // older than every dot in `otherSeen`.
   const absent = nested.create();
   const isTouched = (actor: Actor, counter: number): boolean => counter >= otherSeen.min(actor);
-  for (const [id, mine] of store.entries) {
+  const holders = OWNERS.holdersOf(store.entries, { dots: otherSeen, seen }, ({ value }, visit) =>
+    nested.forEachLive(value as T, visit),
+  );
+  for (const [id, mine] of holders as MapStore<K, T>["entries"]) {
     if (other.entries.has(id) || !mine.updates.some(isTouched)) continue;
     mine.updates.retain((actor, counter) => !otherSeen.has(actor, counter));
     nested.join(mine.value, seen, absent, otherSeen);

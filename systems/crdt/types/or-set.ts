@@ -209,7 +209,7 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
   // The other side may have removed members that only this set still holds. Scan for them only if there are such
   // members, the other side has removed some dot, and the two contexts overlap.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen)) {
-    for (const [id, mine] of store.entries) {
+    for (const [id, mine] of OWNERS.holdersOf(store.entries, { dots: otherSeen, seen })) {
       if (other.entries.has(id)) continue;
       mine.adds.retain((actor, counter) => !otherSeen.has(actor, counter));
       if (mine.adds.isEmpty) store.entries.delete(id);
