@@ -15,6 +15,11 @@ export const guestUse = {
    * (guards/immediate-chain.ts), in all runs of this process.
    */
   hastenedTurns: 0,
+  /**
+   * The queues and buckets that `aws()` has called missing in the current run, and that no program has created since.
+   * Null if it finds every name instead (run/guests/provisioned.ts).
+   */
+  missingNames: null as Set<string> | null,
   /** The packages that guests have loaded in the current run, by name. */
   packages: new Map() as Map<string, LoadedPackage>,
   /**

@@ -33,6 +33,11 @@ export class Queues {
     return [...this.#queues.keys()].sort().map((name) => this.#queues.get(name)!);
   }
 
+  /** True if the name has been neither declared nor used. */
+  isUnknown(name: string): boolean {
+    return !this.#queues.has(name) && !this.#deletedMs.has(name) && !Object.hasOwn(this.#declared, name);
+  }
+
   /** Returns a queue, and creates it at its first use. Returns undefined if it has been deleted. */
   find(name: string, nowMs: number): Queue | undefined {
     if (this.#queues.has(name) || this.#deletedMs.has(name)) return this.#queues.get(name);

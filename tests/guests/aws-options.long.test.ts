@@ -34,3 +34,10 @@ test("an option that is not simulated is refused, and the campaign stops", async
   expect(output).toContain(`Seedbed cannot simulate ${OPTION}`);
   expect(output).not.toContain("untested:");
 });
+
+test.each([
+  ["creating", "created after QueueDoesNotExist, created after NotFound"],
+  ["provisioned", "found, found"],
+])("a name is missing only for a program that then creates it: %s", async (name, expected) => {
+  expect((await outputOf("run", `${FILE}#${name}`, "--seed", "1")).output).toContain(`lookups: ${expected}`);
+});
