@@ -2,29 +2,23 @@
  * Tests the group identity, initial state, backups and restores of `startReplica` under faults. Beside the KV store,
  * the first three nodes run a replicated counter. A simulated operator creates the counter's group anew several times,
  * from a backup or from scratch, and each such group is a generation. One host is left out of each new generation, and
- * keeps running on the data folder of an earlier generation.
+ * keeps running on the data folder of an earlier generation. Like the store, the counter has client ids (counter.ts),
+ * versions, drawn Raft options and changes of its members, so a backup must carry all that they need.
  *
  * The counter has its own port and folders, and is hidden from the monitors of Raft, which support only one group.
  */
 import type { Disk, Host } from "../../../sim/host.ts";
 import { Random } from "../../../sim/random.ts";
 import { orExit } from "../../../systems/kit/files.ts";
-import { backUpFolder, type Replica, startReplica } from "../../../systems/raft/index.ts";
-import { raftOptions } from "../options.ts";
+import { type ApplyContext, backUpFolder, type RaftOptions, startReplica } from "../../../systems/raft/index.ts";
+import { raftOptionsOf } from "../../../systems/raft/replica/options.ts";
+import { resultOf } from "../../../systems/raft/replica/outcome.ts";
+import { applyOnce, type Command, type Counter, CounterClient, type Id, type State } from "./counter.ts";
+import { backupOf, type Crowd, drawCrowd } from "./crowd.ts";
 import { checkProblem } from "./health.ts";
 import { ignoreReplicaError, ledgerOf } from "./ledger.ts";
+import { replicaRaftOptions, withoutSizeLimit } from "./snapshots.ts";
 import type { KvContext } from "../../kv/settings.ts";
-
-/**
- * The state of the replicated counter. Each call of `initial` sets another `founder`, so that field shows which initial
- * state a member started from.
- */
-type State = { founder: string; count: number };
-/**
- * A command that increments the counter. It carries the `founder` that its sender has read from the state, and the
- * number of the sender's group, to detect a command that is applied in another group.
- */
-type Command = { readonly founder: string; readonly generation: number };
 
 /** One of the successive Raft groups that run the test's counter. Each is created from scratch or from a backup. */
 type Generation = {
@@ -33,6 +27,10 @@ type Generation = {
   readonly survivor: string | null;
   /** The backup that the group is restored from, or null if it starts from `initial`. */
   readonly restore: Uint8Array | null;
+  /** The version of the group's code. It rises with each restore. */
+  readonly version: number;
+  /** The clients whose records the group's first backup held, or null. */
+  readonly crowd: Crowd | null;
   /** The hosts that have formatted a data folder for this group. */
   readonly started: Set<string>;
   /** The hosts that know the identity of this generation's group. */
@@ -58,12 +56,16 @@ type History = {
    * stopped.
    */
   readonly running: Map<string, Generation>;
+  readonly issued: Id[];
 };
 
 const PORT = 7002;
 const MEMBERS = 3;
 const GENERATIONS_MAX = 6;
 const RUNS_PER_MILLION = 350_000;
+/** The probability that the first group starts near a limit of its records. Each of its backups has megabytes. */
+const CROWD_PER_MILLION = 150_000;
+const CROWD_GENERATIONS_MAX = 2;
 const PAUSE_US_MAX = 150_000;
 /** A prefix for the names of the counter's files, so that monitors do not mistake them for the store's log. */
 const PREFIX = "counter-";
@@ -84,16 +86,23 @@ export function founderOf(host: Host): string {
  */
 export function operateGenerations(host: Host, context: KvContext): void {
   const members = context.nodes.slice(0, MEMBERS);
-  const hasCounter = new Random(String(context.settings.transferDraw), "generations").chance(RUNS_PER_MILLION);
-  if (!hasCounter || members.length < MEMBERS || !members.includes(host.name)) return;
-  const history = histories.get(context) ?? { generations: [generationOf(0, null)], running: new Map() };
+  const random = new Random(String(context.settings.transferDraw), "generations");
+  if (!random.chance(RUNS_PER_MILLION) || members.length < MEMBERS || !members.includes(host.name)) return;
+  const history = histories.get(context) ?? { generations: [firstGeneration(random)], running: new Map(), issued: [] };
   histories.set(context, history);
   host.spawn("generations", () => new CounterOperator(host, context, history).work());
 }
 
+function firstGeneration(random: Random): Generation {
+  if (!random.chance(CROWD_PER_MILLION)) return generationOf(0, null);
+  const crowd = drawCrowd(random);
+  const state: State = { founder: "0/crowd", count: 0, version: 0, applied: {} };
+  return { ...generationOf(0, null), crowd, restore: backupOf(crowd, state) };
+}
+
 function generationOf(number: number, survivor: string | null): Generation {
   const hosts = { started: new Set<string>(), founded: new Set<string>(), readers: new Set<string>() };
-  return { number, survivor, restore: null, ...hosts, founder: null, count: 0 };
+  return { number, survivor, restore: null, version: 1, crowd: null, ...hosts, founder: null, count: 0 };
 }
 
 class CounterOperator {
@@ -103,6 +112,7 @@ class CounterOperator {
   readonly #members: readonly string[];
   readonly #random: Random;
   readonly #disk: Disk;
+  readonly #client: CounterClient;
 
   constructor(host: Host, context: KvContext, history: History) {
     this.#host = host;
@@ -111,6 +121,7 @@ class CounterOperator {
     this.#members = context.nodes.slice(0, MEMBERS);
     this.#random = new Random(String(context.settings.transferDraw), `generations/${founderOf(host)}`);
     this.#disk = withPrefixedNames(host.disk);
+    this.#client = new CounterClient(host, this.#random, history.issued);
   }
 
   async work(): Promise<void> {
@@ -142,17 +153,30 @@ class CounterOperator {
     const { name } = this.#host;
     const { settings } = this.#context;
     const host = hiddenHost(this.#host, this.#disk, !generation.started.has(name));
+    const { number, version } = generation;
     const machine = {
-      folder: `/counter-${generation.number}`,
-      initial: (): State => ({ founder: `${generation.number}/${founderOf(host)}`, count: 0 }),
-      apply: (state: State, command: Command): number => this.#apply(generation, state, command),
+      folder: `/counter-${number}`,
+      version,
+      initial: (): State => ({ founder: `${number}/${founderOf(host)}`, count: 0, version, applied: {} }),
+      upgrade: (state: State, to: number): void => {
+        this.#expectVersion(state, to - 1);
+        state.version = to;
+      },
+      apply: (state: State, command: Command, context: ApplyContext): unknown => {
+        this.#expectVersion(state, context.version);
+        return "id" in command ? resultOf(applyOnce(host, state, command.id)) : this.#apply(generation, state, command);
+      },
     };
+    const raft = this.#raftOptionsOf(generation);
+    // Only a restored group changes, because a late founder of any other may belong to a later generation.
+    const canChange = generation.restore !== null && raft.hasPreVote && raft.hasCheckQuorum;
     const replica = await startReplica(host, {
       ...machine,
       ...(generation.restore !== null && { restore: generation.restore }),
       members: this.#members,
       port: PORT,
-      raft: raftOptions(settings),
+      raft,
+      canChange,
       timeoutUs: 2 * settings.electionTimeoutUsMin,
     });
     generation.started.add(name);
@@ -161,6 +185,8 @@ class CounterOperator {
       checkProblem(host, replica.status());
       if (replica.status().group !== null) generation.founded.add(name);
       await this.#use(generation, replica).catch(ignoreReplicaError);
+      if (canChange && generation.survivor !== null && this.#random.chance(100_000))
+        await replica.removeMember(generation.survivor).catch(ignoreReplicaError);
     }
     await replica.stop();
     if (generation.founder === null || !this.#mayFollow(generation)) return;
@@ -169,7 +195,19 @@ class CounterOperator {
     if (backup !== undefined) this.#foundNext(generation, backup.bytes, 0);
   }
 
-  #apply(generation: Generation, state: State, command: Command): number {
+  /** A crowd's snapshots are too large for the small thresholds and chunks that runs draw. */
+  #raftOptionsOf({ crowd }: Generation): RaftOptions {
+    const drawn = withoutSizeLimit(replicaRaftOptions(this.#context.settings));
+    const { transport, heartbeatUs, electionTimeoutUsMin, electionTimeoutUsMax } = drawn;
+    return crowd ? raftOptionsOf({ transport, heartbeatUs, electionTimeoutUsMin, electionTimeoutUsMax }) : drawn;
+  }
+
+  #expectVersion(state: State, version: number): void {
+    const details = (): string => `the counter's group is at version ${version}, but its state at ${state.version}`;
+    this.#host.always(state.version === version, "replica-versions", details);
+  }
+
+  #apply(generation: Generation, state: State, command: Exclude<Command, { id: Id }>): number {
     const { restore } = this.#history.generations[command.generation]!;
     // A command must come from this member's own group, with one exception if neither group was restored from a backup.
     // A leftover member that never learned its group's identity may join the later group, like an initial member that
@@ -182,17 +220,20 @@ class CounterOperator {
   }
 
   /** Reads and increments the counter, and sometimes creates the next group, from a backup or from scratch. */
-  async #use(generation: Generation, replica: Replica<State, Command, number>): Promise<void> {
+  async #use(generation: Generation, replica: Counter): Promise<void> {
     const { number, count: acknowledged } = generation;
-    const { founder, count } = await replica.read((state) => state);
+    const { founder, count } = await replica.read(({ founder, count }) => ({ founder, count }));
     if (generation.restore === null && this.#isLateFounder(generation, founder)) return;
     generation.founder ??= founder;
     const details = (): string =>
       `generation ${number} began with ${generation.founder} and reached ${acknowledged}, but a read has ${founder} and ${count}`;
     this.#host.always(founder === generation.founder && count >= acknowledged, "replica-keeps-state", details);
     generation.readers.add(this.#host.name);
-    const result = await replica.submit({ founder, generation: number });
+    const command = { founder, generation: number };
+    const result = (await replica.submit(command)) as number;
     generation.count = Math.max(generation.count, result);
+    if (this.#random.chance(500_000)) await this.#client.useIds(replica, generation.crowd);
+    await this.#client.crossLimits(replica, command, this.#raftOptionsOf(generation));
     if (!this.#mayFollow(generation) || !this.#random.chance(200_000)) return;
     if (this.#random.chance(400_000)) return this.#foundNext(generation, null, 0);
     const countMin = generation.count;
@@ -210,17 +251,22 @@ class CounterOperator {
   #mayFollow(generation: Generation): boolean {
     const { generations } = this.#history;
     const isFounded = generation.founded.size >= MEMBERS - 1;
-    return generation === generations.at(-1) && isFounded && generations.length < GENERATIONS_MAX;
+    const countMax = generation.crowd === null ? GENERATIONS_MAX : CROWD_GENERATIONS_MAX;
+    return generation === generations.at(-1) && isFounded && generations.length < countMax;
   }
 
   #foundNext(previous: Generation, restore: Uint8Array | null, count: number): void {
     const { generations } = this.#history;
     // Never restore the same backup twice. That would be safe only with all members of the earlier groups down, as when
     // a group is created without a backup.
-    const isRepeated = restore !== null && generations.some((each) => each.restore?.join() === restore.join());
+    const isRepeated = generations.some(
+      ({ restore: used }) =>
+        used !== null && used.length === restore?.length && used.every((it, i) => it === restore[i]),
+    );
     if (!this.#mayFollow(previous) || isRepeated) return;
     const next = generationOf(generations.length, this.#random.pick(this.#members));
-    generations.push(restore === null ? next : { ...next, restore, count, founder: previous.founder });
+    const { founder, crowd, version } = previous;
+    generations.push(restore === null ? next : { ...next, restore, count, founder, crowd, version: version + 1 });
     this.#host.mark(restore === null ? "kv.group-refounded" : "kv.group-restored");
   }
 

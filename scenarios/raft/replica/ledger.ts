@@ -22,7 +22,7 @@ export type RosterRecords = { readonly "raft.roster": RosterRecord };
 
 export type Running = {
   readonly incarnation: number;
-  readonly replica: Pick<Replica<unknown, never, unknown>, "status" | "members" | "readLocal">;
+  readonly replica: Pick<Replica<unknown, never, unknown>, "status" | "members" | "readLocal" | "health">;
   readonly checked: { missingEvent(): string | null };
   /** The statuses that each of the replica's two recording listeners has received, in order. */
   readonly notices: readonly (readonly ReplicaStatus[])[];

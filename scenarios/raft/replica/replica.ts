@@ -17,7 +17,7 @@ import type { CheckedReplica } from "./model.ts";
 import { withObligations } from "./obligations.ts";
 import { operateReplica } from "./operator.ts";
 import { callOptions, type Request, withRetries } from "./retries.ts";
-import { replicaRaftOptions } from "./snapshots.ts";
+import { replicaRaftOptions, snapshotsTaken } from "./snapshots.ts";
 import type { KvContext } from "../../kv/settings.ts";
 import { asKv } from "../../kv/workload.ts";
 
@@ -148,8 +148,8 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
 }
 
 /**
- * Watches the KV store that runs on `startReplica`. It does not require a snapshot after healing, because the last
- * write can leave a state that cannot be serialized.
+ * Watches the KV store that runs on `startReplica`. It has its own condition for snapshots after healing, because
+ * the last write can leave a state that cannot be serialized.
  */
 export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
   const settings = { ...context.settings, snapshotThresholdEntries: Infinity };
@@ -157,5 +157,6 @@ export function watchReplicas(control: Control, context: KvContext, options: Wat
   watchHealth(control, ledger);
   const isSpare = (host: string): boolean => ledger.isSpare(host);
   const watch = watchFeatures(control, { ...context, settings }, options, settings as KvFeatures, isSpare);
-  return withObligations(watch, control, ledger, options);
+  const silently = [...(watch.silently ?? []), snapshotsTaken(control, ledger, context.settings)];
+  return withObligations({ ...watch, silently }, control, ledger, options);
 }

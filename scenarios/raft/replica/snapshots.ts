@@ -6,8 +6,13 @@
  * The monitors of checkers/raft/turns check that a pause which a member announces for a snapshot delays no election or
  * step-down beyond its time limit, and that no oversized snapshot is sent.
  */
+import type { Eventually } from "../../../run/scenario.ts";
+import type { Control } from "../../../sim/control.ts";
 import { Random } from "../../../sim/random.ts";
 import { type RaftOptions, REPLICA_DEFAULTS } from "../../../systems/raft/index.ts";
+import { jsonState } from "../../../systems/raft/replica-json.ts";
+import { APPLIED_US_MAX } from "../watch.ts";
+import type { Ledger } from "./ledger.ts";
 import { raftOptions } from "../options.ts";
 import type { KvContext } from "../../kv/settings.ts";
 
@@ -46,4 +51,39 @@ export function replicaRaftOptions(settings: KvContext["settings"]): RaftOptions
  */
 export function withoutSizeLimit({ snapshotBytesMax: _, ...options }: RaftOptions): RaftOptions {
   return options;
+}
+
+/**
+ * The liveness condition that every serving member takes the snapshot that is due, if its state can be stored. A member
+ * may wait for its turn, for a successor or for another attempt, but not forever, even if the awaited peer has crashed.
+ */
+export function snapshotsTaken(control: Control, ledger: Ledger, settings: KvContext["settings"]): Eventually {
+  const { snapshotThresholdEntries, snapshotBytesPerEntry = Infinity } = replicaRaftOptions(settings);
+  // The next attempt after a state that could not be stored comes 10 s later, so only some runs wait for it.
+  const awaitsAttempts = new Random(String(settings.transferDraw), "attempts").chance(OPTION_PER_MILLION);
+  const pending = (): string | null => {
+    for (const { id, name } of ledger.staying) {
+      if (!ledger.isServing(name) || !ledger.isSound(name) || ledger.ids.get(name) !== id) continue;
+      const { replica } = ledger.running.get(name)!;
+      const { applied, snapshotIndex, snapshotBytes } = replica.health();
+      const isDue =
+        applied - snapshotIndex >= Math.max(snapshotThresholdEntries, snapshotBytes / snapshotBytesPerEntry);
+      if (isDue && replica.readLocal(isStorable))
+        return `${name} has applied up to ${applied}, but its snapshot ends at ${snapshotIndex}`;
+    }
+    return null;
+  };
+  const hasTurns = replicaRaftOptions(settings).largeSnapshotBytes !== undefined;
+  const applies = (): boolean =>
+    hasTurns || awaitsAttempts || !control.world.properties.marks.has("raft.state-unstorable");
+  return { name: "replica-snapshots", withinUs: APPLIED_US_MAX, applies, pending };
+}
+
+function isStorable(state: unknown): boolean {
+  try {
+    jsonState().encode(state);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -1,0 +1,177 @@
+/**
+ * The state machine of the counter that generations.ts runs, and a client that checks its calls. The client uses what
+ * the manual allows and the store's workload does not do: several open calls of one client, results of every kind that
+ * can be stored, and bursts that cross the manual's limits. It repeats commands of any earlier generation, so it also
+ * checks that a backup holds the records of client ids.
+ */
+import { showCompactly } from "../../../checkers/differences.ts";
+import type { Host } from "../../../sim/host.ts";
+import type { Random } from "../../../sim/random.ts";
+import { type RaftOptions, type Replica, ReplicaError } from "../../../systems/raft/index.ts";
+import { commandBytesMax } from "../../../systems/raft/options.ts";
+import type { Outcome } from "../../../systems/raft/replica/outcome.ts";
+import { type Crowd, CROWD_SEQUENCE } from "./crowd.ts";
+import { expectEqual } from "./history.ts";
+import { ignoreReplicaError } from "./ledger.ts";
+import { CALLS_MAX } from "./model.ts";
+
+/** The client id and sequence number of a command, and the position of its result in `RESULTS`. */
+export type Id = { readonly client: string; readonly sequence: number; readonly kind: number };
+
+export type State = {
+  /** Each call of `initial` sets another value, so this shows which initial state a member started from. */
+  founder: string;
+  count: number;
+  version: number;
+  /** For each client, the sequence numbers of its applied commands with the counts that they reached, in order. */
+  applied: { [client: string]: [sequence: number, count: number][] };
+};
+
+/**
+ * A command that increments the counter. It carries the `founder` that its sender has read from the state, and the
+ * number of the sender's group, to detect a command that is applied in another group. A command with an `id` may be
+ * repeated in a later group, and carries neither.
+ */
+export type Command =
+  | { readonly founder: string; readonly generation: number; readonly padding?: string }
+  | { readonly id: Id };
+export type Counter = Replica<State, Command, unknown>;
+
+/** The number of records that a group keeps for one client, as the manual states it. */
+const RECORDS_MAX = 128;
+const BURST_PER_MILLION = 40_000;
+const FLOOD_PER_MILLION = 4_000;
+
+/** The outcomes that a command can have. `isStored` is false if a repeat must reject with a TypeError instead. */
+const RESULTS: readonly { readonly of: (count: number) => Outcome; readonly isStored?: false }[] = [
+  { of: (count) => ({ result: count }) },
+  { of: (count) => ({ result: [undefined, -0, Number.NaN, BigInt(count), { count }] }) },
+  { of: (count) => ({ result: new Map([[count, new Set([Uint8Array.of(count)])]]) }) },
+  { of: (count) => ({ error: Object.assign(new RangeError("On purpose.", { cause: count }), { count }) }) },
+  { of: (count) => ({ error: Object.assign(new Error("On purpose."), { name: "Custom", code: count }) }) },
+  { of: (count) => ({ result: Float64Array.of(count) }), isStored: false },
+  { of: (count) => ({ result: String(count).padEnd(40_000) }) },
+  { of: (count) => ({ result: String(count).padEnd(1_048_577) }), isStored: false },
+];
+/** The position of the result that takes a crowd of large results over its limit. */
+const LONG_RESULT = 6;
+
+/** Applies a command with a client id. The state shows whether it was applied before, also in a restored group. */
+export function applyOnce(host: Host, state: State, { client, sequence, kind }: Id): Outcome {
+  const applied = (state.applied[client] ??= []);
+  const isRepeat = sequence === CROWD_SEQUENCE || applied.some(([earlier]) => earlier === sequence);
+  host.always(!isRepeat, "replica-applies-once", () => `the command ${sequence} of ${client} was applied again`);
+  applied.push([sequence, ++state.count]);
+  return RESULTS[kind]!.of(state.count);
+}
+
+export class CounterClient {
+  readonly #host: Host;
+  readonly #random: Random;
+  /** The commands that the clients of all hosts and generations have submitted. */
+  readonly #issued: Id[];
+  readonly #name: string;
+  #sequence = CROWD_SEQUENCE;
+
+  constructor(host: Host, random: Random, issued: Id[]) {
+    this.#host = host;
+    this.#random = random;
+    this.#issued = issued;
+    this.#name = `${host.name}/${host.boot.incarnation}`;
+  }
+
+  /** Submits some new commands at once and in any order, and then repeats earlier ones. */
+  async useIds(counter: Counter, crowd: Crowd | null): Promise<void> {
+    const random = this.#random;
+    const isBurst = random.chance(BURST_PER_MILLION);
+    const ids = Array.from({ length: isBurst ? RECORDS_MAX + random.between(-1, 3) : random.between(1, 3) }, (): Id => {
+      const drawn = random.below(random.chance(50_000) ? RESULTS.length : LONG_RESULT);
+      const kind = crowd?.limit === "results" ? LONG_RESULT : drawn;
+      // A long result would make every later snapshot slow, if the run has small chunks.
+      const isPlain = isBurst || (kind === LONG_RESULT && crowd === null);
+      return { client: this.#name, sequence: (this.#sequence += random.between(1, 2)), kind: isPlain ? 0 : kind };
+    });
+    if (isBurst) this.#host.mark("kv.records-burst");
+    this.#issued.push(...ids);
+    await this.#submitAll(counter, random.shuffle(ids));
+    await this.#submitAll(counter, [ids[0]!, random.pick(this.#issued), random.pick(this.#issued)]);
+    if (crowd !== null) await this.#repeatFromCrowd(counter, crowd);
+  }
+
+  /** Submits commands concurrently, and checks their outcomes against the state that they have left. */
+  async #submitAll(counter: Counter, ids: readonly Id[]): Promise<void> {
+    const outcomes = await Promise.all(ids.map((id) => submit(counter, id)));
+    const applied = await counter.read((state) => state.applied);
+    for (const [i, { client, sequence, kind }] of ids.entries()) {
+      const outcome = outcomes[i]!;
+      const records = applied[client] ?? [];
+      const count = records.find(([recorded]) => recorded === sequence)?.[1];
+      const { of, isStored = true } = RESULTS[kind]!;
+      const error = "error" in outcome ? (outcome.error as Error) : null;
+      if (isExpiry(error) && records.slice(0, -RECORDS_MAX).some(([expired]) => expired >= sequence)) continue;
+      if (isInterruption(error) || (!isStored && count !== undefined && error?.name === "TypeError")) continue;
+      const expected = count === undefined ? "none, because it was not applied" : textOf(of(count));
+      expectEqual(this.#host, "replica-results", `the command ${sequence} of ${client}`, textOf(outcome), expected);
+    }
+  }
+
+  /** Repeats a command that the group's first backup has recorded. Only the oldest records may have expired. */
+  async #repeatFromCrowd(counter: Counter, { clients, keptFrom, result }: Crowd): Promise<void> {
+    const number = this.#random.pick([0, keptFrom, this.#random.below(clients)]);
+    const outcome = await submit(counter, { client: `c${number}`, sequence: CROWD_SEQUENCE, kind: 0 });
+    const error = "error" in outcome ? (outcome.error as Error) : null;
+    if (isExpiry(error) && number < keptFrom) this.#host.mark("kv.crowd-expired");
+    else if (!isInterruption(error))
+      expectEqual(this.#host, "replica-results", `the command of c${number}`, textOf(outcome), textOf({ result }));
+  }
+
+  /** Rarely submits a command that is too large, or makes more calls at once than a member takes. */
+  async crossLimits(counter: Counter, command: Command, raft: RaftOptions): Promise<void> {
+    const host = this.#host;
+    const isServing = counter.status().problem === null;
+    if (this.#random.chance(raft.transport === "datagrams" ? BURST_PER_MILLION : FLOOD_PER_MILLION) && isServing) {
+      const padding = " ".repeat(commandBytesMax(raft));
+      const code = await counter.submit({ ...command, padding } as Command).catch((error: ReplicaError) => error.code);
+      expectEqual(host, "replica-errors", "a command above the limit", code, "too-large");
+    } else if (this.#random.chance(FLOOD_PER_MILLION)) {
+      host.mark("kv.calls-flood");
+      // The surplus must be refused, and the calls before it are cancelled, because they would take most of the run.
+      const controller = new AbortController();
+      const { signal } = controller;
+      const calls = Array.from({ length: CALLS_MAX }, () => counter.submit(command, { signal }));
+      const surplus = counter.submit(command).catch((error: ReplicaError) => error.code);
+      controller.abort();
+      await Promise.all(calls.map((call) => call.catch(ignoreReplicaError)));
+      expectEqual(host, "replica-errors", `call ${CALLS_MAX + 1} at once`, await surplus, "unavailable");
+    }
+  }
+}
+
+function submit(counter: Counter, id: Id): Promise<Outcome> {
+  return counter.submit({ id }, { client: id.client, sequence: id.sequence }).then(
+    (result) => ({ result }),
+    (error: unknown) => ({ error }),
+  );
+}
+
+function isExpiry(error: Error | null): boolean {
+  return error instanceof ReplicaError && error.code === "indeterminate" && error.message.includes("expired");
+}
+
+/** Returns true if a fault or a timeout may have caused the error. */
+function isInterruption(error: Error | null): boolean {
+  return error instanceof ReplicaError && ["unavailable", "indeterminate"].includes(error.code) && !isExpiry(error);
+}
+
+/** Returns a text with all parts of an outcome that a repeat must preserve. */
+function textOf(outcome: Outcome): string {
+  const show = (value: unknown): unknown => {
+    if (typeof value === "string") return `${value.trim()} (${value.length})`;
+    if (typeof value !== "object" || value === null) return `${typeof value} ${Object.is(value, -0) ? "-0" : value}`;
+    const parts = Symbol.iterator in value ? [...(value as unknown[])] : Object.entries(value).sort();
+    return [Object.prototype.toString.call(value), ...parts.map(show)];
+  };
+  if ("result" in outcome) return JSON.stringify(show(outcome.result));
+  const error = outcome.error as Error;
+  return showCompactly({ ...error, name: error.name, message: error.message, cause: error.cause });
+}

@@ -1,0 +1,39 @@
+/**
+ * Makes a backup whose records of client ids are just below one of their limits. No run is long enough to submit that
+ * many commands, so a group starts from such a backup, and its first commands cross the limit.
+ */
+import type { Random } from "../../../sim/random.ts";
+import { withVersion } from "../../../systems/kit/sealed.ts";
+import { encode, TEXT } from "../../../systems/kit/shape.ts";
+import { encodeBackup } from "../../../systems/raft/replica/backup.ts";
+import { wrap } from "../../../systems/raft/replica/envelope.ts";
+import { RESTORED_RECORD } from "../../../systems/raft/replica/group-record.ts";
+import { storeOutcome } from "../../../systems/raft/replica/stored-outcome.ts";
+import { jsonState } from "../../../systems/raft/replica-json.ts";
+
+/** The clients `c0`, `c1` and so on, each of which has had one command with this `result`. `c0` is idle longest. */
+export type Crowd = {
+  readonly limit: "clients" | "results";
+  readonly clients: number;
+  /** The number of the first client whose record must outlast the run, according to the manual. */
+  readonly keptFrom: number;
+  readonly result: string;
+};
+
+/** The sequence number of each command of a crowd. The clients of a run use higher numbers. */
+export const CROWD_SEQUENCE = 5;
+
+/** Records expire in a batch when a limit is exceeded by an eighth: at 112,500 clients, or 9 MiB of results. */
+export function drawCrowd(random: Random): Crowd {
+  return random.chance(500_000)
+    ? { limit: "clients", clients: 112_499, keptFrom: 15_000, result: "" }
+    : { limit: "results", clients: 100, keptFrom: 70, result: " ".repeat(94_000) };
+}
+
+/** Returns a backup of `state` with the crowd's records, in the format of release 0.11.0. */
+export function backupOf({ clients, result }: Crowd, state: object): Uint8Array {
+  const session = [-1, [[CROWD_SEQUENCE, storeOutcome({ result })]]];
+  const sessions = Array.from({ length: clients }, (_, number) => [`c${number}`, session]);
+  const part = { name: "sessions", save: () => encode(withVersion(1, TEXT), JSON.stringify([sessions, []])) };
+  return encodeBackup(wrap([RESTORED_RECORD, part], jsonState().encode(state)));
+}
