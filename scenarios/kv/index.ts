@@ -69,6 +69,12 @@ export const SCENARIOS: readonly Listed[] = [
     load: async () => (await import("./membership.ts")).kvMembership,
   },
   {
+    name: "kv-load",
+    title: "a group of seedbed/raft under a steady load or overload, on links of limited bandwidth",
+    default: true,
+    load: async () => (await import("../raft/load.ts")).kvLoad,
+  },
+  {
     name: "kv-late-answers",
     title: "KV on Raft: heartbeat responses reach a lease holder after a new election",
     default: false,
