@@ -176,6 +176,7 @@ export class Campaign {
       isStopped: () => this.#stopReason !== null,
       isBacklogged: () => this.#killed.isDue || this.#repeats.isFull || this.#tolerated.isFull,
       withoutFault: () => (this.#killed.waiting.size + this.#tolerated.length > 0 ? [] : this.aggregate.withoutFault()),
+      hasEffect: (scenario, kind) => this.aggregate.hasEffect(scenario, kind),
       hasResult: (index) => this.#finished.has(index),
       taskAt: (index) => {
         const task = this.#task(index);

@@ -32,6 +32,7 @@ import type { BaselineFlags } from "./complete-report.ts";
 import { isOnGithub } from "./github-report.ts";
 import { readJson } from "./input.ts";
 import type { ShrinkFlags } from "./shrink-flags.ts";
+import { CORE_FAULTS } from "./core-systems.ts";
 
 type BudgetFlags = ShrinkFlags & BaselineFlags;
 
@@ -115,7 +116,7 @@ export function choiceOf(args: ChoiceFlags): RunChoice {
     kinds: args.nemesis === undefined ? null : kindsOf(args.nemesis),
     ...episodesOf(args),
     ...(args.exhaustive ? { isExhaustive: true } : {}),
-    ...(args.coversSettings && { coversSettings: true }),
+    ...(args.coversSettings && { coversSettings: true, wantedFaults: CORE_FAULTS }),
     ...(args.grep === undefined ? {} : { grep: args.grep }),
     ...(args.base === undefined ? {} : { base: args.base }),
     ...(args.shard === undefined ? {} : { shard: shardOf(args.shard) }),

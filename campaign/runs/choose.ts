@@ -25,6 +25,7 @@ import type { GuidedSelection } from "../search/guided-plan.ts";
 import { aimedSeeds, isAimable } from "../search/aimed.ts";
 import { scheduleRuns } from "../search/schedule.ts";
 import { type GuidedStrategy, isGuided, type SearchStrategy } from "../search/strategy.ts";
+import { type WantedFaults, withWantedFaults } from "./wanted-faults.ts";
 import type { Shard } from "./shard.ts";
 import type { StoredFlags } from "../store/stored-campaign.ts";
 import { unexportedScripts } from "../../run/scenario-file.ts";
@@ -73,6 +74,8 @@ export type RunChoice = {
    * seeds draws. A campaign with a count, such as `--seeds 10`, always adds them.
    */
   readonly coversSettings?: boolean;
+  /** The faults for which seeds are added until they have had an effect. Ignored if the faults are chosen otherwise. */
+  readonly wantedFaults?: readonly WantedFaults[];
   /** Restricts the campaign to the runs of this shard. */
   readonly shard?: Shard;
   /** In `--watch`, the repros of the failures of the previous round. They run first. */
@@ -162,8 +165,10 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     : usedBase === null
       ? planRuns(selection)
       : scheduleRuns(selection, usedBase, mayAim);
-  const mayAdd = usedBase !== null && plan === undefined && rows.length > 0;
-  const runs = mayAdd ? withAddedSeeds(planned, usedBase, selection) : planned;
+  const wanted = mayAim ? choice.wantedFaults : undefined;
+  const mayAdd = (usedBase !== null || wanted !== undefined) && plan === undefined && rows.length > 0;
+  const extended = mayAdd ? withAddedSeeds(planned, usedBase ?? rows.at(0), selection) : planned;
+  const runs = mayAdd && wanted !== undefined ? withWantedFaults(extended, wanted) : extended;
   const text =
     choice.episodes === "only" ? "of episodes" : (seeds.text ?? String((seeds as { readonly count: number }).count));
   const isEndless = seeds.kind === "counted" && seeds.isEndless === true;

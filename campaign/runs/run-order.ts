@@ -19,6 +19,8 @@ export type OrderParts = {
    * Returns the scenarios that need another seed because no fault had an effect. Empty while any result is outstanding.
    */
   readonly withoutFault: () => readonly string[];
+  /** Returns true if a fault of this kind has had an effect in a run of this scenario. */
+  readonly hasEffect: (scenario: string, kind: string) => boolean;
   readonly hasResult: (index: number) => boolean;
   /** Returns the task for the planned run at this index, or null if the run is to be skipped. */
   readonly taskAt: (index: number) => Task | null;
@@ -55,11 +57,12 @@ export class RunOrder {
     }
   }
 
-  /** Returns the index of the next added seed for each scenario in which no fault has had an effect yet. */
+  /** Returns the index of the next added seed for each scenario in which no fault, or not each wanted one, had an effect. */
   #toAdd(): number[] {
-    const { plan, withoutFault, hasResult } = this.#parts;
+    const { plan, withoutFault, hasEffect, hasResult } = this.#parts;
     const isOpen = (index: number): boolean => !this.#added.has(index) && !hasResult(index);
-    return withoutFault().flatMap((name) => plan.addable?.(name).find(isOpen) ?? []);
+    const indexes = withoutFault().flatMap((name) => plan.addable?.(name).find(isOpen) ?? []);
+    return indexes.length > 0 ? indexes : (plan.promising?.(hasEffect, isOpen) ?? []);
   }
 
   /**

@@ -64,6 +64,8 @@ export type RunPlan = Iterable<PlannedRun> & {
    * can pass without faults.
    */
   addable?(scenario: string): readonly number[];
+  /** Returns the indexes of the seeds to add next for wanted faults (wanted-faults.ts), among those that are open. */
+  promising?(hasEffect: (scenario: string, kind: string) => boolean, isOpen: (index: number) => boolean): number[];
   /** Present if earlier results determine later runs, as in a guided search. */
   readonly rounds?: Rounds;
   /** Present if earlier results determine the order of the runs, or the points at which aimed runs inject faults. */

@@ -312,6 +312,11 @@ export class Aggregate {
     return [...this.#sums].flatMap(([name, sum]) => (sum.faultEvidence.isMissing && mayPass(sum) ? name : []));
   }
 
+  /** Returns true if a fault of this kind has had an effect in a run of this scenario. */
+  hasEffect(scenario: string, kind: string): boolean {
+    return (this.#sums.get(scenario)?.faults.get(kind)?.effective ?? 0) > 0;
+  }
+
   /** Returns the number of a scenario's runs that were added beyond the run plan: added seeds and baseline runs. */
   addedRuns(name: string): number {
     const sum = this.#sums.get(name);

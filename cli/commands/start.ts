@@ -1,6 +1,7 @@
 /** `seedbed start`, which is `npm start` in a clone: a short campaign of the core systems, with a summary by system. */
 import type { CampaignArguments } from "../campaign-arguments.ts";
-import { CORE_SYSTEMS, coreReporter } from "../report/core-summary.ts";
+import { CORE_SYSTEMS } from "../core-systems.ts";
+import { coreReporter } from "../report/core-summary.ts";
 import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
@@ -21,7 +22,8 @@ export async function startCommand(given: CampaignArguments): Promise<number> {
     ...given,
     scenarios: isCore ? CORE_SYSTEMS.flatMap(({ scenarios }) => scenarios) : given.scenarios,
     seeds,
-    // The few default seeds do not draw every CRDT type and mode, so let the campaign add a run for each missing one.
+    // The few default seeds do not draw every CRDT type and mode, or every family of faults, so let the campaign add
+    // runs for the missing ones.
     coversSettings: (isCore && !hasSeeds) || undefined,
     base: given.base ?? (isExact || given.resume !== undefined ? undefined : BASE),
   };

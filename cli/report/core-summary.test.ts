@@ -25,8 +25,8 @@ test("a system's row adds up its scenarios, and names only what was checked", ()
   const work = { operations: { ok: 10, fail: 1, info: 1 }, faults: { kill: { injected: 3, effective: 2 } } };
   const lines = ["crdt-sets", "crdt-counters", "stack"].map((name) => ({ ...line(name, "7", "held"), ...work }));
   const text = printed(lines, "held");
-  expect(text).toMatch(/^CRDTs +2 +20 +4 +1$/m);
-  expect(text).toMatch(/^stack +1 +10 +2 +1 +linearizable$/m);
+  expect(text).toMatch(/^CRDTs +2 +20 +0 +4 +0 +0 +0 +1$/m);
+  expect(text).toMatch(/^stack +1 +10 +0 +2 +0 +0 +0 +1 +linearizable$/m);
   expect(text).toContain("seedbed replay stack --seed 7\n");
 });
 

@@ -3,8 +3,8 @@ import type { ScenarioReport } from "../../campaign/summary/aggregate.ts";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import { compareSeeds } from "../../campaign/runs/seed-order.ts";
-import { FAMILY_WORDS } from "../../nemesis/kinds/families.ts";
 import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
+import { CORE_FAMILIES, CORE_SYSTEMS, type CoreSystem } from "../core-systems.ts";
 import { corpusLine } from "./corpus.ts";
 import { costLines } from "./costs.ts";
 import { baselineLines } from "./kinds.ts";
@@ -14,45 +14,9 @@ import { formatSummary, gapLines } from "./summary.ts";
 import { countsLine } from "./verdict.ts";
 import { isSeed } from "../../campaign/runs/run-name.ts";
 
-type CoreSystem = {
-  readonly name: string;
-  readonly scenarios: readonly string[];
-  /** Properties to show as examples in the system's row of the summary, if its runs checked them. */
-  readonly examples: readonly string[];
-};
-
-export const CORE_SYSTEMS: readonly CoreSystem[] = [
-  { name: "KV store", scenarios: ["kv", "kv-partitions"], examples: ["linearizable", "durable-writes"] },
-  {
-    name: "CRDTs",
-    scenarios: [
-      "crdt-counters",
-      "crdt-sets",
-      "crdt-maps",
-      "crdt-lists",
-      "crdt-tree",
-      "crdt-merkle",
-      "crdt-document",
-      "crdt-editors",
-    ],
-    examples: ["crdt-converged", "crdt-durability"],
-  },
-  { name: "membership", scenarios: ["membership"], examples: ["membership-reaches-all"] },
-  { name: "balancer", scenarios: ["balancer", "balancer-tcp"], examples: ["balancer-traffic", "balancer-proxy"] },
-  { name: "stack", scenarios: ["stack"], examples: ["linearizable", "crdt-converged"] },
-];
-
-/** The groups in which the summary counts faults: each group's name, its plural, and its fault kinds. */
-const FAULT_GROUPS: readonly (readonly [name: string, plural: string, kinds: readonly string[]])[] = [
-  ["partition", "partitions", ["partition"]],
-  ["crash", "crashes", FAMILY_WORDS.get("crash")!],
-  ["clock fault", "clock faults", FAMILY_WORDS.get("clock")!],
-  ["disk fault", "disk faults", FAMILY_WORDS.get("disk")!],
-];
-
 const LEGEND = [
   "stack: all four on the same machines, with the KV store behind the balancer",
-  "operations: those that succeeded; faults: those that had an effect; checks: properties verified",
+  "operations: those that succeeded; partitions to other: faults that had an effect; checks: properties verified",
 ];
 
 /**
@@ -84,7 +48,6 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
             ...systemTable(report, checked),
             ...LEGEND.map((line) => style.dim(line)),
             "",
-            faultsLine(report),
             ...executedAgain(report),
             ...(hasOwnSeeds || report.base !== null ? corpusLine(report) : []),
             ...baselineLines(report),
@@ -98,22 +61,6 @@ export function coreReporter(terminal: Terminal, folder: string | undefined, has
       terminal.out(`${lines.join("\n")}\n`);
     },
   };
-}
-
-/** Returns the line that says how many faults of each group had an effect. */
-function faultsLine({ scenarios }: CampaignReport): string {
-  const tallies = scenarios.flatMap(({ faults }) => Object.entries(faults));
-  const total = (isCounted: (kind: string) => boolean): number =>
-    tallies.reduce((sum, [kind, { effective }]) => sum + (isCounted(kind) ? effective : 0), 0);
-  const groups = FAULT_GROUPS.map(([name, plural, kinds]) =>
-    counted(
-      total((kind) => kinds.includes(kind)),
-      name,
-      plural,
-    ),
-  );
-  const others = total((kind) => FAULT_GROUPS.every(([, , kinds]) => !kinds.includes(kind)));
-  return `faults with an effect: ${groups.join(", ")} and ${counted(others, "other")}`;
 }
 
 /**
@@ -138,18 +85,21 @@ function isSample({ scenario, faults, ...run }: RunLine): boolean {
   return scenario === "stack" && isSeed(run) && effectiveFaults({ faults }) > 0;
 }
 
-function effectiveFaults({ faults }: Pick<RunLine, "faults">): number {
-  return Object.values(faults).reduce((sum, { effective }) => sum + effective, 0);
+/** Counts the faults of these kinds that had an effect, by default those of all kinds. */
+function effectiveFaults({ faults }: Pick<RunLine, "faults">, kinds: readonly string[] = Object.keys(faults)): number {
+  return kinds.reduce((sum, kind) => sum + (faults[kind]?.effective ?? 0), 0);
 }
 
 function systemTable(report: CampaignReport, checked: ReadonlyMap<CoreSystem, ReadonlySet<string>>): string[] {
-  const rows = [["system", "runs", "operations", "faults", "checks"]];
+  const rows = [["system", "runs", "operations", ...CORE_FAMILIES.keys(), "other", "checks"]];
   const named = ["such as"];
   for (const [{ name, scenarios, examples }, properties] of checked) {
     const total = (count: (scenario: ScenarioReport) => number): number =>
       report.scenarios.reduce((sum, each) => sum + (scenarios.includes(each.name) ? count(each) : 0), 0);
     const runs = total((each) => each.runs + each.corpusRuns);
-    const counts = [runs, total(({ operations }) => operations.ok), total(effectiveFaults), properties.size];
+    const faults = [...CORE_FAMILIES.values()].map((kinds) => total((each) => effectiveFaults(each, kinds)));
+    const others = faults.reduce((left, count) => left - count, total(effectiveFaults));
+    const counts = [runs, total(({ operations }) => operations.ok), ...faults, others, properties.size];
     rows.push([name, ...counts.map((count) => grouped(count))]);
     named.push(examples.filter((example) => properties.has(example)).join(", "));
   }

@@ -1,0 +1,41 @@
+/**
+ * Chooses the added seeds (added-seeds.ts) that give a group of scenarios the kinds of fault that its own seeds lack.
+ * A seed's plan is known before it runs, but only the run shows whether a fault has an effect. So the campaign adds one
+ * promising seed at a time, until the faults have had an effect or no such seed is left.
+ */
+import { resolvePlan } from "../../run/resolve.ts";
+import type { RunPlan } from "./run-plan.ts";
+
+export type WantedFaults = {
+  /** The scenarios whose runs count together. Seeds are added to the first. */
+  readonly scenarios: readonly string[];
+  /** The families of fault kinds. In each, some kind should have an effect. */
+  readonly families: readonly (readonly string[])[];
+};
+
+/** Returns the plan with `promising`. The plan must have added seeds. */
+export function withWantedFaults(plan: RunPlan, wanted: readonly WantedFaults[]): RunPlan {
+  const planned = new Map<number, readonly string[]>();
+  const kindsAt = (index: number): readonly string[] => {
+    const { entry, input } = plan.at(index);
+    if (!planned.has(index))
+      planned.set(
+        index,
+        resolvePlan(entry.scenario, input).faults.map(({ kind }) => kind),
+      );
+    return planned.get(index)!;
+  };
+  const promising: RunPlan["promising"] = (hasEffect, isOpen) =>
+    wanted.flatMap(({ scenarios, families }) => {
+      const lacking = families.filter((kinds) => !scenarios.some((name) => kinds.some((it) => hasEffect(name, it))));
+      if (lacking.length === 0) return [];
+      // A second and a third fault of a family make an effect more likely, but another family is worth more.
+      const scoreOf = (index: number): number =>
+        lacking
+          .map((kinds) => kindsAt(index).filter((kind) => kinds.includes(kind)).length)
+          .reduce((sum, count) => sum + (count === 0 ? 0 : 3 + Math.min(3, count)), 0);
+      const candidates = plan.addable!(scenarios[0]!).filter((index) => isOpen(index) && scoreOf(index) > 0);
+      return candidates.sort((a, b) => scoreOf(b) - scoreOf(a) || a - b).slice(0, 1);
+    });
+  return { ...plan, promising };
+}
