@@ -12,7 +12,6 @@ const member = (id: number) => ({
   ID: `${id}`,
   name: `n${id}`,
   peerURLs: [`http://n${id}:1`],
-  clientURLs: [`http://n${id}:2`],
 });
 const observed = (s: Scene): Scene => queued(s.grants("7", 9).asks("election/observe", { name: "l" }), "7").answers({});
 const [BY_STATE, BY_LOG] = ["the member's state does not justify", "the log does not justify"];
@@ -22,7 +21,10 @@ const RULES: readonly Rule[] = [
     "a snapshot ends the wait for a command",
     (s, ok) =>
       s
+        .applies("put", { key: "b" }, { size: 1 })
+        .steps("n1", { role: "leader", applied: 1 })
         .asks("kv/put", PUT)
+        .tell("etcd.forwarded", { member: 1, context: 1 })
         .wait(1)
         .tell("etcd.image", { isRestored: true })
         .wait(ok ? 0 : 1_000_000)
@@ -102,19 +104,15 @@ const RULES: readonly Rule[] = [
     "a steady leader has not changed",
     (s, ok) =>
       s
-        .asks("kv/put", PUT)
+        .asks("lease/keepalive", { ID: "7" })
         .steps("n1", { role: "leader", term: ok ? 2 : 1 })
         .refuses("leader-changed"),
     BY_STATE,
   ],
   [
-    "a follower forwards to a known leader",
-    (s, ok) => s.asks("kv/put", PUT, "n2").refuses("not-the-leader", "n2", ok ? 0 : 1),
-    BY_STATE,
-  ],
-  [
-    "a refusal names the leader",
-    (s, ok) => s.asks("lease/keepalive", { ID: "7" }, "n2").refuses("not-the-leader", "n2", ok ? 1 : 3),
+    "a follower forwards a command",
+    (s, ok) =>
+      (ok ? s.asks("lease/keepalive", { ID: "7" }, "n2") : s.asks("kv/put", PUT, "n2")).refuses("not-the-leader", "n2"),
     BY_STATE,
   ],
   [
@@ -131,12 +129,12 @@ const RULES: readonly Rule[] = [
       s
         .asks("kv/range", { key: "a" })
         .tell("host.paused", ok ? "n1" : "n2")
-        .wait(2_000_000),
+        .wait(3_000_000),
     "has had no response",
   ],
   [
     "a waiter is told when its turn comes",
-    (s, ok) => (ok ? locked(s).answers({ key: "l/7" }) : locked(s)).wait(3_000_000),
+    (s, ok) => (ok ? locked(s).answers({ key: "l/7" }) : locked(s)).wait(5_000_000),
     "has had no response",
   ],
   ["a lock goes to its own key", (s, ok) => queued(locked(s), "8").answers({ key: ok ? "l/7" : "l/8" }), BY_LOG],

@@ -6,7 +6,7 @@ import type { Moment, Monitor, Violation } from "../monitor.ts";
 import { CONFIRMED, ENVELOPE_BYTES, type Exchange, isCommand, isOfGroup, keepsQuota, LOCAL, TIMED } from "./call.ts";
 import { CLUSTER_RULES } from "./cluster-rules.ts";
 import type { EtcdCommandsMonitor } from "./commands-monitor.ts";
-import { DRIFT, type EtcdLimits, type GroupView, hostOfMember, type MemberView, slackUsOf } from "./group.ts";
+import { DRIFT, type EtcdLimits, type GroupView, type MemberView, slackUsOf } from "./group.ts";
 import type { EtcdAnsweredRecord, EtcdAskedRecord, EtcdRecords } from "./record.ts";
 import { type Refusal, refusalIn, TRANSIENT, validationErrorsOf } from "./refusals.ts";
 import { type Fields, fieldsIn, isEqual, type KeyValue, numberOf, plain } from "./requests.ts";
@@ -23,6 +23,10 @@ type Call = Omit<EtcdAskedRecord, "request"> & {
   /** The time from which the member has `withinUs` to respond. Infinity means that no response is due. */
   dueFromUs: number;
   readonly withinUs: number;
+  /** True if the member proposed or forwarded a command when the request arrived. */
+  isProposed?: true;
+  /** The time at which a snapshot replaced the member's store, before the member had applied anything after that. */
+  overtakenUs?: number;
   /** For a streaming call, the revision in its latest response. */
   revision?: number;
 };
@@ -31,6 +35,10 @@ const RULES = { ...STORE_RULES, ...CLUSTER_RULES };
 const STREAMING: readonly string[] = ["maintenance/snapshot", "election/observe"];
 const WAITING: readonly string[] = ["lock/lock", "election/campaign"];
 const SWEEP_US = 50_000;
+/** The longest pause between a member's attempts while there is no leader. */
+const RETRY_US = 50_000;
+/** The time after which a member gives up connecting to the leader. */
+const CONNECT_US = 2_000_000;
 
 export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
   readonly name: string = "etcd.answers";
@@ -38,6 +46,13 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     "etcd.asked": (record, moment) => this.#asked(record, moment),
     "etcd.answered": (record, moment) => this.#answered(record, moment),
     "etcd.applied": (_, { timeUs }) => this.#applied(timeUs),
+    "etcd.proposed": (_, moment) => this.#proposed(moment),
+    "etcd.forwarded": (_, moment) => this.#proposed(moment),
+    "etcd.image": ({ isRestored }, { host, timeUs }) => {
+      for (const call of isRestored ? this.#open.values() : [])
+        if (call.member.host === host && call.isProposed && call.member.state.applied === call.applied)
+          call.overtakenUs ??= timeUs;
+    },
     "etcd.connection": ({ connection, change }, { host }) => {
       if (change !== "closed") return;
       for (const [name, call] of this.#open)
@@ -61,6 +76,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
    * part of an entry's effect before the monitor observes that entry.
    */
   #rechecks: { readonly index: number; readonly check: () => void }[] = [];
+  #latest: Call | undefined;
   #sweptUs = 0;
   #judged = 0;
 
@@ -88,7 +104,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const index = isCurrent ? this.#store.last.index : member.applied;
     const withinUs = this.#timeoutOf(method, request, isRead);
     const dueFromUs = WAITING.includes(method) ? Infinity : timeUs;
-    this.#open.set(`${host} ${record.call}`, {
+    this.#latest = {
       ...record,
       request,
       member,
@@ -97,23 +113,31 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
       index,
       dueFromUs,
       withinUs,
-    });
+    };
+    this.#open.set(`${host} ${record.call}`, this.#latest);
     if (WAITING.includes(method)) this.#waiterKeys.add(waiterKeyOf(request));
     if (isOfGroup(method)) this.#reconfiguredUs.set(member, timeUs);
     if (timeUs >= this.#sweptUs + SWEEP_US) this.#sweep(timeUs);
   }
 
+  #proposed({ host, timeUs }: Moment): void {
+    if (this.#latest?.member.host === host && this.#latest.askedUs === timeUs) this.#latest.isProposed = true;
+  }
+
+  /** A member repeats an attempt that an election has ended, so the last one begins up to a request timeout later. */
   #timeoutOf(method: string, request: Fields, isRead: boolean): number {
     const { requestTimeoutUs, confirmTimeoutUs } = this.#limits;
+    const repeatUs = requestTimeoutUs + RETRY_US;
     // Allow twice the timeout, because a member notices an overdue read confirmation only at its next Raft timer.
-    const confirmUs = 2 * confirmTimeoutUs;
+    const confirmUs = repeatUs + 2 * confirmTimeoutUs;
     if (LOCAL.includes(method)) return 0;
-    if (isRead || method === "lease/timetolive") return confirmUs;
+    if (isRead) return confirmUs;
+    if (method === "lease/timetolive") return repeatUs + CONNECT_US + confirmUs;
     // Once a lock or campaign is first in the queue, allow two read confirmations: one already in progress, and a new
     // one.
     if (WAITING.includes(method))
       return this.#waiterKeys.has(waiterKeyOf(request)) || !("lease" in request) ? Infinity : 2 * confirmUs;
-    return isCommand(method, request) ? confirmUs + requestTimeoutUs : Infinity;
+    return isCommand(method, request) ? confirmUs + repeatUs + requestTimeoutUs : Infinity;
   }
 
   #applied(timeUs: number): void {
@@ -153,12 +177,12 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     this.#judged += 1;
     const refused = "error" in record ? refusalIn(record.error) : null;
     const response = "response" in record ? fieldsIn(plain(record.response)) : {};
-    const leader = "leader" in record ? record.leader : 0;
     const outcome = (): string =>
       refused === null ? `was answered with ${shown(response)}` : `was refused (${refused ?? "unknown"})`;
-    const isRight = refused !== undefined && this.#isRightNow(call, response, refused, leader, timeUs);
+    const isRight = refused !== undefined && this.#isRightNow(call, response, refused, record.isRelayed, timeUs);
     if (!isRight) this.#report(call, `${outcome()}, which the member's state does not justify`);
-    if (!isRight || (refused !== null && TRANSIENT.includes(refused))) return;
+    // A relayed outcome is compared with the log at the leader that gave it.
+    if (!isRight || record.isRelayed || (refused !== null && TRANSIENT.includes(refused))) return;
     const member = { state: call.member.state };
     const fits = (): boolean => this.#fitsLog(call, { response, refused, member });
     const check = (): void => {
@@ -172,37 +196,32 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
   /**
    * Checks the parts of a response or refusal that depend on the request and the member's Raft state, not on the log.
    */
-  #isRightNow(call: Call, response: Fields, refused: Refusal | null, leader: number, timeUs: number): boolean {
+  #isRightNow(call: Call, response: Fields, refused: Refusal | null, isRelayed: boolean, timeUs: number): boolean {
     const { method, request, bytes, member } = call;
-    const { hosts, clusterId, operationsMax, requestBytesMax, hasForwarding } = this.#limits;
+    const { clusterId, operationsMax, requestBytesMax } = this.#limits;
     const { node, term, role } = member.state;
     const flaws = validationErrorsOf(method, request, operationsMax);
     if (flaws.length > 0) return refused !== null && flaws.includes(refused);
     const isEntry = isCommand(method, request) && method !== "maintenance/alarm";
     if (refused === "request-too-large") return isEntry && bytes + ENVELOPE_BYTES > requestBytesMax;
     if (isEntry && bytes - ENVELOPE_BYTES > requestBytesMax) return false;
-    if (refused !== null) {
-      const isHintRight = leader === 0 ? role !== "leader" : hosts[leader - 1] === this.#leaderHostIn(term);
-      return isHintRight && (!TRANSIENT.includes(refused) || this.#hasCause(call, refused, leader, timeUs));
-    }
-    const needsLeader = TIMED.includes(method) || isOfGroup(method) || (isEntry && !hasForwarding);
-    if (needsLeader && role !== "leader" && member.roleChangedUs < call.askedUs) return false;
+    const needsLeader = TIMED.includes(method) || isOfGroup(method);
+    if (isRelayed && !needsLeader) return false;
+    if (refused !== null) return isRelayed || !TRANSIENT.includes(refused) || this.#hasCause(call, refused, timeUs);
+    if (needsLeader && !isRelayed && role !== "leader" && member.roleChangedUs < call.askedUs) return false;
     const { cluster_id = "0", member_id, raft_term } = fieldsIn(response["header"]);
     return cluster_id === clusterId && member_id === String(node) && numberOf(raft_term) === term;
   }
 
-  #leaderHostIn(term: number): unknown {
-    return hostOfMember(this.#group.leaders.get(term) ?? 0, this.#limits);
-  }
-
   /** True if the member's role, its load or the elapsed time justifies a transient refusal, such as a timeout. */
-  #hasCause(call: Call, refused: Refusal, leader: number, timeUs: number): boolean {
+  #hasCause(call: Call, refused: Refusal, timeUs: number): boolean {
     const { method, request, member, askedUs } = call;
-    const { requestTimeoutUs, confirmTimeoutUs, hasForwarding, isThrottled } = this.#limits;
+    const { requestTimeoutUs, confirmTimeoutUs, isThrottled } = this.#limits;
     if (LOCAL.includes(method)) return false;
     const isEntry = isCommand(method, request);
     const isRead = CONFIRMED.includes(method) || (method === "kv/txn" && !isEntry);
-    if (isRead && refused !== "leader-changed") return false;
+    // A member waits out an election, so it reports none for a read or a command.
+    if ((isRead && refused !== "timeout") || (isEntry && /leader/.test(refused))) return false;
     if (member.runningSinceUs >= askedUs) return true;
     if (isEntry && this.#isOvertaken(call, timeUs)) return false;
     if (member.roleChangedUs >= askedUs) return true;
@@ -212,7 +231,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     const isChanging = sinceChangeUs <= askedUs - member.roleChangedUs;
     switch (refused) {
       case "not-the-leader":
-        return isLeader ? isOfGroup(method) : !(isEntry && hasForwarding && leader !== 0);
+        return !isLeader || isOfGroup(method);
       case "leader-changed":
         return !isLeader || isOfGroup(method) || hasWaited(confirmTimeoutUs);
       case "too-many-requests":
@@ -227,11 +246,11 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
    * True if the member restored a snapshot while the command was pending, and then took more than a tick to refuse it.
    * The snapshot may include the command, so the member must report at once that the outcome is unknown.
    */
-  #isOvertaken({ member, askedUs, applied, bytes }: Call, timeUs: number): boolean {
+  #isOvertaken({ overtakenUs = Infinity, applied, bytes }: Call, timeUs: number): boolean {
     const { size } = this.#store.at(applied);
     const wasProposed =
       this.#limits.engineUsMax === 0 && (size ?? Infinity) + bytes + ENVELOPE_BYTES <= this.#limits.quotaBytes;
-    return wasProposed && member.imageUs > askedUs && member.imageUs + this.#limits.tickUs < timeUs;
+    return wasProposed && overtakenUs + this.#limits.tickUs < timeUs;
   }
 
   /**

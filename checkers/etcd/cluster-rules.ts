@@ -2,7 +2,7 @@
 import type { RaftConfigurationRecord } from "../raft/record.ts";
 import type { Exchange, Rule } from "./call.ts";
 import type { StoreState } from "./commands-monitor.ts";
-import { hostOfMember, membersIn, peerUrlAt, votersIn } from "./group.ts";
+import { type EtcdLimits, membersIn, peerUrlAt, votersIn } from "./group.ts";
 import { type Fields, fieldsIn, isEqual, listOf, numberOf, textOf, withoutZeros } from "./requests.ts";
 import { answered } from "./store-rules.ts";
 
@@ -11,13 +11,13 @@ export const CLUSTER_RULES: { readonly [method: string]: Rule } = {
   "cluster/member/list": answered(listsMembers),
   "cluster/member/add": (exchange) => {
     const { request, response, refused, limits } = exchange;
-    const host = limits.hosts.find((each) => isEqual(request["peerURLs"], [peerUrlAt(each)]));
+    const host = limits.hosts.find((each) => hasUrlOf(request, each));
     if (host === undefined) return refused === "bad-urls";
-    const isThere = (id: number): boolean => hostOfMember(id, limits) === host;
+    const isThere = (id: number): boolean => hostOfMember(id, exchange) === host;
     if (refused === "urls-exist") return ever(exchange, (group) => membersIn(group).some(isThere));
     if (refused === "too-many-learners") return ever(exchange, ({ learners }) => learners.length > 0);
     const { ID, ...member } = fieldsIn(response["member"]);
-    const isNew = isThere(Number(ID)) && isEqual(member, { peerURLs: [peerUrlAt(host)], isLearner: true });
+    const isNew = isThere(Number(ID)) && isEqual(member, { peerURLs: request["peerURLs"]!, isLearner: true });
     return changes(exchange, () => isNew && listed(response, ID) !== undefined) || refused === "member-exists";
   },
   "cluster/member/remove": (exchange) => {
@@ -37,14 +37,11 @@ export const CLUSTER_RULES: { readonly [method: string]: Rule } = {
     return wasLearner && (refused === "learner-lags" || changes(exchange, isVoter));
   },
   "cluster/member/start": (exchange) => {
-    const { request, response, refused, states, limits } = exchange;
-    const isThere = (id: number): boolean => hostOfMember(id, limits)?.host === request["name"];
+    const { request, response, refused, states } = exchange;
+    const isThere = (id: number): boolean => hasUrlOf(request, hostOfMember(id, exchange));
     if (refused === "member-not-found") return ever(exchange, (group) => !membersIn(group).some(isThere));
     const isTaken = (id: number): boolean =>
-      states.some(({ members }) => {
-        const record = members.get(String(id));
-        return record === undefined || (record["boot"] ?? request["boot"]) !== request["boot"];
-      });
+      states.some(({ members }) => (members.get(String(id))?.["boot"] ?? request["boot"]) !== request["boot"]);
     if (refused === "member-exists") return ever(exchange, (group) => membersIn(group).filter(isThere).some(isTaken));
     const ID = textOf(response["ID"]);
     return isThere(Number(ID)) && states.some(({ members }) => members.get(ID)?.["boot"] === request["boot"]);
@@ -56,6 +53,18 @@ export const CLUSTER_RULES: { readonly [method: string]: Rule } = {
     return refused === null && group.leaders.get(member.state.term) === id;
   },
 };
+
+type Host = EtcdLimits["hosts"][number];
+
+function hasUrlOf({ peerURLs = [] }: Fields, host: Host | undefined): boolean {
+  return (peerURLs as readonly string[]).includes(peerUrlAt(host));
+}
+
+/** Returns the host for which the member was added, or on which it founded the cluster. */
+function hostOfMember(id: number, { states, limits }: Exchange): Host | undefined {
+  const record = states.at(-1)!.members.get(String(id)) ?? {};
+  return "peerURLs" in record ? limits.hosts.find((host) => hasUrlOf(record, host)) : limits.hosts[id - 1];
+}
 
 function ever({ group }: Exchange, holds: (configuration: RaftConfigurationRecord) => boolean): boolean {
   return group.configurations.some(holds);
@@ -77,14 +86,14 @@ function listsMembers(exchange: Exchange, { members }: StoreState): boolean {
   const found = listOf(exchange.response["members"]);
   return ever(exchange, (group) => {
     const expected = membersIn(group).map((id): Fields => {
-      const host = hostOfMember(id, exchange.limits);
-      const record = members.get(String(id));
-      const hasStarted = record === undefined || "boot" in record;
-      const published = hasStarted
-        ? { name: host?.host ?? "", clientURLs: [`http://${host?.host}:${host?.clientPort}`] }
-        : {};
-      const isLearner = !votersIn(group).includes(id);
-      return withoutZeros({ ID: String(id), peerURLs: [peerUrlAt(host)], isLearner, ...published });
+      const host = hostOfMember(id, exchange);
+      const record = members.get(String(id)) ?? {};
+      const isFounder = !("peerURLs" in record);
+      const { peerURLs = [peerUrlAt(host)] } = record;
+      // A member publishes its name and client URLs once it runs. The name of a founder is known from the start.
+      const name = isFounder || "name" in record ? (host?.host ?? "") : "";
+      const clientURLs = "name" in record ? [`http://${host?.host}:${host?.clientPort}`] : [];
+      return withoutZeros({ ID: String(id), peerURLs, isLearner: !votersIn(group).includes(id), name, clientURLs });
     });
     return expected.length === found.length && expected.every((one) => found.some((other) => isEqual(one, other)));
   });

@@ -28,7 +28,7 @@ export type StoreState = Omit<StoreContents, "leases"> & {
   readonly leases: ReadonlyMap<string, LeaseState>;
   /** The active alarms, oldest first. */
   readonly alarms: readonly Fields[];
-  /** The records of members that were added, by id. */
+  /** What the log has recorded about each member, by id. Only the record of an added member has `peerURLs`. */
   readonly members: ReadonlyMap<string, Fields>;
 };
 
@@ -70,7 +70,7 @@ export class EtcdCommandsMonitor implements Monitor<EtcdRecords> {
   constructor(keys: Keys, ttlMin: number) {
     this.#keys = keys;
     this.#ttlMin = ttlMin;
-    const nothing = { entry: null, size: 0, leases: new Map(), alarms: [], members: new Map() };
+    const nothing = { entry: null, size: null, leases: new Map(), alarms: [], members: new Map() };
     this.#states = [{ index: 0, revision: 1, compacted: -1, view: keys.log.viewAt(1), ...nothing }];
   }
 
@@ -222,5 +222,5 @@ function claim(record: Fields, { members }: StoreState): Effect {
   const ID = textOf(record["ID"]);
   const boot = members.get(ID)?.["boot"];
   if (boot !== undefined && boot !== record["boot"]) return "member-exists";
-  return { members: new Map(members).set(ID, record), answer: { ID } };
+  return { members: new Map(members).set(ID, { ...members.get(ID), ...record }), answer: { ID } };
 }

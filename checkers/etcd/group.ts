@@ -5,10 +5,9 @@ import type { EtcdRecords } from "./record.ts";
 
 /** The settings of the etcd store that its correctness properties depend on. */
 export type EtcdLimits = {
-  /** The hosts that can run members. Member ids map to them in turn, starting with id 1. */
+  /** The hosts that can run members. The founders have the ids 1, 2 and so on, in this order. */
   readonly hosts: readonly { readonly host: string; readonly raftPort: number; readonly clientPort: number }[];
   readonly clusterId: string;
-  readonly hasForwarding: boolean;
   readonly hasSessions: boolean;
   readonly requestTimeoutUs: number;
   /** Time after which a member stops waiting for the leader to confirm a linearizable read. */
@@ -137,11 +136,6 @@ export function votersIn({ voters, outgoing }: RaftConfigurationRecord): readonl
 
 export function membersIn(configuration: RaftConfigurationRecord): readonly number[] {
   return [...new Set([...votersIn(configuration), ...configuration.learners])];
-}
-
-/** The host that the member with this id runs on. */
-export function hostOfMember(id: number, { hosts }: EtcdLimits): EtcdLimits["hosts"][number] | undefined {
-  return hosts[(id - 1) % hosts.length];
 }
 
 export function peerUrlAt(host: EtcdLimits["hosts"][number] | undefined): string {

@@ -203,6 +203,8 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const member = this.#group.at(host);
     this.#open.delete(`${host} ${record.call}`);
     if (call === undefined || member === undefined || !("response" in record) || !this.#store.isSound) return;
+    // A relayed response is checked at the leader that gave it.
+    if (record.isRelayed) return;
     this.#judged += 1;
     const { ID, TTL, grantedTTL } = record.response as { ID: string; TTL: number; grantedTTL?: number };
     const term = this.#primaries.get(member)?.term ?? 0;

@@ -58,10 +58,11 @@ export type EtcdAskedRecord = {
   readonly bytes: number;
 };
 
-export type EtcdAnsweredRecord =
-  | { readonly call: number; readonly response: object }
-  /** A refusal. `leader` is the position (from 1) of the host that the client should try instead, or 0 for no hint. */
-  | { readonly call: number; readonly error: string; readonly leader: number };
+/** A response or a refusal. `isRelayed` is true if the member passed the request on, and this is the leader's reply. */
+export type EtcdAnsweredRecord = { readonly call: number; readonly isRelayed: boolean } & (
+  | { readonly response: object }
+  | { readonly error: string }
+);
 
 export type EtcdWatchingRecord = { readonly connection: number; readonly stream: number } & (
   | { readonly request: object }

@@ -7,7 +7,7 @@ const configured = (s: Scene, voters: number[], learners: number[] = []): Scene 
 const adding = (s: Scene, isLearner: boolean): Scene =>
   s.asks("cluster/member/add", { peerURLs: ["http://n1:1"], isLearner });
 const added = (s: Scene, isLearner: boolean): Scene =>
-  configured(adding(s, isLearner).applies("member", { ID: "4", isLearner }), [1, 2, 3], [4]);
+  configured(adding(s, isLearner).applies("member", { ID: "4", isLearner, peerURLs: ["http://n1:1"] }), [1, 2, 3], [4]);
 const NOSPACE = { action: "ACTIVATE", memberID: "1", alarm: "NOSPACE" };
 
 const RULES: readonly Rule[] = [
@@ -26,7 +26,7 @@ const RULES: readonly Rule[] = [
     (s, ok) => s.applies("lease_revoke", { ID: "7" }, ok ? { expiredIn: 1 } : {}),
     "applies the lease_revoke",
   ],
-  ["an addition", (s, ok) => configured(adding(s, true), [1, 2, 3], [ok ? 4 : 5]), "adds member 5"],
+  ["an addition", (s, ok) => configured(added(s, true), [1, 2, 3], ok ? [4] : [4, 5]), "adds member 5"],
   ["a promotion", (s, ok) => configured(added(s, !ok), [1, 2, 3, 4]), "promotes member 4"],
   [
     "a removal",

@@ -5,7 +5,7 @@
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { RaftConfigurationRecord, RaftRecords, RaftStateRecord } from "../raft/record.ts";
 import { METHOD_OF } from "./commands-monitor.ts";
-import { type EtcdLimits, hostOfMember, peerUrlAt } from "./group.ts";
+import type { EtcdLimits } from "./group.ts";
 import type { EtcdAppliedRecord, EtcdRecords } from "./record.ts";
 import { type Fields, fieldsIn, isEqual, plain } from "./requests.ts";
 
@@ -33,8 +33,8 @@ export class EtcdRequestedMonitor implements Monitor<EtcdRecords & RaftRecords> 
   readonly #limits: EtcdLimits;
   readonly #asked: { readonly method: string; readonly request: Fields }[] = [];
   readonly #configurations: Map<string, RaftConfigurationRecord | undefined> = new Map();
-  /** The ids of members that were added as voters. */
-  readonly #promotable: Set<number> = new Set();
+  /** For each member that was added on request, whether it was added as a learner. */
+  readonly #added: Map<number, boolean> = new Map();
   #bytes = 0;
   #index = 0;
   #judged = 0;
@@ -56,12 +56,17 @@ export class EtcdRequestedMonitor implements Monitor<EtcdRecords & RaftRecords> 
     const what = `applies the ${kind} ${JSON.stringify(request)}`;
     if (kind === "member") {
       const id = Number(request["ID"]);
-      if (request["isLearner"] === undefined) this.#promotable.add(id);
+      const isLearner = request["isLearner"] === true;
+      const isSame = (asked: Fields): boolean =>
+        isEqual(asked["peerURLs"], request["peerURLs"]) && asked["isLearner"] === request["isLearner"];
+      // A record with peer URLs adds a member. Any other is that of a member which starts, and must keep its role.
+      const isNew = "peerURLs" in request;
       this.#require(
         moment,
         what,
-        this.#wasAdded(id, (asked) => asked["isLearner"] === request["isLearner"]),
+        isNew ? this.#has(/member.add/, isSame) : (this.#added.get(id) ?? false) === isLearner,
       );
+      if (isNew) this.#added.set(id, isLearner);
       return;
     }
     // A member may raise NOSPACE unrequested if the store may be full. alarms.ts checks CORRUPT alarms.
@@ -84,23 +89,16 @@ export class EtcdRequestedMonitor implements Monitor<EtcdRecords & RaftRecords> 
       number[],
     ];
     const names = (id: number) => (asked: Fields) => asked["ID"] === String(id);
-    for (const id of members)
-      if (!old.includes(id))
-        this.#require(
-          moment,
-          `adds member ${id}`,
-          this.#wasAdded(id, () => true),
-        );
+    for (const id of members) if (!old.includes(id)) this.#require(moment, `adds member ${id}`, this.#added.has(id));
     for (const id of old)
       if (!members.includes(id)) this.#require(moment, `removes member ${id}`, this.#has(/remove/, names(id)));
     for (const id of after.voters)
       if (!before.voters.includes(id))
-        this.#require(moment, `promotes member ${id}`, this.#promotable.has(id) || this.#has(/promote/, names(id)));
-  }
-
-  #wasAdded(id: number, fits: (request: Fields) => boolean): boolean {
-    const urls = [peerUrlAt(hostOfMember(id, this.#limits))];
-    return this.#has(/member.add/, (asked) => isEqual(asked["peerURLs"], urls) && fits(asked));
+        this.#require(
+          moment,
+          `promotes member ${id}`,
+          this.#added.get(id) === false || this.#has(/promote/, names(id)),
+        );
   }
 
   #has(methods: RegExp, fits: (request: Fields) => boolean): boolean {

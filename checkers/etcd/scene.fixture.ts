@@ -16,7 +16,6 @@ const HOSTS = ["n1", "n2", "n3"];
 const LIMITS: EtcdLimits = {
   hosts: HOSTS.map((host) => ({ host, raftPort: 1, clientPort: 2 })),
   clusterId: "1",
-  hasForwarding: true,
   hasSessions: false,
   requestTimeoutUs: 1_000_000,
   confirmTimeoutUs: 400_000,
@@ -129,8 +128,8 @@ export class Scene {
     return this.tell("etcd.answered", { call: this.#calls, response: { header, ...fields } }, host);
   }
 
-  refuses(refusal: Refusal, host = "n1", leader = 1): this {
-    return this.tell("etcd.answered", { call: this.#calls, error: REFUSALS[refusal][1], leader }, host);
+  refuses(refusal: Refusal, host = "n1"): this {
+    return this.tell("etcd.answered", { call: this.#calls, error: REFUSALS[refusal][1] }, host);
   }
 
   /** On n1's one stream of watches. */

@@ -4,17 +4,16 @@ import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { linkOf } from "../../run/environment.ts";
 import { type Check, type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { SettingsOverride } from "../../run/settings.ts";
-import type { Host, Program } from "../../sim/host.ts";
-import { etcdServer } from "../../systems/etcd/server.ts";
+import type { Host } from "../../sim/host.ts";
 import { STORAGE_MARKS } from "../raft/recovery-plan.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { etcdLeases, etcdLinearizable, etcdMembersAgree, etcdWatches } from "./checks.ts";
 import { EtcdProcess, isRequest } from "./client.ts";
 import { DirectClient } from "./direct.ts";
-import { engineOf } from "./engines.ts";
 import { ALL_KEYS, etcdKeys } from "./keys.ts";
+import { runMember } from "./member.ts";
 import { ObservedClient } from "./observed-client.ts";
-import { clientOptions, membersOf, serverSettings } from "./options-of.ts";
+import { clientOptions } from "./options-of.ts";
 import { ETCD_SETTINGS, type EtcdContext } from "./settings.ts";
 import { etcdSpecification } from "./specification.ts";
 import type { EtcdStub } from "./stub.ts";
@@ -60,11 +59,10 @@ export type EtcdVariant = {
   readonly kinds?: EtcdScenario["faults"]["kinds"];
   readonly operationsMin?: number;
   readonly plan?: EtcdScenario["plan"];
-  /**
-   * Returns the program to run on a node, or null to run `etcdServer`. A variant that sets this is not validated
-   * against the TLA+ specification.
-   */
-  readonly node?: (name: string, context: EtcdContext) => Program | null;
+  /** The program of each node, which must run `etcdMember`. Default: `runMember`. */
+  readonly node?: (host: Host, context: EtcdContext) => Promise<void>;
+  /** The longest pause before TCP retransmits, for a variant whose links must work soon after they are healed. */
+  readonly retryUs?: number;
   /** Replaces `watchEtcd`, so that a variant can call it and add further monitors. */
   readonly watch?: EtcdScenario["watch"];
 };
@@ -79,15 +77,7 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
     aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...ETCD_SETTINGS, ...variant.settings },
-    node: (name, context) =>
-      variant.node?.(name, context) ??
-      ((host) =>
-        etcdServer({
-          members: membersOf(context),
-          settings: serverSettings(context.settings, host),
-          founders: variant.founders ?? context.nodes.length,
-          engine: (host) => engineOf(host, context.settings),
-        })(host)),
+    node: (_name, context) => (host) => (variant.node ?? runMember)(host, context),
     client: (host, context) => {
       const onInvoke = variant.operate?.(host, context);
       const own = variant.client?.(host, new ObservedClient(host, clientOptions(context)));
@@ -120,17 +110,18 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
       selfQuarantined: ["wipe"],
       intensityPerMille: 1500,
       points: {
-        message: ["append", "append-reply", "vote", "vote-reply", "snapshot-chunk", "heartbeat", "forward"],
+        // Fault triggers see only the data of connections, so they cannot distinguish kinds of Raft messages.
+        message: ["stream"],
         mark: ["raft.segment-changed", ...STORAGE_MARKS, ...ETCD_MARKS],
         state: RAFT_STATES,
       },
       episodes: ({ electionTimeoutUsMin }) => ({
         recovery: {
-          message: ["append", "snapshot-chunk"],
+          message: ["stream"],
           mark: ["raft.repair-begun", "raft.snapshot-taken", "raft.install-begun"],
           state: ["snapshot-installed"],
         },
-        transfers: ["snapshot-chunk"],
+        transfers: ["stream"],
         // Long enough for an election, the extra time that the new leader gives to leases, and their time to live.
         deposedUs: 4 * electionTimeoutUsMin + (variant.ttlUsMax ?? TTL_US),
         stalledUs: STALLED_US,
@@ -142,13 +133,14 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
         sendBufferBytes: bytes,
         receiveBufferBytes: bytes,
         segmentBytesMax: Math.max(256, Math.ceil(bytes / 8)),
+        ...(variant.retryUs !== undefined && { retryUsMin: variant.retryUs, retryUsMax: variant.retryUs }),
       };
       return { link: linkOf(settings), stream };
     },
     targets: RAFT_TARGETS,
     watch: variant.watch ?? watchEtcd,
     checks: [etcdLinearizable(), etcdWatches(), etcdLeases(), etcdMembersAgree(), ...(variant.checks ?? [])],
-    ...(variant.node === undefined ? { specification: etcdSpecification(variant.founders) } : {}),
+    specification: etcdSpecification(variant.founders),
     ...(variant.plan === undefined ? {} : { plan: variant.plan }),
     floors: floorsOf(variant.operationsMin ?? 40),
   });

@@ -7,10 +7,9 @@ import { MemberLists } from "../../checkers/etcd/member-lists.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Host } from "../../sim/host.ts";
 import { EtcdClient, type Outcome } from "../../systems/etcd/client.ts";
-import { type EtcdMember, peerUrlOf } from "../../systems/etcd/cluster.ts";
 import type { RequestOf, ResponseOf } from "../../systems/etcd/handler.ts";
 import type { Id, Message } from "../../systems/etcd/messages.ts";
-import { clientOptions, membersOf } from "./options-of.ts";
+import { clientOptions, type EtcdHost, membersOf, peerUrlOf } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 
 /** The number of voters while no replacement is in progress. */
@@ -38,7 +37,7 @@ type Member = Message<"Member">;
 
 export class ClusterOperator {
   readonly #host: Host;
-  readonly #hosts: readonly EtcdMember[];
+  readonly #hosts: readonly EtcdHost[];
   readonly #chaosUs: number;
   readonly #client: EtcdClient;
   readonly #probe: EtcdClient;
@@ -130,7 +129,7 @@ export class ClusterOperator {
     return lost;
   }
 
-  async #add(host: EtcdMember): Promise<void> {
+  async #add(host: EtcdHost): Promise<void> {
     const isLearner = this.#host.random.chance(500_000);
     const outcome = await this.#change("cluster/member/add", { peerURLs: [peerUrlOf(host)], isLearner });
     if (outcome.kind === "answered" && !isLearner) this.#leftToGroup.add(outcome.response.member?.ID ?? "");
@@ -190,7 +189,7 @@ export class ClusterOperator {
     this.#host.always(objection === null, "etcd.members", () => ({ objection }));
   }
 
-  #hostOf({ peerURLs }: Member): EtcdMember {
+  #hostOf({ peerURLs }: Member): EtcdHost {
     // A host is always found, because the operator uses only URLs of these hosts.
     return this.#hosts.find((host) => peerURLs[0]?.startsWith(`http://${host.host}:`))!;
   }

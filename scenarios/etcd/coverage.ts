@@ -13,32 +13,26 @@ import { expectedOf, note } from "./options.ts";
 
 const NEAR_US = 100_000;
 /** The refusals after which clients retry. They appear only as marks, not in the history, so their time is unknown. */
-const REPEATED = ["not-the-leader", "leader-changed", "timeout", "too-many-requests", "no-session"];
+const REPEATED = ["not-the-leader", "timeout", "too-many-requests", "no-session"];
 /**
- * The refusals that only the operator of kv-operator and joining hosts receive. They appear only as marks, not in the
+ * The refusals that only the operator of kv-operator receives. They appear only as marks, not in the
  * history, so their time is unknown.
  */
-const OF_MEMBERS = ["member-exists", "urls-exist", "too-many-learners", "learner-lags"];
+const OF_MEMBERS = ["urls-exist", "too-many-learners", "learner-lags"];
 const UNTIMED: ReadonlySet<string> = new Set([...REPEATED, ...OF_MEMBERS]);
 const CHANGES = ["add", "promote", "remove"].map((change) => `etcd.operator.cluster/member/${change}`);
-const RARE_PATHS = [
-  "raft.began-again",
-  "raft.repaired",
-  "raft.forwarded",
-  "raft.uncommitted-full",
-  "etcd.made-way",
-  "etcd.quota-exceeded",
-];
+const RARE_PATHS = ["raft.repaired", "raft.forwarded", "raft.uncommitted-full", "etcd.made-way", "etcd.quota-exceeded"];
 
 const asked = Object.entries({ ...METHODS, ...STREAMS }).filter(([method]) => !/^cluster.member.(?!list)/.test(method));
 const methods = [...asked.map(([method]) => method), "watch", "follow", "keep-alive"].map((name) => `method ${name}`);
 const messages = asked.map(([, [request]]): MessageName => request);
 const options = [...expectedOf([...messages, "WatchRequest"])];
 /**
- * The refusals to reach. "no-quorum" is omitted, because the operator adds a member before it removes one, and so
- * rarely risks the quorum. systems/etcd/operations.long.test.ts covers it.
+ * The refusals that the workloads' clients do not get. The operator adds a member before it removes one, and so rarely
+ * risks the quorum. A member waits out a change of the leader, and only a joining host is told that its member exists.
  */
-const refusals = ERROR_NAMES.filter((name) => name !== "no-quorum").map((name) => `refusal ${name}`);
+const UNREACHED = ["no-quorum", "leader-changed", "member-exists"];
+const refusals = ERROR_NAMES.filter((name) => !UNREACHED.includes(name)).map((name) => `refusal ${name}`);
 
 /** Returns the methods, options and refusals that one history event exercised. */
 function reachedBy({ f, type, value, error }: HistoryEvent): ReadonlySet<string> {

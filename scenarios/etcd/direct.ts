@@ -67,16 +67,14 @@ export class DirectClient {
   /**
    * Sends commands without an effect in a session on the client's lease, with sequence numbers that repeat or decrease.
    */
-  async #repeat(first: number, steps: readonly Fields[]): Promise<Outcome> {
+  async #repeat(server: number, steps: readonly Fields[]): Promise<Outcome> {
     const { lease } = this.#knowledge;
     if (lease === "") return NOTHING_KNOWN;
-    let server = first;
     for (const { method, asked, sequence } of steps) {
       const body = bodyOf(method as Method, asked as Fields);
       const session = { lease, sequence: numberOf(sequence) };
       const response = await this.#ask(server, { method: textOf(method), body, session });
       if (response === null) return UNANSWERED;
-      if (response.leader !== 0) server = response.leader - 1;
     }
     return DONE;
   }

@@ -11,6 +11,7 @@ import type { Listing } from "../listed.ts";
 import { listed } from "./index.ts";
 import { type EtcdVariant, etcdScenario } from "./base.ts";
 import { ClusterOperator, VOTERS } from "./cluster-operator.ts";
+import { runOperatedHost } from "./operated-host.ts";
 import { watchEtcd } from "./watch.ts";
 import { etcdOperations } from "./workload.ts";
 
@@ -20,18 +21,23 @@ import { etcdOperations } from "./workload.ts";
  */
 const REPLACED_US_MAX = 30_000_000;
 
-export const kvOperator: Scenario = etcdScenario({ ...listed("kv-operator"), ...operatedVariant({ isOpen: false }) });
+export const kvOperator: Scenario = etcdScenario({
+  ...listed("kv-operator"),
+  ...operatedVariant({ movesMembers: false }),
+});
 
-/**
- * Returns the common parts of the scenarios with an operator. With `isOpen`, members are located by their URLs, which
- * the operator also changes.
- */
-export function operatedVariant({ isOpen }: { readonly isOpen: boolean }): Omit<EtcdVariant, keyof Listing> {
+/** Returns the common parts of the scenarios with an operator. With `movesMembers`, it also changes members' URLs. */
+export function operatedVariant({
+  movesMembers,
+}: {
+  readonly movesMembers: boolean;
+}): Omit<EtcdVariant, keyof Listing> {
   return {
     settings: {
       nodes: { kind: "choice", of: [5], about: "hosts, three of which form the initial group" },
       hasPreVote: { kind: "choice", of: [true], about: "a removed member cannot raise the term" },
       hasCheckQuorum: { kind: "choice", of: [true], about: "a member with a live leader ignores a removed member" },
+      hasRepair: { kind: "boolean", truePerMillion: 0, about: "no effect: a damaged member is replaced" },
       healing: {
         kind: "choice",
         of: ["all"],
@@ -39,15 +45,16 @@ export function operatedVariant({ isOpen }: { readonly isOpen: boolean }): Omit<
       },
     },
     founders: VOTERS,
+    node: runOperatedHost,
     operations: etcdOperations,
     operate: (host, context) => {
       if (host.name !== context.clients[0]) return null;
-      const operator = new ClusterOperator(host, context, isOpen);
+      const operator = new ClusterOperator(host, context, movesMembers);
       host.spawn("operator", () => operator.run());
       return () => operator.notice();
     },
     watch: (control, context, options) => {
-      const watch = watchEtcd(control, context, options, VOTERS, !isOpen);
+      const watch = watchEtcd(control, context, options, VOTERS, !movesMembers);
       const { monitors } = watchMonitors(control, context.nodes, options, [new EtcdMembersMonitor()]);
       return {
         ...watch,

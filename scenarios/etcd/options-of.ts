@@ -5,13 +5,13 @@ import type { ClientLimits } from "../../checkers/etcd/clients-monitor.ts";
 import type { EtcdLimits } from "../../checkers/etcd/group.ts";
 import type { Host } from "../../sim/host.ts";
 import type { EtcdClientOptions } from "../../systems/etcd/client.ts";
-import { type EtcdMember, peerUrlOf } from "../../systems/etcd/cluster.ts";
-import type { NamedPeer } from "../../systems/etcd/open/founding.ts";
+import { foundingOf, type NamedPeer } from "../../systems/etcd/open/founding.ts";
+import type { MemberOptions } from "../../systems/etcd/open/member.ts";
 import type { EtcdServerSettings } from "../../systems/etcd/server.ts";
 import type { DiskSettings } from "../../systems/etcd/stored/database.ts";
+import type { LsmOptions } from "../../systems/lsm/options.ts";
 import type { RaftOptions } from "../../systems/raft/options.ts";
 import { raftOptions } from "../raft/options.ts";
-import { SMALL_LSM } from "./engines.ts";
 import { type EtcdContext, OPERATIONS_MAX } from "./settings.ts";
 
 const RAFT_PORT = 7000;
@@ -24,12 +24,45 @@ const BATCH_BYTES = 8_000;
 /** Numbers of pending commands and bytes that no workload reaches. A limit this high never throttles clients. */
 const PENDING = { commandsMax: 1_000, bytesMax: 1_000_000 };
 
-export function membersOf({ nodes }: EtcdContext): EtcdMember[] {
+/** Options of the LSM engine, small enough for a run to write tables and compact them. */
+export const SMALL_LSM: LsmOptions = {
+  memtableBytes: 4_096,
+  blockBytes: 512,
+  tableBytes: 4_096,
+  level1Bytes: 16_384,
+  cacheBytes: 16_384,
+};
+
+/** A host that can run a member. `id` is its position from 1, which is also the id of a founding member. */
+export type EtcdHost = {
+  readonly id: number;
+  readonly host: string;
+  readonly raftPort: number;
+  readonly clientPort: number;
+};
+
+export function peerUrlOf({ host, raftPort }: EtcdHost): string {
+  return `http://${host}:${raftPort}`;
+}
+
+export function membersOf({ nodes }: EtcdContext): EtcdHost[] {
   return nodes.map((host, i) => ({ id: i + 1, host, raftPort: RAFT_PORT, clientPort: CLIENT_PORT }));
 }
 
 export function peersOf(context: EtcdContext): NamedPeer[] {
   return membersOf(context).map((member) => ({ name: member.host, peerURLs: [peerUrlOf(member)] }));
+}
+
+/** Returns the options of `etcdMember` for a booting host, as a founder of a cluster of all nodes. */
+export function memberOptions(host: Host, context: EtcdContext): MemberOptions & { readonly clientPort: number } {
+  return {
+    name: host.name,
+    peerPort: RAFT_PORT,
+    clientPort: CLIENT_PORT,
+    clientURLs: [`http://${host.name}:${CLIENT_PORT}`],
+    initialCluster: peersOf(context),
+    settings: serverSettings(context.settings, host),
+  };
 }
 
 export function clientOptions(context: EtcdContext): EtcdClientOptions {
@@ -38,10 +71,6 @@ export function clientOptions(context: EtcdContext): EtcdClientOptions {
     servers: membersOf(context).map(({ id, host }) => ({ id, address: { host, port: CLIENT_PORT } })),
     settings: { attemptTimeoutUs, requestTimeoutUs: operationTimeoutUs, backoffUsMax: 20_000, sessionTtl },
   };
-}
-
-export function isOnDisk({ isOnDisk, engine }: EtcdContext["settings"]): boolean {
-  return isOnDisk && engine === "memory";
 }
 
 /** Returns the options that `productionSettings` adds for an on-disk store, scaled down to the size of a run. */
@@ -66,11 +95,11 @@ function scaledDown({ pageEntries, hasInputChecks }: EtcdContext["settings"]): {
 
 /** Returns a member's settings. `host` is the host that is booting, whose first boot may keep the store in memory. */
 export function serverSettings(settings: EtcdContext["settings"], host?: Host): EtcdServerSettings {
-  const hasDisk = isOnDisk(settings) && !(settings.beginsInMemory && host?.boot.isClusterFirst === true);
+  const hasDisk = settings.isOnDisk && !(settings.beginsInMemory && host?.boot.isClusterFirst === true);
   const served = hasDisk && settings.isAsServed ? scaledDown(settings) : null;
   return {
     ...(hasDisk ? { disk: { ...SMALL_LSM, batchBytes: BATCH_BYTES, ...served?.disk } } : {}),
-    hasForwarding: settings.hasForwarding,
+    hasForwarding: true,
     quotaBytes: settings.quotaBytes,
     hashCheckEveryUs: settings.hashCheckEveryUs,
     requestTimeoutUs: settings.operationTimeoutUs,
@@ -89,22 +118,24 @@ export function serverSettings(settings: EtcdContext["settings"], host?: Host): 
     raft: {
       ...raftOptions(settings),
       ...served?.raft,
+      transport: "connections",
       hasRepair: settings.hasRepair,
       uncommittedBytesMax: settings.uncommittedBytesMax,
     },
   };
 }
 
-export function limitsOf(context: EtcdContext): EtcdLimits {
-  const { chaosUs, engine, engineUsMax, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
+/** `founders` are the members that found the cluster. */
+export function limitsOf(context: EtcdContext, founders: readonly NamedPeer[]): EtcdLimits {
+  const { chaosUs, isOnDisk, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
   const { raft, ...server } = serverSettings(context.settings);
   return {
     ...server,
     hosts: membersOf(context),
-    clusterId: String(raft.cluster),
+    clusterId: String(foundingOf(founders, "").cluster),
     confirmTimeoutUs: 2 * raft.electionTimeoutUsMax,
     // A call to an on-disk engine blocks during a disk stall, which can last for the whole chaos phase.
-    engineUsMax: engine === "memory" && !isOnDisk(context.settings) ? engineUsMax : chaosUs,
+    engineUsMax: isOnDisk ? chaosUs : 0,
     hasSessions: sessionTtl > 0,
     isThrottled: pendingMax < PENDING.commandsMax || uncommittedBytesMax < PENDING.bytesMax,
   };

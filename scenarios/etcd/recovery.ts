@@ -1,14 +1,10 @@
-/**
- * Scenarios that crash the storage of `serve etcd` in the middle of its multi-step operations. That member never
- * repairs its disk, so runs with `hasRepair` use `etcdServer` instead.
- */
+/** Scenarios that crash the storage of `serve etcd` in the middle of its multi-step operations. */
 import { interrupt } from "../../nemesis/draw/chains.ts";
 import { SETUP_US } from "../../run/timeline.ts";
-import type { Eventually, PlannedOperation, Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Eventually, PlannedOperation, Scenario } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
-import { startMember } from "../../systems/etcd/open/member.ts";
 import { backUpMember } from "../../systems/etcd/open/offline-backup.ts";
 import { STORE_DIRECTORY } from "../../systems/etcd/stored/directory.ts";
 import { orExit } from "../../systems/kit/files.ts";
@@ -17,8 +13,8 @@ import { pathsReached, RECOVERY_KINDS, type RecoveryPlan, recoveryPlan } from ".
 import { APPLIED_US_MAX } from "../raft/watch.ts";
 import { ETCD_MARKS, type EtcdVariant, etcdScenario } from "./base.ts";
 import { listed } from "./index.ts";
-import { orNull } from "./open-cluster.ts";
-import { membersOf, peersOf, serverSettings } from "./options-of.ts";
+import { runMember } from "./member.ts";
+import { orNull } from "./operated-host.ts";
 import { type EtcdContext, ETCD_SETTINGS as USUAL } from "./settings.ts";
 import { currentOf } from "./stored-monitor.ts";
 import { watchEtcd } from "./watch.ts";
@@ -49,21 +45,18 @@ const RECOVERY: EtcdVariant = {
     chunkBytes: { ...USUAL.chunkBytes, min: 256, max: 2_048 },
     pageEntries: { ...USUAL.pageEntries, of: [3, 8, 16] },
     uncommittedBytesMax: { ...USUAL.uncommittedBytesMax, of: [1_073_741_824] },
-    transport: { ...USUAL.transport, of: ["connections"] },
-    engineUsMax: { ...USUAL.engineUsMax, of: [0] },
     hasLeases: { ...USUAL.hasLeases, truePerMillion: 800_000 },
     hasRepair: { ...USUAL.hasRepair, truePerMillion: 300_000 },
-    hasForwarding: { ...USUAL.hasForwarding, truePerMillion: 1_000_000 },
     isOnDisk: { ...USUAL.isOnDisk, truePerMillion: 1_000_000 },
     isAsServed: { ...USUAL.isAsServed, truePerMillion: 1_000_000 },
     hasStoreChecks: { ...USUAL.hasStoreChecks, truePerMillion: 1_000_000 },
   },
-  node: (_name, context) => (context.settings.hasRepair ? null : (host) => runMember(host, context)),
+  node: backUpAndRun,
   operations: largeOperations,
   kinds: RECOVERY_KINDS,
   plan: planRounds,
   watch: (control, context, options) =>
-    combineWatches(watchMembers(control, context, options), {
+    combineWatches(watchEtcd(control, context, options), {
       eventually: [tidy(control, context)],
       sometimes: () => pathsReached(control, "etcd", PATHS),
     }),
@@ -71,7 +64,7 @@ const RECOVERY: EtcdVariant = {
 
 export const etcdRecovery: Scenario = etcdScenario({
   ...RECOVERY,
-  node: (_name, context) => (context.settings.hasRepair ? null : (host) => runMember(markingRenames(host), context)),
+  node: (host, context) => backUpAndRun(markingRenames(host), context),
   plan: (random, context) => {
     const plan = planRounds(random, context);
     return { ...plan, faults: [...plan.faults, ...killsAtRenames(random, context)] };
@@ -94,7 +87,7 @@ export const etcdBrief: Scenario = etcdScenario({
     hasLeases: { ...USUAL.hasLeases, truePerMillion: 200_000 },
     hasInputChecks: { ...USUAL.hasInputChecks, truePerMillion: 0 },
   },
-  watch: watchMembers,
+  watch: watchEtcd,
   operationsMin: 20,
 });
 
@@ -123,38 +116,18 @@ function markingRenames(host: Host): Host {
  * yet.
  */
 function killsAtRenames(random: Random, { settings }: EtcdContext): readonly object[] {
-  if (!settings.hasFaults || settings.hasRepair) return [];
+  if (!settings.hasFaults) return [];
   const when = { on: "mark", name: CURRENT_RENAMED, afterUs: SETUP_US, count: random.between(1, 4) } as const;
   return [interrupt("kill", "trigger", { when, forUs: random.logarithmic(1_000, 40_000) })];
 }
 
-function watchMembers(control: Control, context: EtcdContext, options: WatchOptions): Watch {
-  return watchEtcd(control, context, options, context.nodes.length, context.settings.hasRepair);
-}
-
-/**
- * Starts the member of `serve etcd`. Some boots first take an offline backup of what the crash left. If the member
- * rejects its disk, the host stays out of the cluster.
- */
-async function runMember(host: Host, context: EtcdContext): Promise<void> {
-  // The lookup succeeds, because only nodes run this program.
-  const { raftPort: peerPort, clientPort } = membersOf(context).find((each) => each.host === host.name)!;
+/** Runs the member. Some boots first take an offline backup of what the crash left. */
+async function backUpAndRun(host: Host, context: EtcdContext): Promise<void> {
   if (host.random.chance(400_000)) {
     const backup = await orExit(host, () => orNull(backUpMember(host)));
     if (backup !== null) host.observe("etcd.offline-backup", () => backup);
   }
-  const member = await orNull(
-    startMember(host, {
-      name: host.name,
-      peerPort,
-      clientURLs: [`http://${host.name}:${clientPort}`],
-      initialCluster: peersOf(context),
-      settings: serverSettings(context.settings, host),
-    }),
-  );
-  if (member === null) return;
-  const clients = member.server.portOf(member.gateway);
-  host.net.listen(clientPort, (connection) => clients.accept(connection));
+  await runMember(host, context);
 }
 
 function largeOperations(random: Random, context: EtcdContext): PlannedOperation[] {

@@ -9,7 +9,6 @@ import type { Random } from "../../sim/random.ts";
 import { listed } from "./index.ts";
 import { etcdScenario } from "./base.ts";
 import type { EtcdContext } from "./settings.ts";
-import { watchEtcd } from "./watch.ts";
 import { etcdOperations } from "./workload.ts";
 
 const ROUND_US = 600_000;
@@ -26,8 +25,6 @@ export const kvRepair: Scenario = etcdScenario({
   },
   operations: etcdOperations,
   plan: rotAndRestart,
-  // Count all nodes as founders. As with membership changes, a host that waits to be added then need not participate.
-  watch: (control, context, options) => watchEtcd(control, context, options, context.nodes.length),
 });
 
 function rotAndRestart(random: Random, { nodes, settings }: EtcdContext): unknown {

@@ -41,11 +41,6 @@ const OWN_SETTINGS = {
     of: [1_000, 1_000, 1_000, 2],
     about: "maximum pending commands at the leader; clients retry the rejected ones",
   },
-  hasForwarding: {
-    kind: "boolean",
-    truePerMillion: 700_000,
-    about: "followers forward writes to the leader instead of redirecting clients",
-  },
   hasRepair: {
     kind: "boolean",
     truePerMillion: 800_000,
@@ -55,12 +50,6 @@ const OWN_SETTINGS = {
     kind: "choice",
     of: [1_073_741_824, 1_073_741_824, 150],
     about: "maximum bytes of uncommitted commands at the leader",
-  },
-  engine: {
-    kind: "choice",
-    of: ["memory"] as readonly ("memory" | "lsm" | "blink")[],
-    others: ["lsm", "blink"],
-    about: "engine that each boot fills from Raft's snapshot; lsm or blink overrides isOnDisk",
   },
   isOnDisk: {
     kind: "boolean",
@@ -82,11 +71,6 @@ const OWN_SETTINGS = {
     about: "with isOnDisk, each member moves its store to the disk at its first restart",
   },
   hasStoreChecks: STORE_CHECKS_SETTING as typeof STORE_CHECKS_SETTING,
-  engineUsMax: {
-    kind: "choice",
-    of: [0, 0, 0, 0, 20, 400],
-    about: "maximum latency of a call to the memory engine; with 0 it is synchronous",
-  },
   sessionTtl: {
     kind: "choice",
     of: [0, 0, 0, 1, 60],
@@ -111,6 +95,23 @@ const OWN_SETTINGS = {
   hasLeases: { kind: "boolean", about: "some keys have leases, which clients renew or let expire" },
 } as const;
 
-export const ETCD_SETTINGS: typeof RAFT_SETTINGS & typeof OWN_SETTINGS = { ...RAFT_SETTINGS, ...OWN_SETTINGS };
+/** Settings that stored repros have. They are accepted with any of their values, and have no effect. */
+const RETIRED_SETTINGS = {
+  transport: {
+    kind: "choice",
+    of: ["connections"],
+    others: ["datagrams"],
+    about: "no effect: members use connections",
+  },
+  hasForwarding: { kind: "choice", of: [true], others: [false], about: "no effect: followers forward writes" },
+  engine: { kind: "choice", of: ["memory"], others: ["lsm", "blink"], about: "no effect: see isOnDisk" },
+  engineUsMax: { kind: "choice", of: [0], others: [20, 400], about: "no effect: the memory engine is synchronous" },
+} as const;
+
+export const ETCD_SETTINGS: Omit<typeof RAFT_SETTINGS, "transport"> & typeof OWN_SETTINGS & typeof RETIRED_SETTINGS = {
+  ...RAFT_SETTINGS,
+  ...OWN_SETTINGS,
+  ...RETIRED_SETTINGS,
+};
 
 export type EtcdContext = ScenarioContext<typeof ETCD_SETTINGS>;

@@ -16,11 +16,11 @@ import type { RaftRecords } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, RunEnd, Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
-import { foundingOf } from "../../systems/etcd/open/founding.ts";
+import { foundingOf, type NamedPeer } from "../../systems/etcd/open/founding.ts";
 import { watchRaft } from "../raft/watch.ts";
 import { witnessVerdict } from "./checks.ts";
 import { coverageOf } from "./coverage.ts";
-import { clientLimitsOf, isOnDisk, limitsOf, peersOf, serverSettings } from "./options-of.ts";
+import { clientLimitsOf, limitsOf, peersOf, serverSettings } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 import { EtcdStoredMonitor } from "./stored-monitor.ts";
 
@@ -34,14 +34,14 @@ const AWAITED_TTL_MAX = 1;
 
 /**
  * Creates the monitors of a run. `founders` is the number of initial members if the membership changes, or else null.
- * `hasListedHosts` is true if a member's id determines its host, which the monitors of requests require.
+ * `hasFixedUrls` is true if no member's URLs change, which the monitors of requests require.
  */
 export function watchEtcd(
   control: Control,
   context: EtcdContext,
   options: WatchOptions,
   founders: number | null = null,
-  hasListedHosts: boolean = true,
+  hasFixedUrls: boolean = true,
 ): Watch {
   const spares = new Set<string>();
   if (founders !== null) {
@@ -51,14 +51,14 @@ export function watchEtcd(
     });
   }
   const ofRaft = watchRaft(control, context, options, founders, (host) => spares.has(host));
+  const peers = peersOf(context).slice(0, founders ?? undefined);
   const ofLog = new EtcdLogMonitor();
   const store = new EtcdCommandsMonitor(ofLog, serverSettings(context.settings).ttlMin);
   // Create the monitors of requests only if enabled. The log and store models run even without monitors, because they
   // determine how long the run waits for leases to expire.
-  const ofCalls = options.hasMonitors && hasListedHosts ? monitorsOfCalls(control, context, store) : [];
-  const isStoreRead = options.hasMonitors && context.settings.hasStoreChecks && isOnDisk(context.settings);
-  const firstState = hasListedHosts ? [] : foundingOf(peersOf(context).slice(0, founders ?? undefined), "").firstState;
-  const ofDisks = isStoreRead ? [new EtcdStoredMonitor(control, firstState)] : [];
+  const ofCalls = options.hasMonitors && hasFixedUrls ? monitorsOfCalls(control, context, store, peers) : [];
+  const isStoreRead = options.hasMonitors && context.settings.hasStoreChecks && context.settings.isOnDisk;
+  const ofDisks = isStoreRead ? [new EtcdStoredMonitor(control, foundingOf(peers, "").firstState)] : [];
   const all = options.hasMonitors
     ? [new EtcdReplicasMonitor(), new EtcdNamesMonitor(), ofLog, store, ...ofCalls, ...ofDisks]
     : [ofLog, store];
@@ -78,8 +78,9 @@ function monitorsOfCalls(
   control: Control,
   context: EtcdContext,
   store: EtcdCommandsMonitor,
+  founders: readonly NamedPeer[],
 ): Monitor<EtcdRecords & RaftRecords>[] {
-  const limits = limitsOf(context);
+  const limits = limitsOf(context, founders);
   const group = new GroupView((host) => control.quarantined.has(host));
   listenTo(control, group.listens, context.nodes);
   return [

@@ -13,7 +13,15 @@ import type { FollowerMatch } from "../../systems/raft/leader.ts";
 import type { NodeId } from "../../systems/raft/message.ts";
 import { type RaftStep, STEP_ARGUMENTS } from "../../systems/raft/step.ts";
 import type { Observation } from "../../tla/index.ts";
-import { groupOf, type ObservedStep, RAFT_MAPPING, raftConfig, stepReader } from "./specification.ts";
+import {
+  countedFrom,
+  type FirstPosition,
+  groupOf,
+  type ObservedStep,
+  RAFT_MAPPING,
+  raftConfig,
+  stepReader,
+} from "./specification.ts";
 
 /**
  * Maximum number of distinct members in the specification. A run is too short to reach it, because a host must be
@@ -29,9 +37,9 @@ const COMPARED_STEPS: ReadonlySet<string> = new Set(["boot", "install", "timeout
 
 /**
  * Returns the TLA+ specification for runs with membership changes. `founders` is the number of nodes in the initial
- * group.
+ * group, and `first` the position of its first snapshot, if it starts with one.
  */
-export function membershipSpecification(founders: number): Specification {
+export function membershipSpecification(founders: number, first?: FirstPosition): Specification {
   const action = (name: string) => ({ kind: "action", action: name }) as const;
   return {
     folder: "raft",
@@ -53,7 +61,7 @@ export function membershipSpecification(founders: number): Specification {
         "too-many-members": { kind: "unknown", reason: `the run had more than ${MEMBERS_MAX} distinct members` },
       },
     },
-    observe: observeMembers,
+    observe: (control, context, report) => observeMembers(control, context, report, first),
     isBatched: true,
   };
 }
@@ -62,6 +70,7 @@ function observeMembers(
   control: Control,
   { nodes }: ScenarioContext,
   report: (observation: Observation) => void,
+  first: FirstPosition | undefined,
 ): void {
   const { read } = memberReader(
     nodes.map((_, i) => i + 1),
@@ -74,7 +83,9 @@ function observeMembers(
       // Ignore a host that boots in quarantine after undetectable disk damage, because its messages are dropped. A
       // wiped host needs no such exception, since it rejoins as a new member.
       if (step.name === "boot" && control.quarantined.has(host)) silent.add(host);
-      if (!silent.has(host)) read(step);
+      // The first snapshot is the specification's empty log, so a new member that installs it changes nothing there.
+      const isFirstInstall = step.name === "install" && step.args[0] === first?.index;
+      if (!silent.has(host) && !isFirstInstall) read(countedFrom(first, step));
     },
   });
 }

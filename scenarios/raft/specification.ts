@@ -121,14 +121,22 @@ export function raftConfig(name: string, count: number, more: readonly string[] 
   ].join("\n");
 }
 
-export const RAFT_SPECIFICATION: Specification = {
-  folder: "raft",
-  module: "RaftTrace",
-  config: ({ nodes }) => raftConfig("TraceSpec", nodes.length),
-  mapping: RAFT_MAPPING,
-  observe: observeRaft,
-  isBatched: true,
-};
+/** The index and term of the snapshot with which a group's log starts. */
+export type FirstPosition = { readonly index: number; readonly term: number };
+
+/** Returns the specification of a group with fixed members. By default, the run's settings say where its log starts. */
+export function raftSpecification(first?: FirstPosition): Specification {
+  return {
+    folder: "raft",
+    module: "RaftTrace",
+    config: ({ nodes }) => raftConfig("TraceSpec", nodes.length),
+    mapping: RAFT_MAPPING,
+    observe: (control, context, report) => observeRaft(control, context, report, first),
+    isBatched: true,
+  };
+}
+
+export const RAFT_SPECIFICATION: Specification = raftSpecification();
 
 /** Extends a Raft specification with the action for reads under a lease, for groups with `hasLeaseReads`. */
 export function withLeaseReads({ mapping, ...rest }: Specification): Specification {
@@ -136,11 +144,8 @@ export function withLeaseReads({ mapping, ...rest }: Specification): Specificati
   return { ...rest, mapping: { ...mapping, events } };
 }
 
-/**
- * Extends a Raft specification so that a node's first boot after a disk repair is the action RepairedRestart. If the
- * node reports the observation named by `abandoned` after the repair, its next boot is an ordinary restart.
- */
-export function withRepairs(raft: Specification, abandoned?: string): Specification {
+/** Extends a Raft specification so that a node's first boot after a disk repair is the action RepairedRestart. */
+export function withRepairs(raft: Specification, first?: FirstPosition): Specification {
   const events = { ...raft.mapping.events, "repaired-boot": { kind: "action", action: "RepairedRestart" } } as const;
   return {
     ...raft,
@@ -151,11 +156,8 @@ export function withRepairs(raft: Specification, abandoned?: string): Specificat
       // Register these listeners first, so that they see each step before `raft.observe` translates it.
       listenTo<{ readonly "raft.step": RaftStep; readonly "raft.repaired": object }>(control, {
         "raft.repaired": (_, { host }) => void repaired.add(host),
-        ...(abandoned !== undefined && {
-          [abandoned]: (_: object, { host }: { host: string }) => void repaired.delete(host),
-        }),
         "raft.step": (step, { host }) => {
-          boot = step.name === "boot" && repaired.delete(host) ? step : null;
+          boot = step.name === "boot" && repaired.delete(host) ? countedFrom(first, step) : null;
         },
       });
       raft.observe(control, context, (observation) => {
@@ -167,9 +169,13 @@ export function withRepairs(raft: Specification, abandoned?: string): Specificat
   };
 }
 
-function observeRaft(control: Control, context: ScenarioContext, report: (observation: Observation) => void): void {
+function observeRaft(
+  control: Control,
+  context: ScenarioContext,
+  report: (observation: Observation) => void,
+  first: FirstPosition | undefined = firstPositionOf(context.settings),
+): void {
   const read = stepReader(context.nodes.length);
-  const first = firstPositionOf(context.settings);
   const silent = new Set<string>();
   report({ event: "start" });
   listenTo<{ readonly "raft.step": RaftStep }>(control, {
@@ -177,7 +183,7 @@ function observeRaft(control: Control, context: ScenarioContext, report: (observ
       // Ignore a node from its first boot after undetectable disk damage. It is quarantined, so no peer receives its
       // messages.
       if (step.name === "boot" && hasUndetectableDamage(control, host)) silent.add(host);
-      if (!silent.has(host)) report(read(first === undefined ? step : countedFrom(first, step)));
+      if (!silent.has(host)) report(read(countedFrom(first, step)));
     },
   });
 }
@@ -186,14 +192,15 @@ function observeRaft(control: Control, context: ScenarioContext, report: (observ
  * Shifts a step's indexes and terms down by `first`, the position at which the log starts, because the specification's
  * logs start at index and term 0. A value of 0 means "none", and is not shifted.
  */
-function countedFrom(first: { index: number; term: number }, step: RaftStep): ObservedStep {
+export function countedFrom(first: FirstPosition | undefined, step: RaftStep): RaftStep {
+  if (first === undefined) return step;
   const index = (value: number): number => value && value - first.index;
   const term = (value: number): number => value && value - first.term;
   const args = STEP_ARGUMENTS[step.name].map((name, i) =>
     (/term$/i.test(name) ? term : /index$|commit/i.test(name) ? index : Number)(step.args[i]!),
   );
   const entries = step.log?.entries.map((entry) => ({ ...entry, term: term(entry.term) })) ?? [];
-  const log = step.log && { from: index(step.log.from), entries };
+  const log = step.log && { from: Math.max(1, index(step.log.from)), entries };
   const match = step.match?.map((it) => ({ ...it, index: index(it.index) })) ?? null;
   return { ...step, args, log, match, term: term(step.term), commit: index(step.commit) };
 }

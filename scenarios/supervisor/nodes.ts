@@ -14,7 +14,7 @@ import {
   type Scheduler,
   startScheduler,
 } from "../../systems/supervisor/index.ts";
-import { SMALL_LSM } from "../etcd/engines.ts";
+import { SMALL_LSM } from "../etcd/options-of.ts";
 import { MANAGER, SCHEDULER, type SupervisorContext } from "./settings.ts";
 import { decoding } from "./wire.ts";
 

@@ -9,11 +9,11 @@ const keyOf = ({ kv }: Message<"Event">): string | undefined => kv?.key;
 test("any member is asked, and answers for the group", async () => {
   await withGroup({}, async ({ call }) => {
     const { header } = await call("kv/put", { key: "a", value: "1" });
-    expect(header).toMatchObject({ cluster_id: "9", revision: 2 });
+    expect(header).toMatchObject({ revision: 2 });
     for (const server of [0, 1, 2]) {
       const { kvs, header: own } = await call("kv/range", { key: "a" }, server);
       expect(kvs).toMatchObject([{ value: "1", mod_revision: 2 }]);
-      expect(own?.member_id).toBe(String(server + 1));
+      expect(own).toMatchObject({ cluster_id: header?.cluster_id, member_id: String(server + 1) });
     }
   });
 });

@@ -4,7 +4,6 @@
  * Every new member starts as a learner. If it was added as a voter, it is promoted once it has caught up. So adding a
  * member never endangers the quorum.
  */
-import { hostOf, newIdAt } from "../raft/identities.ts";
 import type { ChangeRefusal } from "../raft/changes.ts";
 import { isVoter, membersOf } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/message.ts";
@@ -13,17 +12,6 @@ import { type ErrorName, EtcdError } from "./errors.ts";
 import type { Group } from "./handler.ts";
 import { findMember, requireUnclaimed } from "./members.ts";
 import { type Id, make, type Message } from "./messages.ts";
-
-/**
- * A host that can run a member. `id` is its position in the list of hosts, from 1. It is also the member id if the host
- * is part of the initial cluster.
- */
-export type EtcdMember = {
-  readonly id: NodeId;
-  readonly host: string;
-  readonly raftPort: number;
-  readonly clientPort: number;
-};
 
 type Members = Message<"MemberListResponse">;
 
@@ -44,14 +32,7 @@ export const CHANGE_ERRORS: { readonly [refusal in ChangeRefusal]: ErrorName } =
   "no-quorum": "no-quorum",
 };
 
-export function peerUrlOf({ host, raftPort }: EtcdMember): string {
-  return `http://${host}:${raftPort}`;
-}
-
-/**
- * The membership operations that depend on how members are located: by a fixed list of hosts, or by their stored
- * records (open/roster.ts).
- */
+/** The membership operations that depend on how members are located. open/roster.ts uses their stored records. */
 export type Roster = {
   /** Throws EtcdError if the peer URLs are not valid for a member. */
   check(peerURLs: readonly string[]): void;
@@ -144,9 +125,7 @@ export class Cluster {
     await this.#group.confirm();
     const id = this.#roster.wantedBy(request);
     if (id === undefined) throw new EtcdError("member-not-found");
-    const record = await this.#group.read(findMember(String(id)));
-    // A member without a record belongs to the initial cluster, so it has already started.
-    if (record === null) throw new EtcdError("member-exists");
+    const record = (await this.#group.read(findMember(String(id))))!; // every member has a record
     requireUnclaimed(record, boot);
     const member = make("MemberRecord", { ID: record.ID, isLearner: record.isLearner, boot });
     return await this.#group.submit("member", make("Command", { member }));
@@ -182,36 +161,4 @@ export class Cluster {
     }
     return { header: null, members };
   }
-}
-
-/** Returns the roster for a fixed list of hosts, in which a member's id determines its host. */
-export function listedHosts(group: Group, hosts: readonly EtcdMember[]): Roster {
-  const hostAt = (peerURLs: readonly string[]): EtcdMember => {
-    const host = hosts.find((each) => peerURLs.length === 1 && peerUrlOf(each) === peerURLs[0]);
-    if (host === undefined) throw new EtcdError("bad-urls");
-    return host;
-  };
-  const memberOn = (name: string): NodeId | undefined =>
-    membersOf(group.configuration()).find((id) => hostOf(hosts, id)?.host === name);
-  return {
-    check: hostAt,
-    ownerOf: (peerURLs) => memberOn(hostAt(peerURLs).host),
-    wantedBy: ({ name }) => memberOn(name),
-    // The id of a member that never started can be reused, because that member has not voted or acknowledged entries.
-    *newRecord(peerURLs) {
-      for (let generation = 2; ; generation++) {
-        const ID = String(newIdAt(hostAt(peerURLs).id, hosts.length, generation));
-        if (((yield* findMember(ID))?.boot ?? 0) === 0) return { ID };
-      }
-    },
-    move: async (id, peerURLs) => {
-      if (hostAt(peerURLs) !== hostOf(hosts, id)) throw new EtcdError("bad-urls");
-    },
-    *describe(id) {
-      const host = hostOf(hosts, id)!; // no member has the id 0
-      const hasStarted = (yield* findMember(String(id)))?.boot !== 0;
-      const published = hasStarted ? { name: host.host, clientURLs: [`http://${host.host}:${host.clientPort}`] } : {};
-      return { peerURLs: [peerUrlOf(host)], ...published };
-    },
-  };
 }

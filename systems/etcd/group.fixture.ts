@@ -6,8 +6,9 @@ import type { Host } from "../../sim/host.ts";
 import { RAFT_DEFAULTS } from "../raft/options.ts";
 import { EtcdClient, type EtcdClientSettings } from "./client.ts";
 import type { Method, RequestOf, ResponseOf } from "./handler.ts";
-import type { EtcdMember } from "./cluster.ts";
-import { etcdServer, type EtcdServerOptions, type EtcdServerSettings } from "./server.ts";
+import { eraseMember, MemberError } from "./open/identity.ts";
+import { type MemberOptions, serveMember } from "./open/member.ts";
+import type { EtcdServer, EtcdServerSettings } from "./server.ts";
 
 export const SECOND_US = 1_000_000;
 
@@ -17,6 +18,8 @@ export type Script = {
   /** Fails the test when it is not answered. */
   call<M extends Method>(method: M, fields: Partial<RequestOf<M>>, server?: number): Promise<ResponseOf<M>>;
   readonly client: EtcdClient;
+  /** The server of each host's latest boot. */
+  readonly running: ReadonlyMap<string, EtcdServer>;
   readonly another: (settings?: Partial<EtcdClientSettings>) => EtcdClient;
   /** Kills the members at these places, and boots them again. */
   restart(...places: readonly number[]): void;
@@ -24,21 +27,43 @@ export type Script = {
   leader(): Promise<number>;
 };
 
-type Setup = Partial<EtcdServerSettings> & Pick<EtcdServerOptions, "engine" | "backup"> & { readonly hosts?: number };
+type Setup = Partial<EtcdServerSettings> &
+  Pick<MemberOptions, "backup"> & { readonly hosts?: number; readonly onBoot?: (host: Host) => void };
 
 /** Runs a script on a client of three members; further hosts wait to be added. */
 export async function withGroup(setup: Setup, script: (script: Script) => Promise<void>): Promise<void> {
   await withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: "etcd", engine, supervisorDelayUs: 100_000 });
-    const members: EtcdMember[] = Array.from({ length: setup.hosts ?? 3 }, (_, i) => i + 1).map((id) => ({
-      id,
-      host: `n${id}`,
-      raftPort: 7_000,
-      clientPort: 7_001,
-    }));
-    const program = etcdServer({ ...setup, members, founders: 3, settings: { ...SETTINGS, ...setup } });
-    for (const { host: name } of members) control.addHost({ name, program });
-    const servers = members.map(({ id, host, clientPort: port }) => ({ id, address: { host, port } }));
+    const names = Array.from({ length: setup.hosts ?? 3 }, (_, i) => `n${i + 1}`);
+    const peers = names.map((name) => ({ name, peerURLs: [`http://${name}:7000`] }));
+    const running = new Map<string, EtcdServer>();
+    // A host that is not a member exits, and tries again with an empty disk.
+    const program = async (host: Host): Promise<void> => {
+      setup.onBoot?.(host);
+      const { name } = host;
+      const isFounder = names.indexOf(name) < 3 && !removed.has(name);
+      const group = { initialCluster: isFounder ? peers.slice(0, 3) : peers, isJoining: !isFounder };
+      const ports = { peerPort: 7_000, clientPort: 7_001, clientURLs: [`http://${name}:7001`] };
+      try {
+        const member = await serveMember(host, {
+          ...setup,
+          name,
+          ...group,
+          ...ports,
+          settings: { ...SETTINGS, ...setup },
+        });
+        running.set(name, member.server);
+        await member.dismissed;
+        removed.add(name);
+        await eraseMember(host);
+      } catch (error) {
+        if (!(error instanceof MemberError)) throw error;
+      }
+      host.exit("This host is not a member.");
+    };
+    const removed = new Set<string>();
+    for (const name of names) control.addHost({ name, program });
+    const servers = names.map((host, i) => ({ id: i + 1, address: { host, port: 7_001 } }));
     let isDone = false;
     control.addHost({
       name: "c1",
@@ -60,11 +85,11 @@ export async function withGroup(setup: Setup, script: (script: Script) => Promis
           await call("kv/range", { key: "x" });
           return Number((await call("maintenance/status", {})).leader) - 1;
         };
-        await script({ control, host, call, client, another, restart, leader });
+        await script({ control, host, call, client, running, another, restart, leader });
         isDone = true;
       },
     });
-    for (const { host } of members) control.boot(host, true);
+    for (const name of names) control.boot(name, true);
     control.boot("c1");
     for (let i = 0; i < 200 && !isDone; i += 1) await control.run(control.nowUs + SECOND_US / 4);
     expect(control.world.properties.uncaught).toEqual([]);
@@ -73,7 +98,7 @@ export async function withGroup(setup: Setup, script: (script: Script) => Promis
 }
 
 const SETTINGS: EtcdServerSettings = {
-  hasForwarding: false,
+  hasForwarding: true,
   quotaBytes: 100_000_000,
   hashCheckEveryUs: 0,
   requestTimeoutUs: 2 * SECOND_US,
@@ -87,5 +112,5 @@ const SETTINGS: EtcdServerSettings = {
   eventsPerTurn: 1_000,
   responseBytesMax: 100_000,
   progressEveryUs: 600 * SECOND_US,
-  raft: { ...RAFT_DEFAULTS, cluster: 9 },
+  raft: { ...RAFT_DEFAULTS, transport: "connections" },
 };

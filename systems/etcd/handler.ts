@@ -9,7 +9,7 @@ import type { Configuration } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/message.ts";
 import { needsSpace } from "./alarms.ts";
 import { checkKey, checkPut, checkTxn } from "./check-request.ts";
-import { Cluster, type EtcdMember, listedHosts, type Roster } from "./cluster.ts";
+import { Cluster, type Roster } from "./cluster.ts";
 import { campaign, leaderOf, lock, proclaim, resign, unlock } from "./concurrency.ts";
 import { asWork, callEngine, type Work } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
@@ -119,10 +119,7 @@ export type HandlerOptions = {
   readonly operationsMax: number;
   /** Maximum size of the data in the engine. A request that would exceed it raises the NOSPACE alarm. */
   readonly quotaBytes: number;
-  /** All hosts that may run a member. */
-  readonly hosts: readonly EtcdMember[];
-  /** Locates the members. By default, each member's id determines which of `hosts` it runs on. */
-  readonly roster?: Roster;
+  readonly roster: Roster;
   readonly nowUs: () => number;
   /**
    * Returns an id that was never used before. It serves as the nonce of each lease, and as its id if the client chose
@@ -132,7 +129,10 @@ export type HandlerOptions = {
 };
 
 /** The part of the handler that a client port needs to serve requests. */
-export type RequestHandler = Pick<Handler, "handle" | "stream" | "headerOf">;
+export type RequestHandler = Pick<Handler, "handle" | "stream" | "headerOf"> & {
+  /** Returns true if a response or an error of this handler came from the leader. Only observations use it. */
+  isRelayed?(outcome: object): boolean;
+};
 
 /**
  * Size of the header with the request's id, which etcd adds to each command in the log. It counts towards the size
@@ -154,7 +154,7 @@ export class Handler {
     this.#store = store;
     this.#group = group;
     this.#options = options;
-    this.cluster = new Cluster(group, options.roster ?? listedHosts(group, options.hosts));
+    this.cluster = new Cluster(group, options.roster);
   }
 
   /**

@@ -4,6 +4,7 @@ import { Grammar, type Known } from "../../tests/etcd/grammar.ts";
 import { EtcdError } from "./errors.ts";
 import { Handler, type Method, METHODS, type RequestOf, type ResponseOf } from "./handler.ts";
 import { fromJson } from "./json.ts";
+import { listedHosts } from "./listed-hosts.fixture.ts";
 import { LocalGroup } from "./local-group.ts";
 import { MemoryEngine, pausing } from "./memory-engine.ts";
 import { make, type Message } from "./messages.ts";
@@ -33,7 +34,10 @@ export class TestMember {
       requestBytesMax: 1_000_000,
       operationsMax: 128,
       quotaBytes: 1_000_000,
-      hosts: [1, 2].map((id) => ({ id, host: `n${id}`, raftPort: 2380, clientPort: 2379 })),
+      roster: listedHosts(
+        this.group,
+        [1, 2].map((id) => ({ id, host: `n${id}`, raftPort: 2380, clientPort: 2379 })),
+      ),
       nowUs: () => this.nowUs,
       newLeaseId: () => String(this.#leases++),
     });

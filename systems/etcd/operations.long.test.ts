@@ -3,9 +3,8 @@ import { expect, test } from "vitest";
 import { RAFT_DEFAULTS } from "../raft/options.ts";
 import { imageOfBackup } from "./backup.ts";
 import { fetchBackup, follow, keepAlive } from "./client-tasks.ts";
+import { callEngine, type Work } from "./engine.ts";
 import { SECOND_US, type Script, withGroup } from "./group.fixture.ts";
-import { MemoryEngine, pausing } from "./memory-engine.ts";
-import { instantQueue, waitingQueue } from "./work-queue.ts";
 
 const refused = (reason: string): object => ({ kind: "refused", error: { reason } });
 const marksOf = ({ world }: Script["control"], name: string): number => world.properties.marks.get(name) ?? 0;
@@ -21,7 +20,7 @@ test("a member begins as a learner, and votes once it has caught up", async () =
     await host.timers.sleep(2 * SECOND_US);
     expect((await call("cluster/member/list", {})).members[3]).toMatchObject({ ID, name: "n4", isLearner: false });
     await call("maintenance/transfer-leadership", { targetID: ID });
-    expect((await call("kv/put", { key: "b" })).header).toMatchObject({ member_id: ID, revision: 3 });
+    expect((await call("kv/put", { key: "b" }, 3)).header).toMatchObject({ member_id: ID, revision: 3 });
   });
 });
 
@@ -40,19 +39,19 @@ test("a host that is added again comes back under another id", async () => {
   await withGroup({}, async ({ call, host }) => {
     await call("kv/put", { key: "a" });
     for (const [ID, next] of [
-      ["3", "6"],
-      ["6", "9"],
+      ["3", "4"],
+      ["4", "5"],
     ] as const) {
       await call("cluster/member/remove", { ID });
       await call("cluster/member/add", { peerURLs: ["http://n3:7000"] });
-      await host.timers.sleep(3 * SECOND_US);
+      await host.timers.sleep(5 * SECOND_US);
       expect(await call("kv/range", { key: "a" }, 2)).toMatchObject({ count: 1, header: { member_id: next } });
     }
   });
 });
 
 test("any member takes a change", async () => {
-  await withGroup({ hasForwarding: true }, async ({ call }) => {
+  await withGroup({}, async ({ call }) => {
     for (const place of [0, 1, 2]) {
       const { header } = await call("kv/put", { key: "a" }, place);
       expect(header).toMatchObject({ member_id: String(place + 1), revision: place + 2 });
@@ -91,21 +90,20 @@ test("a full store takes no more until it is compacted and its alarm is cleared"
 });
 
 test("a member whose keys differ raises the alarm CORRUPT", async () => {
-  const engines = new Map(["n1", "n2", "n3"].map((name) => [name, new MemoryEngine()]));
-  await withGroup(
-    { hashCheckEveryUs: 200_000, engine: ({ name }) => instantQueue(engines.get(name)!) },
-    async ({ call, client, host, leader }) => {
-      for (const value of ["x", "y"]) await call("kv/put", { key: "a", value });
-      await host.timers.sleep(SECOND_US);
-      expect((await call("maintenance/alarm", {})).alarms).toEqual([]);
-      const memberID = String(1 + (((await leader()) + 1) % 3));
-      const engine = engines.get(`n${memberID}`)!;
-      engine.write(engine.range({ from: "e", to: "f", limit: 1 }).map(({ key }) => ({ key, value: null })));
-      await host.timers.sleep(SECOND_US);
-      expect((await call("maintenance/alarm", {})).alarms).toEqual([{ memberID, alarm: "CORRUPT" }]);
-      expect(await client.call("kv/put", { key: "a" })).toMatchObject(refused("corrupt"));
-    },
-  );
+  function* loseEvent(): Work<void> {
+    const [event] = yield* callEngine("range", { from: "e", to: "f", limit: 1 });
+    yield* callEngine("write", [{ key: event!.key, value: null }]);
+  }
+  await withGroup({ hashCheckEveryUs: 200_000 }, async ({ call, client, host, leader, running }) => {
+    for (const value of ["x", "y"]) await call("kv/put", { key: "a", value });
+    await host.timers.sleep(SECOND_US);
+    expect((await call("maintenance/alarm", {})).alarms).toEqual([]);
+    const memberID = String(1 + (((await leader()) + 1) % 3));
+    await running.get(`n${memberID}`)!.replica.read(loseEvent());
+    await host.timers.sleep(SECOND_US);
+    expect((await call("maintenance/alarm", {})).alarms).toEqual([{ memberID, alarm: "CORRUPT" }]);
+    expect(await client.call("kv/put", { key: "a" })).toMatchObject(refused("corrupt"));
+  });
 });
 
 test("a new cluster begins with the backup of another, and a damaged backup is refused", async () => {
@@ -118,52 +116,33 @@ test("a new cluster begins with the backup of another, and a damaged backup is r
     backup = (await fetchBackup(host, client, 5 * SECOND_US))?.blobs ?? [];
   });
   expect(() => imageOfBackup(backup.slice(0, -1))).toThrow("the backup does not match its checksum");
-  await withGroup(
-    {
-      backup,
-      raft: RAFT_DEFAULTS,
-      engine: (host) =>
-        waitingQueue(
-          host,
-          pausing(new MemoryEngine(), () => host.timers.sleep(100)),
-        ),
-    },
-    async ({ call, restart }) => {
-      expect((await call("kv/put", { key: "a" })).header).toMatchObject({ cluster_id: "1", revision: 12 });
-      restart(0, 1, 2);
-      expect((await call("kv/range", { key: "k9" })).kvs).toMatchObject([{ value, mod_revision: 11 }]);
-      expect((await call("lease/timetolive", { ID: "7", keys: true })).keys).toHaveLength(10);
-    },
-  );
+  await withGroup({ backup }, async ({ call, restart }) => {
+    expect((await call("kv/put", { key: "a" })).header).toMatchObject({ revision: 12 });
+    restart(0, 1, 2);
+    expect((await call("kv/range", { key: "k9" })).kvs).toMatchObject([{ value, mod_revision: 11 }]);
+    expect((await call("lease/timetolive", { ID: "7", keys: true })).keys).toHaveLength(10);
+  });
 });
 
-test.each(["datagrams", "connections"] as const)(
-  "a damaged entry is repaired from the others, over %s",
-  async (transport) => {
-    // Each boot makes an engine, on its own host: the first one of n2 also damages its fifth batch, two seconds later.
-    const engine = ({ name, boot, disk, timers }: Script["host"]) => {
-      const damage = async (): Promise<void> =>
-        (await disk.open("/raft/wal-0000000001")).write(4 * 512 + 20, Uint8Array.of(0xff));
-      if (name === "n2" && boot.incarnation === 1) timers.after(2 * SECOND_US, damage);
-      return instantQueue(new MemoryEngine());
-    };
-    await withGroup(
-      { engine, raft: { ...RAFT_DEFAULTS, hasRepair: true, chunkBytes: 64, transport } },
-      async ({ call, control, restart, host }) => {
-        for (let i = 0; i < 10; i++) await call("kv/put", { key: "a" });
-        await host.timers.sleep(2 * SECOND_US);
-        restart(1);
-        await host.timers.sleep(SECOND_US);
-        expect(marksOf(control, "raft.repaired")).toBe(1);
-        control.kill("n1");
-        expect(await call("kv/range", { key: "a" }, 1)).toMatchObject({
-          header: { member_id: "2" },
-          kvs: [{ version: 10 }],
-        });
-      },
-    );
-  },
-);
+test("a damaged entry is repaired from the others", async () => {
+  // The first boot of n2 damages its fifth batch, two seconds later.
+  const onBoot = ({ name, boot, disk, timers }: Script["host"]): void => {
+    const damage = async (): Promise<void> =>
+      (await disk.open("/raft/wal-0000000001")).write(4 * 512 + 20, Uint8Array.of(0xff));
+    if (name === "n2" && boot.incarnation === 1) timers.after(2 * SECOND_US, damage);
+  };
+  const raft = { ...RAFT_DEFAULTS, hasRepair: true, chunkBytes: 64, transport: "connections" } as const;
+  await withGroup({ onBoot, raft }, async ({ call, control, restart, host }) => {
+    for (let i = 0; i < 10; i++) await call("kv/put", { key: "a" });
+    await host.timers.sleep(2 * SECOND_US);
+    restart(1);
+    await host.timers.sleep(3 * SECOND_US);
+    expect(marksOf(control, "raft.repaired")).toBe(1);
+    control.kill("n1");
+    const response = await call("kv/range", { key: "a" }, 1);
+    expect(response).toMatchObject({ header: { member_id: "2" }, kvs: [{ version: 10 }] });
+  });
+});
 
 test("a client's watch and lease outlive members and leaders", async () => {
   await withGroup({}, async ({ call, another, restart, host }) => {

@@ -20,8 +20,8 @@ export type PortInit = {
   readonly host: Host;
   readonly handler: RequestHandler;
   readonly streams: WatchStreams;
-  /** Returns the position (from 1) of the leader's host in the list of hosts, or 0 if it is unknown. */
-  readonly leader: () => number;
+  /** The numbers of connections and calls so far, which name them in observations. A member's ports share them. */
+  readonly counts: { connections: number; calls: number };
 };
 
 type WireRequest = Message<"WireRequest">;
@@ -48,8 +48,6 @@ type Caller = {
 
 export class ClientPort {
   readonly #init: PortInit;
-  #connections = 0;
-  #calls = 0;
 
   constructor(init: PortInit) {
     this.#init = init;
@@ -57,7 +55,7 @@ export class ClientPort {
 
   accept(connection: Connection): ConnectionHandlers {
     const frames = new StreamFrames();
-    const name = { connection: this.#connections++, client: connection.remote.host };
+    const name = { connection: this.#init.counts.connections++, client: connection.remote.host };
     const caller: Caller = { name, connection, watches: new Map(), stalled: [], isOpen: true };
     return {
       onData: (bytes) => {
@@ -110,21 +108,21 @@ export class ClientPort {
     { id, method, body }: WireRequest,
     [asked, answered]: readonly [Q, A],
   ): Call<Q, A> {
-    const { host } = this.#init;
+    const { host, handler } = this.#init;
     const request = decodeBytes(asked, body);
-    const call = this.#calls++;
+    const call = this.#init.counts.calls++;
     host.observe("etcd.asked", (): EtcdAskedRecord => ({ call, ...caller.name, method, request, bytes: body.length }));
     return {
       request,
       answer: (response) => {
-        host.observe("etcd.answered", () => ({ call, response }));
+        host.observe("etcd.answered", () => ({ call, response, isRelayed: handler.isRelayed?.(response) === true }));
         return reply(caller, { id, body: encodeBytes(answered, response) });
       },
       refuse: (error) => {
         if (!(error instanceof EtcdError)) throw error;
-        const refusal = { error: error.message, leader: this.#init.leader() };
-        host.observe("etcd.answered", () => ({ call, ...refusal }));
-        reply(caller, { id, ...refusal });
+        const { message } = error;
+        host.observe("etcd.answered", () => ({ call, error: message, isRelayed: handler.isRelayed?.(error) === true }));
+        reply(caller, { id, error: message });
       },
     };
   }
@@ -153,6 +151,6 @@ export class ClientPort {
 }
 
 function reply({ connection }: Caller, fields: Partial<Message<"WireResponse">>): boolean {
-  const { id = 0, error = "", body = "", leader = 0 } = fields;
-  return connection.write(streamFrame(encode("WireResponse", { id, error, body, leader })));
+  const { id = 0, error = "", body = "" } = fields;
+  return connection.write(streamFrame(encode("WireResponse", { id, error, body, leader: 0 })));
 }

@@ -1,5 +1,5 @@
 /**
- * A server of the etcd store: one member of a Raft group, and a port for clients.
+ * The parts of one member of the etcd store: its store, its handler and its periodic tasks. open/member.ts starts it.
  *
  * Any member serves reads, which are linearizable unless the client requests otherwise. Only the leader handles lease
  * timers and membership changes. With the setting `disk`, the store has its own files (stored/). Otherwise only Raft's
@@ -9,26 +9,25 @@
  * (checkers/etcd/record.ts).
  */
 import type { EtcdAppliedRecord } from "../../checkers/etcd/record.ts";
-import type { Address, Host, Program } from "../../sim/host.ts";
+import type { Host } from "../../sim/host.ts";
 import type { DurableMachine } from "../raft/durable-machine.ts";
-import { hostOf } from "../raft/identities.ts";
 import type { Entry } from "../raft/message.ts";
-import { type RaftNode, startRaftNode } from "../raft/node.ts";
+import type { RaftNode } from "../raft/node.ts";
 import type { RaftOptions } from "../raft/options.ts";
 import type { StateMachine } from "../raft/state-machine.ts";
-import { imageOfBackup } from "./backup.ts";
-import type { EtcdMember, Roster } from "./cluster.ts";
 import { eagerQueue } from "./eager-queue.ts";
-import { callEngine } from "./engine.ts";
+import { callEngine, runNow } from "./engine.ts";
 import { EtcdError } from "./errors.ts";
 import { Handler, type RequestHandler } from "./handler.ts";
 import { observingImages } from "./images.ts";
-import { awaitAdmission, exitWhenReplaced } from "./joining.ts";
 import { NO_NONCE } from "./lessor.ts";
+import { findMember } from "./members.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 import type { Command } from "./messages.ts";
+import { RetryingReplica } from "./open/retrying-replica.ts";
+import { type RecordOf, recordedMembers } from "./open/roster.ts";
 import { ClientPort } from "./port.ts";
-import { Replica, type ReplicaOptions } from "./replica.ts";
+import type { Replica, ReplicaOptions } from "./replica.ts";
 import { kindOf, Store } from "./store.ts";
 import { BATCH_BYTES, type DiskSettings } from "./stored/database.ts";
 import { StoreDisk } from "./stored/disk.ts";
@@ -66,57 +65,8 @@ export type EtcdServerSettings = Omit<ReplicaOptions, "clusterId" | "queue"> & {
   readonly progressEveryUs: number;
 };
 
-export type EtcdServerOptions = {
-  /** All hosts that may run a member. The program finds its own entry by its host's name. */
-  readonly members: readonly EtcdMember[];
-  readonly settings: EtcdServerSettings;
-  /** Number of hosts that form the initial group. The others wait until a member is added for them. Default: all. */
-  readonly founders?: number;
-  /** Creates an empty engine for each boot. Unused if the store is on disk. Default: a synchronous in-memory engine. */
-  readonly engine?: (host: Host) => WorkQueue;
-  /** A backup from another cluster's Snapshot stream. A new group starts with its contents. */
-  readonly backup?: readonly Uint8Array[];
-};
-
-const DIRECTORY = "/raft";
 /** Number of log entries between two "etcd.applied" observations that include a hash of the store. */
 const HASH_EVERY = 10;
-
-/**
- * Returns the program that every host runs. Throws DecodeError for a damaged backup, and RangeError unless the hosts'
- * ids are 1, 2, … in order. The program throws RangeError on a host that is not listed.
- */
-export function etcdServer(options: EtcdServerOptions): Program {
-  const { members: hosts, settings, founders = hosts.length, backup } = options;
-  if (hosts.some(({ id }, i) => id !== i + 1)) throw new RangeError("Host ids must be 1, 2, … in order.");
-  const first = backup === undefined ? {} : { firstState: imageOfBackup(backup) };
-  const addressOf = ({ host, raftPort: port }: EtcdMember): Address => ({ host, port });
-  return async (host) => {
-    const self = hosts.find((member) => member.host === host.name);
-    if (self === undefined) throw new RangeError(`Host ${JSON.stringify(host.name)} is not a member of the store.`);
-    const server = new EtcdServer(host, options);
-    const node = await startRaftNode(host, {
-      id: self.id,
-      members: hosts.slice(0, founders).map((member) => ({ id: member.id, address: addressOf(member) })),
-      admission: {
-        newId: () => awaitAdmission(host, hosts),
-        hosts: hosts.map(({ id }) => id),
-        addressOf: (id) => addressOf(hostOf(hosts, id)!), // no member has the id 0
-      },
-      options: settings.raft,
-      stateMachine: server.machine,
-      directory: DIRECTORY,
-      ...first,
-    });
-    if (node === null) return;
-    server.join(node);
-    server.serve(self.clientPort);
-    host.spawn("successor", () => exitWhenReplaced(host, { node, self, hosts, directory: DIRECTORY }));
-  };
-}
-
-/** The parts of the server that a member of an open cluster overrides (open/member.ts). */
-type ServerParts = { readonly Replica?: typeof Replica; readonly rosterOf?: (replica: Replica) => Roster };
 
 export class EtcdServer {
   readonly replica: Replica;
@@ -130,22 +80,23 @@ export class EtcdServer {
   readonly #host: Host;
   readonly #settings: EtcdServerSettings;
   readonly #queue: WorkQueue;
-  readonly #hosts: readonly EtcdMember[];
+  readonly #memory = new MemoryEngine();
+  /** The numbers of connections and calls at all ports of this member. */
+  readonly #counts = { connections: 0, calls: 0 };
   /** True if this member's hash differed from the leader's in the last check, and the alarm has not been raised yet. */
   #isDifferent = false;
 
-  constructor(host: Host, { members: hosts, settings, engine }: EtcdServerOptions, parts: ServerParts = {}) {
+  constructor(host: Host, settings: EtcdServerSettings) {
     const nowUs = (): number => host.clock.monotonicUs();
     const disk = settings.disk && new StoreDisk(host, settings.disk, exitOnFailure(host, settings.raft.hasRepair));
-    const queue = disk ? eagerQueue(disk.engine) : (engine?.(host) ?? instantQueue(new MemoryEngine()));
+    const queue = disk ? eagerQueue(disk.engine) : instantQueue(this.#memory);
     this.disk = disk ?? null;
     this.#host = host;
-    this.#hosts = hosts;
     this.#settings = settings;
     this.#queue = queue;
     this.store = new Store({ ttlMin: settings.ttlMin, nowUs, pageEntries: settings.disk?.pageEntries });
     const options = { ...settings, queue, clusterId: String(settings.raft.cluster) };
-    this.replica = new (parts.Replica ?? Replica)(host, this.store, options, (entry, command, outcome) => {
+    this.replica = new RetryingReplica(host, this.store, options, (entry, command, outcome) => {
       if ("isDifferent" in outcome) this.#isDifferent = outcome.isDifferent === true;
       this.#observe(entry, command, outcome);
       this.streams.settle();
@@ -154,13 +105,16 @@ export class EtcdServer {
       const high = BigInt(1 + host.random.below(0x7fffffff));
       return String((high << 32n) | BigInt(host.random.uint32()));
     };
-    const roster = parts.rosterOf === undefined ? {} : { roster: parts.rosterOf(this.replica) };
-    this.handler = new Handler(this.store, this.replica, { ...settings, hosts, nowUs, newLeaseId, ...roster });
+    const roster = recordedMembers(this.replica, this.recordOf);
+    this.handler = new Handler(this.store, this.replica, { ...settings, nowUs, newLeaseId, roster });
     this.streams = new WatchStreams(this.store.mvcc, queue, settings);
     this.machine = disk
       ? storedMachine(host, disk, this.replica, this.store)
       : observingImages(host, this.replica, this.store);
   }
+
+  /** Returns a member's record in this member's store, or null. These records are always in memory. */
+  readonly recordOf: RecordOf = (id) => runNow(this.disk?.engine.others ?? this.#memory, findMember(String(id)));
 
   /** Attaches the Raft node. Must be called once, before any request. */
   join(node: RaftNode): void {
@@ -169,14 +123,7 @@ export class EtcdServer {
   }
 
   portOf(handler: RequestHandler): ClientPort {
-    const leader = (): number => hostOf(this.#hosts, Number(this.replica.status().leaderId))?.id ?? 0;
-    return new ClientPort({ host: this.#host, handler, streams: this.streams, leader });
-  }
-
-  serve(port: number): void {
-    const clients = this.portOf(this.handler);
-    this.#host.net.listen(port, (connection) => clients.accept(connection));
-    this.startPeriodicTasks();
+    return new ClientPort({ host: this.#host, handler, streams: this.streams, counts: this.#counts });
   }
 
   startPeriodicTasks(): void {

@@ -9,7 +9,7 @@
  */
 import type { Address, Host, Program } from "../../sim/host.ts";
 import { EtcdClient } from "../etcd/client.ts";
-import { etcdServer } from "../etcd/server.ts";
+import { etcdMember } from "../etcd/open/member.ts";
 import { RAFT_DEFAULTS } from "../raft/options.ts";
 import { type Asker, openAsker } from "./ask.ts";
 
@@ -32,10 +32,14 @@ const CLIENT_TIMEOUT_US = 8_000_000;
 
 /** The lock service: an etcd store of one member. */
 export function lockService(host: string): Program {
-  return etcdServer({
-    members: [{ id: 1, host, raftPort: RAFT_PORT, clientPort: LOCK_PORT }],
+  return etcdMember({
+    name: host,
+    peerPort: RAFT_PORT,
+    clientPort: LOCK_PORT,
+    clientURLs: [],
+    initialCluster: [{ name: host, peerURLs: [`http://${host}:${RAFT_PORT}`] }],
     settings: {
-      hasForwarding: false,
+      hasForwarding: true,
       quotaBytes: 2_147_483_648,
       hashCheckEveryUs: 0,
       requestTimeoutUs: LOCK_US_MAX,

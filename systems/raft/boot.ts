@@ -26,6 +26,8 @@ export type RaftNodeInit = {
    * membership is fixed.
    */
   readonly admission?: Admission;
+  /** The members from which a damaged node requests a repair. Default: the initial members. */
+  readonly repairPeers?: readonly NodeId[];
   readonly options: RaftOptions;
   readonly stateMachine: StateMachine | DurableMachine;
   /** The initial state of a new group, as a snapshot of the state machine. It must be the same on all of `members`. */
@@ -84,11 +86,6 @@ export type Admission = {
    * If this is a function, it is called only when a new id is needed, and may wait for an operator.
    */
   readonly newId: NodeId | (() => Promise<NodeId>);
-  /**
-   * One member id for each host that may run a member. A damaged node requests a repair from these. Default: the
-   * initial members.
-   */
-  readonly hosts?: readonly NodeId[];
   /** Returns the Raft address of any member, including members that were added later, or undefined if it is unknown. */
   readonly addressOf: (id: NodeId) => Address | undefined;
 };
@@ -176,8 +173,8 @@ export function openTransport(host: Host, init: RaftNodeInit, onMessage: (messag
 }
 
 function repairOf(host: Host, init: RaftNodeInit): Pick<StorageInit, "repair"> {
-  const { options, members, admission } = init;
-  const peers = (admission?.hosts ?? members.map(({ id }) => id)).filter((id) => id !== init.id);
+  const { options, members, repairPeers } = init;
+  const peers = (repairPeers ?? members.map(({ id }) => id)).filter((id) => id !== init.id);
   if (!options.hasRepair || peers.length === 0) return {};
   const connect = (onMessage: (message: Message) => void): Transport => openTransport(host, init, onMessage);
   return { repair: (wanted) => fetchSnapshot(host, { ...wanted, peers, options, connect }) };

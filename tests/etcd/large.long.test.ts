@@ -40,7 +40,6 @@ test("10,000 operations are decided from clients alone, and one wrong answer amo
     clients: 8,
     hasFaults: false,
     latencyUs: 200,
-    engineUsMax: 0,
     isOnDisk: false,
     chaosUs: 30_000_000,
   };

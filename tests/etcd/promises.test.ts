@@ -39,7 +39,7 @@ const PROMISES: { readonly [promise: string]: readonly [file: string, test: stri
     "cluster.test.ts",
     "a lock goes from one lease to the next, in the order in which they asked",
   ],
-  "Any member accepts writes (`hasForwarding`).": ["operations.long.test.ts", "any member takes a change"],
+  "Any member accepts writes.": ["operations.long.test.ts", "any member takes a change"],
   "Membership changes keep the quorum.": ["operations.long.test.ts", "a removal that would lose the quorum is refused"],
   "A full store raises NOSPACE.": [
     "operations.long.test.ts",

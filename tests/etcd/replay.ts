@@ -3,6 +3,7 @@ import { METHODS, Handler, type RequestOf } from "../../systems/etcd/handler.ts"
 import { EtcdError } from "../../systems/etcd/errors.ts";
 import type { Work } from "../../systems/etcd/engine.ts";
 import { fromJson, type Json, toJson } from "../../systems/etcd/json.ts";
+import { listedHosts } from "../../systems/etcd/listed-hosts.fixture.ts";
 import { LocalGroup } from "../../systems/etcd/local-group.ts";
 import { MemoryEngine, pausing } from "../../systems/etcd/memory-engine.ts";
 import type { Message } from "../../systems/etcd/messages.ts";
@@ -50,7 +51,7 @@ class Replay {
       requestBytesMax: REQUEST_BYTES_MAX,
       operationsMax: 128,
       quotaBytes,
-      hosts: HOSTS,
+      roster: listedHosts(this.#group, HOSTS),
       nowUs: () => this.#nowUs,
       newLeaseId: () => this.#leaseId,
     });

@@ -256,8 +256,7 @@ export const BUGS: readonly Bug[] = [
     mechanism:
       "A read or a watch runs while a command is half applied, and sees the store change between two engine calls.",
     invariant: "a read sees one revision",
-    scenario: "kv-txn",
-    settings: { isOnDisk: "false" },
+    scenario: "etcd-recovery",
     checks: ["linearizable", "watches"],
     difficulty: "easy",
   },

@@ -1,6 +1,5 @@
 /** The witnesses of bugs that were planted in what keeps a group of the etcd store running, by id. */
-import type { Host } from "../../../sim/host.ts";
-import { asWork, callEngine, runNow } from "../../../systems/etcd/engine.ts";
+import { asWork, callEngine, runNow, type EagerEngine } from "../../../systems/etcd/engine.ts";
 import { hashOfKeys } from "../../../systems/etcd/maintenance.ts";
 import { MemoryEngine, pausing } from "../../../systems/etcd/memory-engine.ts";
 import type { Message } from "../../../systems/etcd/messages.ts";
@@ -55,16 +54,12 @@ async function witnessRepair(root: string): Promise<Verdict> {
 
 /** ETCD-16: a work is handed in while another waits for the engine. */
 async function witnessTurns(root: string): Promise<Verdict> {
-  const { waitingQueue } = await load<typeof import("../../../systems/etcd/work-queue.ts")>(
+  const { eagerQueue } = await load<typeof import("../../../systems/etcd/eager-queue.ts")>(
     root,
-    "systems/etcd/work-queue.ts",
+    "systems/etcd/eager-queue.ts",
   );
-  const host = { timers: { after: (_us: number, wake: () => void) => wake() } } as unknown as Host;
   const engine = new MemoryEngine();
-  const queue = waitingQueue(
-    host,
-    pausing(engine, () => Promise.resolve()),
-  );
+  const queue = eagerQueue(pausing(engine, () => Promise.resolve()) as unknown as EagerEngine);
   void queue.run(callEngine("write", [{ key: "a", value: new Uint8Array(0) }]));
   const size = await queue.run(asWork(() => engine.size()));
   return judged("atomic", size === 1, `the second work finds ${size} bytes`);

@@ -47,11 +47,16 @@ export function foundingOf(
   image: readonly Uint8Array[] = [],
   bump: Bump = { by: 0 },
 ): Founding {
-  const founders = peers
-    .toSorted((a, b) => compareBytes(a.name, b.name))
-    .map(({ name, peerURLs }, place) => ({ id: place + 1, name, peerURLs: peerURLs.toSorted(compareBytes) }));
+  const founders = foundersOf(peers);
   const firstState = runNow(new MemoryEngine(), firstStateOf(founders, image, bump));
   return { cluster: clusterOf(token, new Chunks(firstState).checksum()), founders, firstState };
+}
+
+/** Gives the founding members their ids, in the order of their names. */
+export function foundersOf(peers: readonly NamedPeer[]): Founding["founders"] {
+  return peers
+    .toSorted((a, b) => compareBytes(a.name, b.name))
+    .map(({ name, peerURLs }, place) => ({ id: place + 1, name, peerURLs: peerURLs.toSorted(compareBytes) }));
 }
 
 /** Like `foundingOf`, for a backup image that is too large for memory. Its events are streamed through unchanged. */

@@ -35,6 +35,11 @@ export function gatewayOf(
 ): RequestHandler {
   const lines = new Map<NodeId, Promise<Line | null>>();
   let calls = 0;
+  const relayed = new WeakSet<object>();
+  const relay = <T extends object>(outcome: T): T => {
+    relayed.add(outcome);
+    return outcome;
+  };
 
   const open = async (id: NodeId): Promise<Line | null> => {
     const link = await linkTo(id);
@@ -75,10 +80,10 @@ export function gatewayOf(
     if (leaderId === memberId || leaderId === "0") return await handler.handle(method, request);
     const [asked, answered] = METHODS[method];
     const response = await ask(Number(leaderId), method, encodeBytes(asked, request as RequestOf<Method>));
-    if (response === null) throw new EtcdError(REPEATABLE.includes(method) ? "leader-changed" : "timeout");
-    if (response.error !== "") throw refusalOf(response.error) ?? new EtcdError("timeout");
+    if (response === null) throw relay(new EtcdError(REPEATABLE.includes(method) ? "leader-changed" : "timeout"));
+    if (response.error !== "") throw relay(refusalOf(response.error) ?? new EtcdError("timeout"));
     host.mark("etcd.asked-leader");
-    return { ...(decodeBytes(answered, response.body) as ResponseOf<M>), header: handler.headerOf(null) };
+    return relay({ ...(decodeBytes(answered, response.body) as ResponseOf<M>), header: handler.headerOf(null) });
   };
 
   return {
@@ -88,5 +93,6 @@ export function gatewayOf(
         : handler.handle(method, request, session, isWanted),
     stream: (method, request, sink) => handler.stream(method, request, sink),
     headerOf: (header) => handler.headerOf(header),
+    isRelayed: (outcome) => relayed.has(outcome),
   };
 }

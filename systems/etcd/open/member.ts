@@ -9,21 +9,16 @@ import { membersOf } from "../../raft/configuration.ts";
 import { type RaftNode, startRaftNode } from "../../raft/node.ts";
 import { discardStorage } from "../../raft/storage.ts";
 import { imageOfBackup } from "../backup.ts";
-import { runNow } from "../engine.ts";
 import { EtcdError } from "../errors.ts";
 import type { RequestHandler } from "../handler.ts";
-import { findMember } from "../members.ts";
-import { MemoryEngine } from "../memory-engine.ts";
 import { make } from "../messages.ts";
 import { EtcdServer, type EtcdServerSettings } from "../server.ts";
-import { instantQueue } from "../work-queue.ts";
 import { claimMember } from "./admission.ts";
-import { BUMP_MAX, type Founding, foundingOf, foundingOfLarge, type NamedPeer } from "./founding.ts";
+import { BUMP_MAX, type Founding, foundersOf, foundingOf, foundingOfLarge, type NamedPeer } from "./founding.ts";
 import { gatewayOf } from "./gateway.ts";
 import { damaged, type Identity, MemberError, RAFT_DIRECTORY, readIdentity, writeIdentity } from "./identity.ts";
-import { RetryingReplica } from "./retrying-replica.ts";
 import { type Dismissal, PeerPort } from "./peer-port.ts";
-import { type RecordOf, recordedMembers } from "./roster.ts";
+import type { RecordOf } from "./roster.ts";
 import { productionSettings } from "./settings.ts";
 
 export type MemberOptions = {
@@ -34,7 +29,7 @@ export type MemberOptions = {
   readonly clientURLs: readonly string[];
   /**
    * The founding members, or the members of the cluster to join. Must include this member. Used only if the disk is
-   * empty.
+   * empty, and by a founder that repairs its disk with `raft.hasRepair`.
    */
   readonly initialCluster: readonly NamedPeer[];
   /**
@@ -98,15 +93,23 @@ export function etcdMember(options: MemberOptions & { readonly clientPort: numbe
   });
   return async (host) => {
     try {
-      const { server, gateway, dismissed } = await startMember(host, options);
-      const clients = server.portOf(gateway);
-      host.net.listen(options.clientPort, (connection) => clients.accept(connection));
-      throw await dismissed;
+      throw await (await serveMember(host, options)).dismissed;
     } catch (error) {
       if (!(error instanceof MemberError)) throw error;
       host.exit(error.message);
     }
   };
+}
+
+/** Starts a member like `startMember`, and serves `EtcdClient` on `clientPort`. */
+export async function serveMember(
+  host: Host,
+  options: MemberOptions & { readonly clientPort: number },
+): Promise<RunningMember> {
+  const member = await startMember(host, options);
+  const clients = member.server.portOf(member.gateway);
+  host.net.listen(options.clientPort, (connection) => clients.accept(connection));
+  return member;
 }
 
 /**
@@ -117,36 +120,41 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
   const given = options.settings ?? productionSettings();
   const disk = identity.isOnDisk === true ? { disk: given.disk ?? {} } : {};
   const settings = { ...given, ...disk, raft: { ...given.raft, cluster: identity.cluster } };
-  const engine = new MemoryEngine();
-  const recordOf: RecordOf = (id) => runNow(server.disk?.engine.others ?? engine, findMember(String(id)));
-  const server: EtcdServer = new EtcdServer(
-    host,
-    { members: [], settings, engine: () => instantQueue(engine) },
-    { Replica: RetryingReplica, rosterOf: (replica) => recordedMembers(replica, recordOf) },
-  );
+  const server = new EtcdServer(host, settings);
+  const { recordOf } = server;
+  let node: RaftNode | null = null;
   let dismiss: (reason: Dismissal) => void = () => undefined;
   const dismissal = new Promise<Dismissal>((resolve) => {
     dismiss = resolve;
   });
   const dismissalOf = ({ id, boot }: Identity): Dismissal | null => {
-    // Do not decide while a snapshot is being installed, because the store's member records are then ahead of Raft's
-    // configuration.
-    if (server.disk !== null && node?.isInstalling === true) return null;
+    // Do not decide during a repair, or while a snapshot is being installed, because the store's member records are
+    // then ahead of Raft's configuration.
+    if (node === null || (server.disk !== null && node.isInstalling)) return null;
     // An id is claimed only after its member was added. So a claimed id that is not in the configuration was removed.
     const claimed = recordOf(id)?.boot ?? 0;
     if (claimed === 0) return null;
     if (claimed !== boot) return "replaced";
     return membersOf(server.replica.configuration()).includes(id) ? null : "removed";
   };
-  const urlsOf = (id: number): readonly string[] => recordOf(id)?.peerURLs ?? [];
+  // A member that repairs its disk has no records yet, so it asks the other founders at their first URLs.
+  const mayRepair = settings.raft.hasRepair && identity.hasLog && options.isJoining !== true;
+  const sources = mayRepair ? foundersOf(options.initialCluster) : [];
+  const urlsOf = (id: number): readonly string[] => (recordOf(id) ?? sources[id - 1])?.peerURLs ?? [];
   const peers = new PeerPort(host, { identity, urlsOf, dismissalOf, onDismissed: dismiss });
-  const node: RaftNode | null = await startRaftNode(host, {
+  const calls = server.portOf(server.handler);
+  const listen = (): void => peers.listen(options.peerPort, (connection) => calls.accept(connection));
+  node = await startRaftNode(host, {
     id: identity.id,
     members: (founding?.founders ?? []).map(({ id }) => ({ id, address: { host: "", port: id } })),
     ...(founding === null ? {} : { firstState: founding.firstState }),
     ...(founding?.firstImage === undefined ? {} : { firstImage: founding.firstImage }),
     isNew: !identity.hasLog,
-    transport: (onMessage) => peers.transport(settings.raft.heartbeatUs, onMessage),
+    repairPeers: sources.map(({ id }) => id),
+    transport: (onMessage) => {
+      if (mayRepair) listen();
+      return peers.transport(settings.raft.heartbeatUs, onMessage);
+    },
     onRefused: (reason) => {
       throw damaged(reason);
     },
@@ -160,8 +168,7 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
   // Set `hasLog` before the peer port opens. The member must not vote or acknowledge entries while a lost log could be
   // mistaken for a new one.
   if (!identity.hasLog) await orExit(host, () => writeIdentity(host, { ...identity, hasLog: true }));
-  const calls = server.portOf(server.handler);
-  peers.listen(options.peerPort, (connection) => calls.accept(connection));
+  listen();
   server.startPeriodicTasks();
   host.spawn("review", async () => {
     for (;;) {

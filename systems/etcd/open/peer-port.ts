@@ -52,6 +52,7 @@ export class PeerPort {
   readonly #attempts: Map<NodeId, number> = new Map();
   readonly #senders: Map<Connection, Identity> = new Map();
   #acceptRaft: Accept | null = null;
+  #isListening = false;
 
   constructor(host: Host, init: PeerPortInit) {
     this.#host = host;
@@ -94,7 +95,10 @@ export class PeerPort {
     return linkOver(this.#host, (handlers) => this.#connect(id, false, handlers));
   }
 
+  /** Opens the port, unless it is open. */
   listen(port: number, acceptCalls: Accept): void {
+    if (this.#isListening) return;
+    this.#isListening = true;
     this.#host.net.listen(port, (connection) =>
       awaitGreeting(this.#host, connection, (greeting) => this.#acceptGreeting(connection, greeting, acceptCalls)),
     );
