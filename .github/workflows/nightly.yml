@@ -20,6 +20,15 @@ jobs:
       - run: npm ci && npm pack
       - uses: actions/upload-artifact@v7
         with: { name: package, path: seedbed-*.tgz }
+  coverage:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: .ci/coverage --seeds 300 --base "$GITHUB_RUN_ID"
   campaign:
     runs-on: ubuntu-latest
     timeout-minutes: 75
