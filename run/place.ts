@@ -52,6 +52,8 @@ const CALLERS_SHOWN = 3;
 const FRAMES_MAX = 50;
 /** Matches Seedbed's files that only observe a built-in system, and so are not code under test. */
 const OBSERVER_FILES = /^(checkers\/|(scenarios|systems)\/.*\/(tap|observation)\.[jt]s$)/;
+/** Matches the files of a nested host, which only forward the calls of the code under test. */
+const NESTED_HOST_FILES = /^systems\/kit\/nested-(disk|host|life|net)\./;
 /** Matches the files through which a built-in scenario reports its own calls and checks. */
 const SCENARIO_REPORTS = /^scenarios\/.*\/observation\.[jt]s$/;
 /**
@@ -67,6 +69,7 @@ function underTestIn(stack: readonly Frame[]): (frame: Frame) => boolean {
   return (frame) =>
     isOfContent(frame) &&
     !OBSERVER_FILES.test(nameOf(frame)) &&
+    !NESTED_HOST_FILES.test(nameOf(frame)) &&
     !(isRelayed && nameOf(frame).startsWith("systems/kit/"));
 }
 

@@ -1,8 +1,11 @@
 /** Rolling upgrades of the core's libraries: an earlier release and today's code run in one simulated cluster. */
 import * as fs from "node:fs";
 import { afterAll, expect, test } from "vitest";
+import { cluster, play } from "../../run/script/play.fixture.ts";
+import * as crdt from "../../systems/crdt/index.ts";
 import { SECOND, withCluster } from "../../systems/membership/cluster.fixture.ts";
 import { startMembership } from "../../systems/membership/node.ts";
+import { productionOptions } from "../../systems/membership/production.ts";
 import { THREE, withHosts } from "../../systems/raft/replica/hosts.fixture.ts";
 import { temporaryFolder } from "../cli/seedbed.ts";
 import { librariesOf } from "./releases.ts";
@@ -11,7 +14,7 @@ const folder = temporaryFolder();
 afterAll(() => fs.rmSync(folder, { recursive: true }));
 
 const load = librariesOf("c91bbcab", folder);
-const RELEASED = { raft: await load("raft"), membership: await load("membership") };
+const RELEASED = { raft: await load("raft"), membership: await load("membership"), crdt: await load("crdt") };
 
 const SETUPS = [
   ["connections, no snapshot", {}],
@@ -71,3 +74,46 @@ test("nodes of 0.11.0 and of today exchange tags and a leave", () => {
     }
   });
 });
+
+async function startCounter(kind: string, host, peers: readonly string[], isOld: boolean) {
+  if (kind === "membership") {
+    const { kv } = await (isOld ? RELEASED.membership : { startMembership }).startMembership(
+      host,
+      productionOptions(peers),
+    );
+    return {
+      add: () => kv.requestOp("key", null, [{ kind: "increment", field: "n", amount: 1 }]),
+      value: () => kv.read("key").value.counters.get("n"),
+    };
+  }
+  const { pnCounter, pnCounterAdd, pnCounterValue, [kind]: Kind } = isOld ? RELEASED.crdt : crdt;
+  const replica = await Kind.start(host, { type: pnCounter, peers, port: 1 });
+  const key = kind === "KeyedReplica" ? ["key"] : [];
+  return {
+    add: () => replica.update(...key, (state, actor) => pnCounterAdd(state, actor, 1), 1),
+    value: () => pnCounterValue(replica.state ?? replica.get("key") ?? pnCounter.create()),
+  };
+}
+
+test.each(["Replica", "OpReplica", "KeyedReplica", "membership"])(
+  "%s is upgraded from 0.11.0 node by node, with its files, and with boots that are named by the clock",
+  (kind) => {
+    const upgraded = new Set<string>();
+    const program = (host, { nodes }) => {
+      const boot = { ...host.boot, id: 1_800_000_000_000 + host.boot.incarnation };
+      return startCounter(kind, { ...host, boot }, nodes, !upgraded.has(host.name));
+    };
+    return play(cluster(2, program), async (t) => {
+      let total = 0;
+      for (const restarted of [[], ["n1"], ["n2", "n1"]]) {
+        for (const name of restarted) upgraded.add(name);
+        for (const name of restarted) t.restart(name);
+        for (const name of restarted) expect(await t.on(name, ({ value }) => value())).toBe(total);
+        for (const name of ["n1", "n2"]) await t.on(name, ({ add }) => add());
+        total += 2;
+        await t.until("both have all updates", () => ["n1", "n2"].every((name) => t.peek(name)?.value() === total));
+        await t.sleep(SECOND);
+      }
+    });
+  },
+);

@@ -78,7 +78,7 @@ export const CASES: { readonly [name: string]: Case } = {
   },
   "crdt-snapshot-counts-too-much": {
     subject: catalogued("DUR-2"),
-    cause: [/n3 writes .*snapshot-2/, "n3 merges n1#1/1", /n3 counts n1#1\/1 as synced, but .*<- first wrong step/],
+    cause: [/n2 writes .*snapshot-2/, "n2 merges n1#1/1", /n2 counts n1#1\/1 as synced, but .*<- first wrong step/],
   },
   "crdt-snapshot-empty": {
     subject: subjects.onPatched("crdt-counters"),
