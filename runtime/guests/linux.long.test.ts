@@ -49,7 +49,9 @@ test("a sync covers what was written before it began, and a write returns meanwh
   const source = onFile(`await file.write(one, 0, 1, 0);
     const synced = file.sync().then(() => "sync");
     console.log(await Promise.race([synced, file.write(one, 0, 1, 9000).then(() => "write")]));`);
-  expect(await outputs(source, crashing("powerLoss", 500_000))).toEqual(["write,true false", "write,true true"]);
+  // The thread pool may also start the write so late that the sync ends first.
+  const seen = (await outputs(source, crashing("powerLoss", 500_000))).filter((each) => !each.startsWith("sync,true "));
+  expect(seen).toEqual(["write,true false", "write,true true"]);
 });
 
 test("O_DSYNC covers only its own write", async () => {

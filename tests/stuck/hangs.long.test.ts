@@ -7,6 +7,8 @@ const { scenario } = await import("../../run/scenario.ts");
 const { validVerdict } = await import("../../run/checks.ts");
 const { knownLoopOf } = await import("../../run/stuck/hangs.ts");
 const { CALM, immediatesScenario, reasonOf } = await import("./stuck.fixture.ts");
+const { guest } = await import("../../runtime/guests/guest.ts");
+const { projects } = await import("../../runtime/guests/project.fixture.ts");
 const { cpuUsage } = process;
 
 function compute(ms: number): void {
@@ -81,4 +83,18 @@ test("a slow monitor, a slow check and several long callbacks are no loop", asyn
   };
   const checks = [{ name: "slow", check: () => compute(700) ?? validVerdict("slow", 1) }];
   expect((await execute(doing(act, { watch, checks }), { seed: "1" })).result.verdict).toBe("held");
+});
+
+const project = projects();
+
+test("a child that computes at its top level until its parent ends it makes the run unknown", async () => {
+  const main = project({
+    "main.cjs": `if (process.send) for (;;);
+      const child = require("child_process").fork(__filename);
+      setInterval(() => child.kill(), 200);`,
+  });
+  const { result } = await execute(doing(null, { node: () => guest(main) }), { seed: "1" });
+  expect(result.properties).toMatchObject([
+    { name: "blocking-wait", verdict: "unknown", reason: expect.stringContaining("n1.1002 loops in") },
+  ]);
 });

@@ -18,15 +18,14 @@ const CLOSE_OPCODE = 8;
  */
 export function limitClosingHandshakes({ host }: Boot, channels: Internal): () => () => void {
   const upgrading = new Set<Internal>();
-  let opened: Internal | undefined;
   channels["subscribe"]("undici:client:sendHeaders", ({ request, socket }: Internal) => {
     if (request["upgrade"]) upgrading.add(socket["once"]("close", () => upgrading.delete(socket)));
   });
-  channels["subscribe"]("undici:websocket:open", ({ address }: Internal) => {
-    opened = [...upgrading].find((socket) => socket["localPort"] === address["port"]);
-  });
   return () => {
-    const socket = opened!; // Node publishes that message just before the event "open".
+    // Node has just begun to listen to this socket's data. There is none if the WebSocket is a stream of HTTP/2.
+    const socket = [...upgrading].findLast((each) => each["listenerCount"]("data") > 0);
+    if (socket === undefined) return () => {};
+    upgrading.delete(socket);
     let timer: Timer | null = null;
     const destroyAfter = (delayUs: number): void => {
       timer?.cancel();

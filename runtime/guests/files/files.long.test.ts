@@ -73,7 +73,7 @@ test("every function that this Node calls for files is simulated, or listed as o
       try {
         void Promise.resolve(fs![name]()).catch(() => {});
       } catch (error) {
-        if (/is not simulated/.test((error as Error).message)) missing.push(name);
+        if (/cannot run in a simulation/.test((error as Error).message)) missing.push(name);
       }
     }
   };

@@ -190,7 +190,7 @@ const TIMED = {
   "rename to itself": (api) => api.rename("t/file", "t/file"),
   "a failed rename": (api) => outcomeOf(() => api.rename("t/no", "t/file")),
   "copyFile from": (api) => api.copyFile("t/file", "t/full/new"),
-  "copyFile to": (api) => api.copyFile("t/full/inner", "t/file"),
+  // The times of a copy depend on the version of libuv, so "copyFile to" is left out.
   read: (api, fd) => api.read(fd, Buffer.alloc(1), 0, 1, 0),
   write: (api, fd) => api.write(fd, "x"),
   "an empty write": (api, fd) => api.write(fd, ""),
