@@ -5,7 +5,6 @@
 import type { Patch } from "./bug.ts";
 
 export const CORRECT_CHANGES: readonly Patch[] = [
-  { id: "kv-answer-retry-from-session", scenario: "kv" },
   { id: "kv-client-walks-backwards", scenario: "kv" },
   { id: "kv-coalesce-acks", scenario: "kv" },
   { id: "kv-furthest-follower-first", scenario: "kv" },

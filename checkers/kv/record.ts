@@ -15,37 +15,20 @@ export type KvWriteRecord =
   | { readonly f: "delete"; readonly key: string }
   | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: string | null, to: string] };
 
-export type KvCommandRecord =
-  | { readonly kind: "register"; readonly proposedUs: number }
-  | {
-      readonly kind: "write";
-      readonly proposedUs: number;
-      readonly session: number;
-      readonly sequence: number;
-      readonly write: KvWriteRecord;
-    };
-
-export type KvResultRecord =
-  | { readonly status: "registered"; readonly session: number }
-  | { readonly status: "applied"; readonly isSwapped: boolean; readonly isRepeated: boolean }
-  | { readonly status: "unknown-session" }
-  | { readonly status: "stale-sequence" };
-
-/** Records that the replica on `host` applied the log entry at `index`, with its command and result. */
+/** Records that a replica has processed the write in the log entry at `index`. */
 export type KvAppliedRecord = {
-  readonly host: string;
   readonly index: number;
-  readonly command: KvCommandRecord;
-  readonly result: KvResultRecord;
+  readonly session: number;
+  /** The number of the write within its session. A retry has the same number as the first attempt. */
+  readonly sequence: number;
+  readonly write: KvWriteRecord;
   /**
-   * The state of the store after the entry was applied. `values` copies the live map, so call it before the store
-   * changes again.
+   * `isSwapped` is false only for a cas that did not write, and `isRepeated` means that the session had this result.
+   * Null if the write was ignored, because the session no longer knows whether it has taken effect.
    */
-  readonly store?: {
-    readonly values: () => ReadonlyMap<string, string>;
-    readonly sessions: number;
-    readonly logTimeUs: number;
-  };
+  readonly result: { readonly isSwapped: boolean; readonly isRepeated: boolean } | null;
+  /** Copies the store's values. Call it before the store changes again. */
+  readonly values?: () => ReadonlyMap<string, string>;
 };
 
 /** Records that the leader of `term` agreed to transfer its leadership to the member with the id `to`. */

@@ -2,22 +2,25 @@
  * Builds the scenarios of the Raft-based KV store. kv, kv-partitions, kv-disk and the other variants share this
  * definition.
  */
-import type { Host } from "../../sim/host.ts";
+import type { Host, Program } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { linkOf } from "../../run/environment.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
-import { createKvClient, type KvClientOptions } from "../../systems/kv/client.ts";
-import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "../../systems/kv/options.ts";
-import { type KvMember, type KvServerOptions, kvServer } from "../../systems/kv/server.ts";
-import { acceptStreams, datagrams, dialStreams } from "../../systems/kv/transport.ts";
+import { orExit } from "../../systems/kit/files.ts";
+import { createKvAdmin, type KvOptions, kvServer } from "../../systems/kv/index.ts";
+import { settingsOf } from "../../systems/kv/options.ts";
+import { startServer } from "../../systems/kv/server.ts";
+import type { ReplicaStatus } from "../../systems/raft/index.ts";
 import { KV } from "../../checkers/linearizability/registers.ts";
 import { durableWrites, linearizableAs } from "../../run/checks.ts";
 import { RAFT_STATES, RAFT_TARGETS } from "../raft/watch.ts";
 import { countRaftWork } from "../raft/work.ts";
 import { bootUsOf } from "../untidy.ts";
+import { storeClient } from "./clients.ts";
 import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
-import { operateGroup } from "./group-operator.ts";
+import { FOLDER, formatOldFolder } from "./folders.ts";
+import { GroupOperator, groupOperatorOf } from "./group-operator.ts";
 import { ALMOST_QUORUM, kvLastingChains, withLongCuts } from "./long-cuts.ts";
 import { lostLeaderChain } from "./lost-leader.ts";
 import { operate } from "./operator.ts";
@@ -28,7 +31,7 @@ import { kvResources } from "./resources.ts";
 import { has, KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withSoleCandidates } from "./sole-candidates.ts";
 import { withStoreMonitor } from "./store-watch.ts";
-import { asKv, kvKeys, kvOperations } from "./workload.ts";
+import { kvKeys, kvOperations } from "./workload.ts";
 import { drillStorage } from "./storage.ts";
 import { type Check, type PlannedOperation, type Scenario, type Specification, scenario } from "../../run/scenario.ts";
 import { CORE_DISK_POINTS, type Feature } from "../features.ts";
@@ -39,17 +42,11 @@ import { core } from "../listed.ts";
 const RAFT_PORT = 7000;
 export const CLIENT_PORT = 7001;
 
-/**
- * Divisor of the session TTL in runs with short-lived sessions. The shortest TTL is then about a client's timeout for
- * its first attempt, plus a few retries.
- */
-const SHORT_LIVED_DIVISOR = 12;
-
 /** Number of loyal clients, which keep waiting for an unresponsive server instead of trying another. */
 const LOYAL_CLIENTS = 2;
 /**
  * Minimum time for which a fault chain cuts the leader off from its peers, and the time for which loyal clients keep
- * trying one server. It exceeds a lease, a quorum check, a read timeout and most short-lived sessions.
+ * trying one server. It exceeds a lease, a quorum check and a read timeout.
  */
 const DEPOSED_US = 1_500_000;
 /**
@@ -64,8 +61,7 @@ const POINTS = {
   state: RAFT_STATES,
 };
 /**
- * Maximum delay of a duplicated client request. It is long enough for several further operations of the client, or for
- * a short-lived session to expire.
+ * Maximum delay of a duplicated client request. It is long enough for several further operations of the client.
  */
 const LATE_COPIES_US = 1_000_000;
 const SMALL_CHUNK_BYTES = 100;
@@ -104,9 +100,9 @@ export type KvVariant = {
   readonly features?: KvFeatures;
   readonly checks?: readonly Check[];
   /**
-   * If set, servers accept TCP connections, and clients connect only to the proxies that listen on `port` of each node.
+   * If set, clients connect only to the TCP proxies that listen on `port` of each node.
    */
-  readonly proxy?: { readonly port: number } & Required<Pick<KvServerOptions, "onServing">>;
+  readonly proxy?: { readonly port: number; onServing(host: Host, replica: { status(): ReplicaStatus }): void };
 };
 
 export function kvScenario(variant: KvVariant): Scenario {
@@ -118,36 +114,34 @@ export function kvScenario(variant: KvVariant): Scenario {
     title: variant.title,
     ...core(variant.name),
     covers: variant.covers ?? [],
-    checksLeaks: kvResources,
+    checksLeaks: (context) => kvResources(context, variant.proxy !== undefined),
     aimsFaults: variant.plan === undefined,
     default: variant.default,
     settings: { ...KV_SETTINGS, ...variant.settings },
     node: (_name, context) => {
       if (has(context.settings, "isReplica")) return replicaNode(context, RAFT_PORT);
-      const features = featuresOf(context.settings);
-      const founders = foundersOf(features, context.nodes.length);
-      return kvServer({
-        members: membersOf(context),
-        firstPosition: firstPositionOf(context.settings),
-        settings: serverSettings(context.settings, features),
-        ...(founders === null ? {} : { founders }),
-        ...(variant.proxy && { transport: acceptStreams, onServing: variant.proxy.onServing }),
-      });
+      return storeNode(context, storeOf(context, featuresOf(context.settings)), variant);
     },
     client: (host, context) => {
-      if (has(context.settings, "isReplica")) return replicaClient(host, context);
+      const { settings, clients } = context;
+      if (has(settings, "isReplica")) return replicaClient(host, context);
+      const features = featuresOf(settings);
+      const store = storeOf(context, features);
+      if (host.name === clients[0]) {
+        operate(host, context, createKvAdmin(host, store));
+        groupOperatorOf(context)?.start(host, store);
+      }
+      if (settings.hasStrays && host.name === clients.at(-1)) sendStrays(host, straysOf(host, context, store));
+      if (features.hasStorageDrills && host.name === clients.at(-1)) drillStorage(host);
       const isLoyal =
-        context.settings.hasLoyalClients &&
-        variant.plan === undefined &&
-        context.clients.indexOf(host.name) < LOYAL_CLIENTS;
-      const client = createKvClient(host, clientOptions(context, variant, isLoyal ? DEPOSED_US : 0));
-      if (context.settings.hasStrays && host.name === context.clients.at(-1)) sendStrays(host, straysOf(host, context));
-      operate(host, context, (random) => createKvClient(host, { ...clientOptions(context, variant), random }));
-      const { hasMembershipChanges, hasStorageDrills } = featuresOf(context.settings);
-      if (hasMembershipChanges)
-        operateGroup(host, context, { port: CLIENT_PORT, transport: variant.proxy ? dialStreams : datagrams });
-      if (hasStorageDrills && host.name === context.clients.at(-1)) drillStorage(host);
-      return { invoke: (operation) => client.invoke(asKv(operation)) };
+        settings.hasLoyalClients && variant.plan === undefined && clients.indexOf(host.name) < LOYAL_CLIENTS;
+      const { proxy } = variant;
+      const options = {
+        ...store,
+        ...(isLoyal && { attemptTimeoutUs: DEPOSED_US, timeoutUs: DEPOSED_US + settings.operationTimeoutUs }),
+        ...(proxy && { clientPort: proxy.port, raft: {} }),
+      };
+      return storeClient(host, context, options, settings.hasFollowerReads && proxy === undefined && !isLoyal);
     },
     operations: variant.operations ?? kvOperations,
     livenessOperations: (process, context) => livenessOf(process, context),
@@ -193,11 +187,16 @@ export function kvScenario(variant: KvVariant): Scenario {
     watch: (control, context, watchOptions) => {
       const isReplica = has(context.settings, "isReplica");
       if (variant.countsWork) countRaftWork(control);
+      const features = featuresOf(context.settings);
+      const changes = features.hasMembershipChanges === true && !isReplica;
+      const operator = changes ? new GroupOperator(control, context, variant.proxy === undefined) : null;
       const watchGroup = isReplica ? watchReplicas : (variant.watch ?? watchFeatures);
-      const group = watchGroup(control, context, watchOptions, featuresOf(context.settings));
+      const isSpare = (host: string): boolean => operator?.ledger.isSpare(host) === true;
+      const watched = watchGroup(control, context, watchOptions, features, isSpare);
+      const group = operator?.withRepair(watched) ?? watched;
       const cut = variant.hasLastingChains ? withLongCuts(group, control, context, watchOptions) : group;
       const watch = withSoleCandidates(cut, control, context);
-      return isReplica ? watch : withStoreMonitor(watch, control, serverSettings(context.settings), watchOptions);
+      return isReplica ? watch : withStoreMonitor(watch, control, watchOptions);
     },
     checks: [linearizableAs(KV), durableWrites(), ...(variant.checks ?? [])],
     sentences: async () => (await import("./sentences.ts")).kvSentences(),
@@ -246,50 +245,41 @@ export function leaseKinds(kinds: readonly FaultKind[]): readonly FaultKind[] {
   return kinds.filter((kind) => kind !== "clock-rho");
 }
 
-function membersOf({ nodes }: KvContext): KvMember[] {
-  return nodes.map((host, i) => ({ id: i + 1, host, raftPort: RAFT_PORT, clientPort: CLIENT_PORT }));
+function storeOf({ nodes, settings }: KvContext, features: KvFeatures): KvOptions {
+  const { hasLeaseReads = false, hasRepair = false } = features;
+  const { batchBytesMax, readsMax, attemptTimeoutUs } = settings;
+  const founders = foundersOf(features, nodes.length);
+  const hasCommitNotices = settings.transferDraw % 2 === 0;
+  return {
+    members: nodes,
+    raftPort: RAFT_PORT,
+    clientPort: CLIENT_PORT,
+    folder: FOLDER,
+    ...(founders !== null && { founders }),
+    raft: { ...raftOptions(settings), hasLeaseReads, hasRepair, batchBytesMax, readsMax, hasCommitNotices },
+    timeoutUs: settings.operationTimeoutUs,
+    attemptTimeoutUs,
+  };
 }
 
-function straysOf(host: Host, { nodes, settings }: KvContext): Strays {
+function storeNode(context: KvContext, store: KvOptions, { proxy }: KvVariant): Program {
+  const firstPosition = firstPositionOf(context.settings);
+  const server = kvServer(store);
+  return async (given) => {
+    if (firstPosition !== undefined && given.boot.isClusterFirst)
+      await orExit(given, () => formatOldFolder(given, context.nodes, firstPosition));
+    const host = (await groupOperatorOf(context)?.prepareServer(given)) ?? given;
+    if (proxy === undefined) await server(host);
+    else proxy.onServing(host, await startServer(host, settingsOf(store)));
+  };
+}
+
+function straysOf(host: Host, { nodes, settings }: KvContext, store: KvOptions): Strays {
   return {
     addresses: nodes.map((name) => ({ host: name, port: RAFT_PORT })),
-    options: raftOptions(settings),
+    options: settingsOf(store).raft,
     random: new Random(String(settings.transferDraw), `strays/${host.boot.incarnation}`),
     untilUs: bootUsOf(settings) + settings.chaosUs,
-  };
-}
-
-function clientOptions(context: KvContext, { proxy }: KvVariant, patienceUs = 0): KvClientOptions {
-  const { settings } = context;
-  return {
-    servers: membersOf(context).map(({ id, host }) => ({ id, address: { host, port: proxy?.port ?? CLIENT_PORT } })),
-    ...(proxy && { transport: dialStreams }),
-    settings: {
-      ...KV_CLIENT_DEFAULTS,
-      attemptTimeoutUs: settings.attemptTimeoutUs,
-      operationTimeoutUs: settings.operationTimeoutUs,
-      patienceUs,
-      readsFromAnyServer: settings.hasFollowerReads && proxy === undefined,
-    },
-  };
-}
-
-function serverSettings(
-  settings: KvContext["settings"],
-  { hasLeaseReads = false, hasRepair = false }: KvFeatures = {},
-): KvServerSettings {
-  return {
-    ...KV_SERVER_DEFAULTS,
-    sessionTtlUs: Math.floor(settings.sessionTtlUs / (settings.sessions === "short-lived" ? SHORT_LIVED_DIVISOR : 1)),
-    sessionsMax: settings.sessions === "few" ? Math.max(1, settings.clients - 1) : KV_SERVER_DEFAULTS.sessionsMax,
-    hasFollowerReads: settings.hasFollowerReads,
-    raft: {
-      ...raftOptions(settings),
-      hasLeaseReads,
-      hasRepair,
-      batchBytesMax: settings.batchBytesMax,
-      readsMax: settings.readsMax,
-    },
   };
 }
 

@@ -13,7 +13,6 @@ import { raftOptions } from "../raft/options.ts";
 import { RAFT_SPECIFICATION, withLeaseReads, withRepairs } from "../raft/specification.ts";
 import { watchRaft } from "../raft/watch.ts";
 import { withLostLeader } from "./lost-leader.ts";
-import { followConfigurations } from "./resources.ts";
 import type { KvContext } from "./settings.ts";
 
 export type KvFeatures = {
@@ -65,13 +64,16 @@ export const REPLICA_FEATURES: { readonly [name in "changesReplicas" | "isReplic
     ...{ isReplica: [true], hasMembershipChanges: [true] },
     ...{ nodes: [5, 4, 6, 7], hasPreVote: [true], hasCheckQuorum: [true] },
   }),
-  isReplica: feature(200_000, "the nodes are a store on startReplica, without sessions", REPLICA),
+  isReplica: feature(200_000, "the nodes are a store that a user has built on startReplica", REPLICA),
 };
 
 /** Further feature settings, which only the scenario `kv` draws. */
 export const DATA_FEATURES: { readonly [name in "hasUntidyData" | "hasOldLog" | "hasSoleCandidates"]: Feature } = {
   hasUntidyData: feature(100_000, "keys and values are any text, also empty or large"),
-  hasOldLog: feature(350_000, "terms and indexes start near 2^31 or 2^32", { ...FIXED_GROUP, isReplica: [false] }),
+  hasOldLog: feature(350_000, "the folders are of release 0.11.0, with terms and indexes near 2^31 or 2^32", {
+    ...FIXED_GROUP,
+    isReplica: [false],
+  }),
   // This feature needs the datagram transport, because only there can the simulated network delay messages by their
   // type.
   hasSoleCandidates: feature(150_000, "after the faults, each voter in turn is the only one that can win an election", {
@@ -130,9 +132,8 @@ function watchGroup(control: Control, context: KvContext, options: WatchOptions,
     ...watch.counts?.(),
     groupChanges: marks.get("kv.group-changed") ?? 0,
     jointChanges: marks.get("raft.joint-left") ?? 0,
-    replacedDisks: marks.get("raft.began-again") ?? 0,
+    replacedDisks: marks.get("kv.disk-replaced") ?? 0,
   });
-  followConfigurations(control, context);
   const settles = groupSettles(control);
   return {
     ...watch,

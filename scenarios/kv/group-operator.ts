@@ -1,157 +1,213 @@
 /**
- * A simulated operator that repeatedly changes the Raft group: it adds hosts, promotes learners, and replaces and
- * removes voters. Replacing a member that has lost its disk takes priority. Like a person, the operator sometimes
- * leaves a change half done for a while, repeats a request at once, or makes an invalid request.
+ * A simulated operator that changes the KV store's group with `createKvAdmin`. Under faults, it adds, removes and
+ * replaces servers, erases folders, takes backups, and sometimes makes an invalid request. It keeps enough voters for the
+ * group to survive the loss of one more disk.
  *
- * It follows two rules that the group cannot enforce. There are always at least `VOTERS_MIN` voters. No two voters
- * share a host, because another loss of that host's disk would affect both.
+ * After the faults, it replaces the lost disks. It then gives one follower an older copy of its folder, or the folder of
+ * another store. That server must report the problem, and is replaced too.
  */
+import type { Watch } from "../../run/scenario.ts";
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
-import type { Address, Host } from "../../sim/host.ts";
-import { createKvAdmin, type GroupView, type KvAdmin } from "../../systems/kv/admin.ts";
-import type { KvTransport } from "../../systems/kv/transport.ts";
-import { hostOf } from "../../systems/raft/identities.ts";
-import type { MembershipChange } from "../../systems/raft/changes.ts";
-import type { NodeId } from "../../systems/raft/message.ts";
-import { bootUsOf } from "../untidy.ts";
+import { orExit } from "../../systems/kit/files.ts";
+import { createKvAdmin, createKvClient, type KvAdmin, type KvOptions } from "../../systems/kv/index.ts";
+import { ReplicaError } from "../../systems/raft/index.ts";
+import { decodeBackup } from "../../systems/raft/replica/backup.ts";
+import type { Request } from "../../systems/raft/replica/decision.ts";
+import { ignoreReplicaError, Ledger } from "../raft/replica/ledger.ts";
+import { changeFolder, FOLDER, type FolderChange } from "./folders.ts";
 import { has, type KvContext } from "./settings.ts";
 
-const VOTERS_MIN = 3;
-const VOTERS_MAX = 5;
-const LEARNERS_MAX = 2;
-/** Maximum number of the operator's iterations. The chaos phase ends before it is reached. */
-const TURNS_MAX = 200;
-const ANSWER_US_MAX = 60_000;
 const PAUSE_US_MAX = 120_000;
-const LINGER_US_MAX = 1_500_000;
-const LINGER_PER_MILLION = 40_000;
+const EAGER_PAUSE_US_MAX = 20_000;
+/** The interval at which a server's host looks for a change of its folder, and the operator for the next step. */
+const POLL_US = 50_000;
+/** The timeout of the operator's calls. A change takes several heartbeat intervals. */
+const TIMEOUT_US = 700_000;
 const MISTAKE_PER_MILLION = 120_000;
-/**
- * The `switch` cases that `chooseChange` draws from when `isEager` is set. Most of them lead towards a joint
- * configuration.
- */
-const EAGER_CASES: readonly number[] = [0, 0, 1, 2, 3, 3, 5];
-const EAGER_PAUSE_US_MAX = 40_000;
-const UNKNOWN_ID = 9_999;
+const ERASE_PER_MILLION = 600_000;
+const BACKUP_PER_MILLION = 100_000;
+/** Highest member id that may be assigned during the faults. Trace validation supports 16 members. */
+const IDS_MAX = 10;
+const REPAIR_US_MAX = 40_000_000;
 
-/**
- * Starts the operator that changes the group during the chaos phase. Does nothing unless `host` is the first client's
- * host.
- */
-export function operateGroup(
-  host: Host,
-  { settings, nodes, clients }: KvContext,
-  { port, transport }: { readonly port: number; readonly transport: KvTransport },
-): void {
-  if (host.name !== clients[0]) return;
-  const random = new Random(String(settings.transferDraw), `group/${host.boot.incarnation}`);
-  const admin = createKvAdmin(host, { timeoutUs: ANSWER_US_MAX, random, transport });
-  const servers = nodes.map((name) => ({ host: name, port }));
-  // A run with `losesLeader` stops the leader during a particular kind of membership change, so its operator makes
-  // changes more often.
-  const isEager = has(settings, "losesLeader");
-  const pauseUsMax = (): number => {
-    if (isEager) return EAGER_PAUSE_US_MAX;
-    return random.chance(LINGER_PER_MILLION) ? LINGER_US_MAX : PAUSE_US_MAX;
-  };
-  host.spawn("group-operator", async () => {
-    for (
-      let turn = 0;
-      turn < TURNS_MAX && host.clock.monotonicUs() - bootUsOf(settings) < settings.chaosUs;
-      turn += 1
-    ) {
-      await host.timers.sleep(random.between(1, pauseUsMax()));
-      if (host.clock.monotonicUs() - bootUsOf(settings) < settings.chaosUs)
-        await takeTurn(host, admin, servers, { random, isEager });
+const operators: WeakMap<KvContext, GroupOperator> = new WeakMap();
+
+/** Returns the operator of a run, or undefined if its group does not change. */
+export function groupOperatorOf(context: KvContext): GroupOperator | undefined {
+  return operators.get(context);
+}
+
+export class GroupOperator {
+  readonly ledger: Ledger;
+  readonly #control: Control;
+  readonly #context: KvContext;
+  /** False if the servers share their machines with other systems, which must not be restarted. */
+  readonly #changesFolders: boolean;
+  readonly #folderChanges: Map<string, FolderChange> = new Map();
+  /** What the operator waits for after the faults. */
+  #step = "the operator has not begun";
+
+  constructor(control: Control, context: KvContext, changesFolders: boolean) {
+    this.#control = control;
+    this.#context = context;
+    this.#changesFolders = changesFolders;
+    const settings = { ...context.settings, hasMembershipChanges: true };
+    this.ledger = new Ledger(control, { ...context, settings });
+    operators.set(context, this);
+  }
+
+  #repairs(): boolean {
+    return this.#changesFolders && this.#context.settings.healing === "all";
+  }
+
+  /** Adds the condition that the operator completes its work after the faults. Its first evaluation starts that work. */
+  withRepair(watch: Watch): Watch {
+    const pending = (): string | null => {
+      if (this.ledger.phase === "faults") this.ledger.phase = "repair";
+      return this.ledger.phase === "done" ? null : this.#step;
+    };
+    const condition = { name: "store-operable", withinUs: REPAIR_US_MAX, pending };
+    return this.#repairs() ? { ...watch, eventually: [...(watch.eventually ?? []), condition] } : watch;
+  }
+
+  #isWorking(): boolean {
+    return this.#repairs() ? this.ledger.phase !== "done" : this.ledger.isUnderFaults();
+  }
+
+  /** Makes a pending change of a server's folder, and restarts its host for the next. Returns the server's host. */
+  async prepareServer(host: Host): Promise<Host> {
+    const change = this.#folderChanges.get(host.name);
+    if (change !== undefined) this.ledger.ids.delete(host.name);
+    const prepared = change === undefined ? host : await orExit(host, () => changeFolder(host, change));
+    this.#folderChanges.delete(host.name);
+    const poll = (): void => {
+      if (this.#folderChanges.has(host.name)) host.exit("The operator changes the folder.");
+      else if (this.#isWorking()) host.timers.after(POLL_US, poll);
+    };
+    if (this.#changesFolders) poll();
+    return prepared;
+  }
+
+  /** Starts the operator on a client's host. */
+  start(host: Host, store: KvOptions): void {
+    const { settings } = this.#context;
+    const admin = createKvAdmin(host, { ...store, timeoutUs: TIMEOUT_US });
+    const random = new Random(String(settings.transferDraw), `group/${host.boot.incarnation}`);
+    // A run with `losesLeader` stops the leader during a particular kind of change, so it needs many changes.
+    const pauseUsMax = has(settings, "losesLeader") ? EAGER_PAUSE_US_MAX : PAUSE_US_MAX;
+    const work = async (): Promise<void> => {
+      while (this.ledger.isUnderFaults()) {
+        await host.timers.sleep(random.between(1, pauseUsMax));
+        if (this.ledger.isUnderFaults()) await this.#takeTurn(host, admin, random);
+      }
+    };
+    host.spawn("group-operator", async () => {
+      // Two operators make changes overlap, and one goes on while the other waits for a server that is down.
+      await Promise.all([work(), work()]);
+      if (!this.#repairs()) return;
+      while (this.ledger.phase === "faults") await host.timers.sleep(POLL_US);
+      await this.#replaceLostDisks(host, admin);
+      await this.#swapFolder(host, admin, store, random);
+      this.ledger.phase = "done";
+    });
+  }
+
+  async #takeTurn(host: Host, admin: KvAdmin, random: Random): Promise<void> {
+    const { ledger } = this;
+    const isMember = (name: string): boolean => ledger.staying.some((seat) => seat.name === name);
+    const outsiders = ledger.nodes.filter((name) => ledger.isSpare(name) || !ledger.isSound(name));
+    const name = random.pick(outsiders.length > 0 && random.chance(700_000) ? outsiders : ledger.nodes);
+    if (random.chance(BACKUP_PER_MILLION)) return await this.#checkBackup(host, admin, name);
+    const role = (await admin.status(name))?.role;
+    if (!ledger.isUnderFaults()) return;
+    const mayErase = this.#changesFolders && ledger.ids.has(name) && random.chance(ERASE_PER_MILLION);
+    const hasLeft = role === "removed" && !isMember(name);
+    if (mayErase && (hasLeft || (ledger.isSound(name) && ledger.tryToDiscard(name))))
+      return void this.#folderChanges.set(name, { kind: "erase" });
+    // A folder that is about to be erased must not get a new member.
+    if (this.#folderChanges.has(name)) return;
+    const sensible = isMember(name) ? (role === "waiting" ? "replace" : "remove") : "add";
+    const kind = random.chance(MISTAKE_PER_MILLION) ? random.pick(["add", "remove", "replace"] as const) : sensible;
+    if (kind === "remove" ? ledger.canSpare(name) : ledger.newest.roster.nextId <= IDS_MAX)
+      await this.#change(host, admin, { kind, name });
+  }
+
+  async #change(host: Host, admin: KvAdmin, { kind, name }: Request): Promise<void> {
+    const call = this.ledger.history.begin();
+    const attempt = { kind, name, call, host: host.name, versionMax: Infinity };
+    this.ledger.changes.attempts.push(attempt);
+    try {
+      await admin[`${kind}Member`](name);
+      host.mark("kv.group-changed");
+      if (kind === "replace") host.mark("kv.disk-replaced");
+    } catch (error) {
+      if (!(error instanceof ReplicaError)) throw error;
+      call.code = error.code;
+      host.mark("kv.change-refused");
     }
-  });
-}
-
-type OperatorOptions = { readonly random: Random; readonly isEager: boolean };
-
-async function takeTurn(
-  host: Host,
-  admin: KvAdmin,
-  servers: readonly Address[],
-  { random, isEager }: OperatorOptions,
-): Promise<void> {
-  const views = await askAll(admin, servers);
-  const leader = views.reduce<ServerView | null>(
-    (best, answer) => (answer.view.isLeader && answer.view.term > (best?.view.term ?? -1) ? answer : best),
-    null,
-  );
-  if (leader === null) return;
-  const up = views.map(({ view }) => view.member);
-  const change = chooseChange({ leader: leader.view, up, hosts: servers.length, random, isEager });
-  const ask = async (server: Address, request: MembershipChange): Promise<void> =>
-    host.mark((await admin.change(server, request)) === null ? "kv.group-changed" : "kv.change-refused");
-  if (change !== null) await ask(leader.server, change);
-  if (random.chance(MISTAKE_PER_MILLION))
-    await ask(random.pick([leader, leader, random.pick(views)]).server, withMistake(change ?? {}, leader.view, random));
-}
-
-/** Returns a mistaken request: either `change` again, or a change that every leader must refuse. */
-function withMistake(change: MembershipChange, { configuration }: GroupView, random: Random): MembershipChange {
-  const { voters, learners } = configuration;
-  const learner = learners[0] ?? UNKNOWN_ID;
-  return random.pick([
-    change,
-    { promote: [...learners, UNKNOWN_ID] },
-    { promote: [learner], remove: [learner] },
-    { remove: [...learners, UNKNOWN_ID] },
-    { add: [...(change.add ?? []), random.pick(voters)] },
-  ]);
-}
-
-type ServerView = { readonly server: Address; readonly view: GroupView };
-
-async function askAll(admin: KvAdmin, servers: readonly Address[]): Promise<readonly ServerView[]> {
-  const answers: ServerView[] = [];
-  for (const server of servers) {
-    const view = await admin.group(server);
-    if (view !== null) answers.push({ server, view });
+    // A request whose outcome is unknown may still be on its way.
+    if (call.code !== "indeterminate") attempt.versionMax = -1;
   }
-  return answers;
-}
 
-type Situation = OperatorOptions & {
-  readonly leader: GroupView;
-  /** The ids of the servers that replied, whether or not they are in the configuration. */
-  readonly up: readonly NodeId[];
-  readonly hosts: number;
-};
-
-/** Chooses the next membership change, or returns null if there is none to make in this iteration. */
-function chooseChange({ leader, up, hosts, random, isEager }: Situation): MembershipChange | null {
-  const { voters, learners } = leader.configuration;
-  const places = Array.from({ length: hosts }, (_, i) => ({ id: i + 1 }));
-  const isOneHost = (a: NodeId, b: NodeId): boolean => hostOf(places, a) === hostOf(places, b);
-  // A member has lost its disk if its host now replies under another id.
-  const lost = [...voters, ...learners].filter((id) => up.some((other) => other !== id && isOneHost(id, other)));
-  const ready = learners.filter((id) => up.includes(id));
-  const outsiders = up.filter((id) => !voters.includes(id) && !learners.includes(id));
-  const lostVoter = lost.find((id) => voters.includes(id));
-  const [learner] = ready;
-  if (lostVoter !== undefined) {
-    const successor = ready.find((id) => !voters.some((voter) => voter !== lostVoter && isOneHost(voter, id)));
-    if (successor !== undefined) return { promote: [successor], remove: [lostVoter] };
-    return outsiders.length === 0 ? null : { add: [random.pick(outsiders)] };
+  /** Checks that a backup is whole, and has everything that the server had applied before. */
+  async #checkBackup(host: Host, admin: KvAdmin, name: string): Promise<void> {
+    const applied = (await admin.health(name))?.applied ?? 0;
+    const backup = await admin.backup(name).catch(ignoreReplicaError);
+    if (backup === undefined) return;
+    decodeBackup(backup.bytes);
+    host.always(backup.index >= applied, "kv.outcomes", () => ({ backupIndex: backup.index, applied }));
   }
-  if (lost.length > 0) return { remove: lost };
-  const victim = random.pick(voters);
-  switch (isEager ? random.pick(EAGER_CASES) : random.below(6)) {
-    case 0:
-      return outsiders.length === 0 || learners.length >= LEARNERS_MAX ? null : { add: [random.pick(outsiders)] };
-    case 1:
-      return learner === undefined || voters.length >= VOTERS_MAX ? null : { promote: [learner] };
-    case 2:
-      return voters.length > VOTERS_MIN ? { remove: [victim] } : null;
-    case 3:
-      return learner === undefined ? null : { promote: [learner], remove: [victim] };
-    case 4:
-      return learners.length < LEARNERS_MAX ? null : { remove: [random.pick(learners)] };
-    default:
-      // Promote all available learners at once, so that one change can replace two of three voters.
-      return ready.length < 2 ? null : { promote: ready, remove: random.shuffle([...voters]).slice(0, ready.length) };
+
+  /** Replaces each member that waits, until every member with an undamaged disk votes. Others get one attempt. */
+  async #replaceLostDisks(host: Host, admin: KvAdmin): Promise<void> {
+    const { ledger } = this;
+    const isDue = (name: string): boolean =>
+      !ledger.voters.includes(name) || ledger.isSpare(name) || this.#folderChanges.has(name) || !this.#isSeated(name);
+    let names = ledger.staying.map(({ name }) => name);
+    while (names.length > 0) {
+      this.#step = `${names.join(", ")} must become a voter again`;
+      for (const name of names)
+        if ((await admin.status(name))?.role === "waiting") await this.#change(host, admin, { kind: "replace", name });
+      await host.timers.sleep(POLL_US);
+      names = ledger.staying.map(({ name }) => name).filter((name) => ledger.isSound(name) && isDue(name));
+    }
+  }
+
+  /** Returns true if the host runs the member that the roster lists for it. */
+  #isSeated(host: string): boolean {
+    return this.ledger.staying.some(({ id, name }) => name === host && id === this.ledger.ids.get(host));
+  }
+
+  async #swapFolder(host: Host, admin: KvAdmin, store: KvOptions, random: Random): Promise<void> {
+    const { ledger } = this;
+    const { voters, founders } = ledger;
+    if (voters.length < ledger.staying.length || !voters.every((name) => ledger.isSound(name))) return;
+    const leader = (await admin.status(voters[0]!))?.leader ?? null;
+    if (leader === null || !(await admin.group(leader))?.isLeader) return;
+    const name = random.pick(voters.filter((voter) => voter !== leader));
+    const files = this.#control.host(name).disk.durableView();
+    const copy = files.filter(({ path }) => path.startsWith(`${FOLDER}/`));
+    const client = createKvClient(host, store);
+    const { type } = await client.invoke({ f: "put", key: "operator", value: name }).finally(() => client.close());
+    await host.timers.sleep(4 * POLL_US);
+    const lag = (await admin.health(leader))?.members.find((member) => member.name === name)?.lag;
+    if (type !== "ok" || lag !== 0) return;
+    const reports = async (change: FolderChange, role: string): Promise<void> => {
+      this.#step = `${name} has the folder "${change.kind}", but not the role ${role}`;
+      this.#folderChanges.set(name, change);
+      do await host.timers.sleep(POLL_US);
+      while (this.#folderChanges.has(name) || (await admin.status(name))?.role !== role);
+    };
+    if (random.chance(600_000)) await reports({ kind: "older-copy", files: copy }, "waiting");
+    else {
+      await reports(
+        { kind: "other-store", founders: ledger.ids.get(name)! <= founders.length ? founders : [] },
+        "refused",
+      );
+      await reports({ kind: "erase" }, "waiting");
+    }
+    await this.#replaceLostDisks(host, admin);
   }
 }

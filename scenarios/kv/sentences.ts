@@ -1,6 +1,6 @@
 /** Turns the observations of the KV store and of Raft into sentences for the explanation of a failure. */
 import { compare } from "../../checkers/differences.ts";
-import type { KvCommandRecord, KvRecords, KvResultRecord } from "../../checkers/kv/record.ts";
+import type { KvAppliedRecord, KvRecords } from "../../checkers/kv/record.ts";
 import type { RaftRecords } from "../../checkers/raft/record.ts";
 import type { Sentence, Sentences } from "../../run/definition/sentences.ts";
 import { raftSentences } from "../raft/sentences.ts";
@@ -17,13 +17,13 @@ export function kvSentences(): Sentences {
       const replaced = [...keys].map((key) => [key, `as in snapshot ${turn.after.snapshotIndex}`]);
       return { ...sentence, values: { ...sentence.values, ...Object.fromEntries(replaced) } };
     },
-    "kv.applied": ({ index, command, result, store }, host) => {
-      const session = `session ${command.kind === "write" ? command.session : index}`;
-      const key = command.kind === "write" ? [JSON.stringify(command.write.key)] : [];
-      for (const name of key) keys.add(name);
-      const values = [...(store?.values() ?? [])].map(([name, value]) => [JSON.stringify(name), value]);
-      const rest = { result: resultText(result), sessions: store?.sessions, "log time": store?.logTimeUs };
-      const state = { ...Object.fromEntries(values), ...rest };
+    "kv.applied": (record, host) => {
+      const { index, write, result } = record;
+      const session = `session ${record.session}`;
+      const key = JSON.stringify(write.key);
+      keys.add(key);
+      const values = [...(record.values?.() ?? [])].map(([name, value]) => [JSON.stringify(name), value]);
+      const state = { ...Object.fromEntries(values), result: resultText(result) };
       const first = firsts.get(index) ?? firsts.set(index, { host, state }).get(index)!;
       const sides = ["here", `at ${first.host}`] as const;
       const { differences } = compare({
@@ -31,8 +31,8 @@ export function kvSentences(): Sentences {
           .filter((name) => state[name] !== first.state[name])
           .map((about) => ({ about, actual: state[about] ?? null, expected: first.state[about] ?? null, sides })),
       });
-      const clauses = [commandText(command), resultText(result), ...differences.map(({ text }) => `now ${text}`)];
-      const shown = [...differences.map(({ about }) => about).filter((name) => keys.has(name)), ...key];
+      const clauses = [commandText(record), resultText(result), ...differences.map(({ text }) => `now ${text}`)];
+      const shown = [...differences.map(({ about }) => about).filter((name) => keys.has(name)), key];
       return {
         text: `applies entry ${index}, ${clauses.join("; ")}`,
         about: [...shown, session, `entry ${index}`],
@@ -49,24 +49,18 @@ export function kvSentences(): Sentences {
     ...raft,
     ...own,
     "replica.call": (sentence: Sentence) => sentence,
-    "kv.session-expired": () => ({ text: "expires idle sessions", about: ["sessions"] }),
     "kv.write-retried": () => "sends its write again",
     "kv.retry-joined": () => "lets a retry wait for the entry of its first attempt",
-    "kv.proposal-lost": () => "finds that another leader's entry replaced a client's command",
   };
 }
 
-function commandText(command: KvCommandRecord): string {
-  if (command.kind === "register") return "a new session";
-  const { write, session, sequence } = command;
+function commandText({ write, session, sequence }: KvAppliedRecord): string {
   const values = write.f === "delete" ? [] : [write.value].flat().map((value) => JSON.stringify(value));
   return `${[write.f, JSON.stringify(write.key), values.join(" → ")].join(" ").trim()} (request ${sequence} of session ${session})`;
 }
 
-function resultText(result: KvResultRecord): string {
-  if (result.status === "registered") return `opens session ${result.session}`;
-  if (result.status === "unknown-session") return "does not know the session";
-  if (result.status === "stale-sequence") return "rejects it as an old request";
+function resultText(result: KvAppliedRecord["result"]): string {
+  if (result === null) return "rejects it as an old request";
   if (result.isRepeated) return "recognizes a retry and repeats the result";
   return result.isSwapped ? "takes effect" : "finds another value";
 }

@@ -9,13 +9,13 @@ const OWN_SETTINGS = {
     min: 2_000_000,
     max: 60_000_000,
     isLogarithmic: true,
-    about: "idle time, in log time, after which a session expires",
+    about: "time after which a client is closed, and replaced by one with new sessions",
   },
   sessions: {
     kind: "choice",
     of: ["ample", "ample", "ample", "ample", "ample", "ample", "short-lived", "few"],
     about:
-      "short-lived: sessions expire after a twelfth of sessionTtlUs; few: one fewer than clients, so that some are evicted",
+      "short-lived: clients last a twelfth of sessionTtlUs; few: they make few calls; with both, one has several calls open",
   },
   transferEveryUs: {
     kind: "choice",
@@ -28,7 +28,7 @@ const OWN_SETTINGS = {
     max: 1_000_000,
     about: "seed for the times and targets of leadership transfers",
   },
-  hasFollowerReads: { kind: "boolean", about: "followers serve linearizable reads too" },
+  hasFollowerReads: { kind: "boolean", about: "clients send linearizable reads to followers too" },
   // The minimum is small so that some runs split the store's snapshots, which have only a few hundred bytes.
   chunkBytes: {
     kind: "integer",
@@ -79,15 +79,14 @@ export const FREQUENT_INPUT_CHECKS = {
 } as const;
 
 /**
- * Settings under which no session expires or is evicted, even if its client only reads. Used by scenarios that require
- * writes to complete.
+ * Settings under which no client is replaced. Used by scenarios that require writes to complete.
  */
 export const LASTING_SESSIONS = {
-  sessions: { kind: "choice", of: ["ample"], about: "enough sessions that none is evicted" },
+  sessions: { kind: "choice", of: ["ample"], about: "each client makes one call at a time" },
   sessionTtlUs: {
     kind: "choice",
     of: [60_000_000],
-    about: "longer than a run, so that no session expires",
+    about: "longer than a run, so that no client is replaced",
   },
 } as const;
 

@@ -14,7 +14,7 @@ import { proxyOptions } from "../../systems/balancer/proxy-options.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { addressText } from "../../systems/kit/single-port.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
-import type { RaftNode } from "../../systems/raft/node.ts";
+import type { ReplicaStatus } from "../../systems/raft/index.ts";
 import { choiceMonitor, startTappedProxy } from "../balancer/tcp-tap.ts";
 import { CLIENT_PORT } from "../kv/base.ts";
 
@@ -29,14 +29,15 @@ const PROXY = proxyOptions({ connectTimeoutUs: 150_000, idleUs: 800_000, failure
 type Health = { readonly type: "health"; readonly isLeader: boolean };
 type Records = { readonly "stack.directory": Directory; readonly "stack.server": () => boolean };
 
-export function reportHealth(host: Host, node: RaftNode): void {
+export function reportHealth(host: Host, replica: { status(): ReplicaStatus }): void {
+  const isLeader = (): boolean => replica.status().role === "leader";
   const socket = host.net.open<Health>({ port: 0, codec: jsonCodec(), onMessage: () => {} });
   const report = (): void => {
-    socket.send({ host: host.name, port: HEALTH_PORT }, { type: "health", isLeader: node.isLeader });
+    socket.send({ host: host.name, port: HEALTH_PORT }, { type: "health", isLeader: isLeader() });
     host.timers.after(POLL_US, report, { sync: true });
   };
   report();
-  host.observe("stack.server", () => () => node.isLeader);
+  host.observe("stack.server", () => isLeader);
 }
 
 export function startBalancer(host: Host, membership: Membership): void {

@@ -1,18 +1,17 @@
-/**
- * An operator's client of the KV store. It queries one server at a time for the group's membership, and requests
- * changes of it. It never retries, because the operator's next step depends on the group's current state.
- */
-import type { Address, DatagramSocket, Host, HostRandom } from "../../sim/host.ts";
-import type { ChangeRefusal, MembershipChange } from "../raft/changes.ts";
+/** The operator's client of the KV store. Its calls are those of a server's replica, which it makes over TCP. */
+import type { Host } from "../../sim/host.ts";
+import { concatenate } from "../kit/bytes.ts";
+import { untilHostEnds } from "../kit/host-end.ts";
 import type { Configuration } from "../raft/configuration.ts";
+import { type ReplicaBackup, ReplicaError, type ReplicaHealth, type ReplicaStatus } from "../raft/index.ts";
 import type { NodeId } from "../raft/message.ts";
-import type { KvAdminReply, KvAdminRequest } from "./admin-protocol.ts";
-import { type KvMessage, kvCodec } from "./protocol.ts";
-import { datagrams, type KvTransport } from "./transport.ts";
+import { demandMember, type KvOptions, type KvSettings, settingsOf } from "./options.ts";
+import type { AdminCall } from "./protocol.ts";
+import { dialStreams } from "./transport.ts";
 
 /** A server's report of its id, its term, whether it leads, and its configuration. */
 export type GroupView = {
-  /** The server's member id. It belongs to the server's disk, so a server that has lost its disk gets a new id. */
+  /** The server's member id, or 0 while it waits to be added. A server that has lost its disk gets a new id. */
   readonly member: NodeId;
   /** True if the server believes that it leads the group. */
   readonly isLeader: boolean;
@@ -22,61 +21,158 @@ export type GroupView = {
   readonly configuration: Configuration;
 };
 
-/** An operator's client, which reads and changes the membership of the group. */
+/**
+ * An operator's client, which inspects, changes and backs up a store. Every call takes the name of a server, and
+ * rejects with RangeError if that is not in `members`. Other failures are a ReplicaError of `seedbed/raft`.
+ */
 export type KvAdmin = {
-  /** Returns a server's view of its group, or null after a timeout. */
-  group(server: Address): Promise<GroupView | null>;
+  /** Returns a server's role, leader and problem, or null if it does not reply within `timeoutUs`. */
+  status(server: string): Promise<ReplicaStatus | null>;
+  /** Returns a server's figures, or null if it does not reply. Only the leader has the lag of every member. */
+  health(server: string): Promise<ReplicaHealth | null>;
+  /** Returns a server's member id and its Raft configuration, or null if it does not reply. */
+  group(server: string): Promise<GroupView | null>;
   /**
-   * Requests a membership change. Returns null if it has begun, and otherwise the reason for the refusal. After
-   * "no-answer" (a timeout), the change may have begun too.
+   * Adds a server that waits with an empty folder. Resolves when it has caught up and is a voter. `removeMember` and
+   * `replaceMember` have the same errors.
+   *
+   * @throws {ReplicaError} With the code "indeterminate" if the change may still complete. Otherwise the group has not
+   * changed: "unavailable" means that a retry may succeed, and "refused" that it will not.
    */
-  change(server: Address, change: MembershipChange): Promise<ChangeRefusal | "no-answer" | null>;
-  /** Closes the client's port. */
-  close(): void;
+  addMember(server: string): Promise<void>;
+  /** Removes a server, which may be down or the leader. */
+  removeMember(server: string): Promise<void>;
+  /** Replaces a server that waits because its disk is lost, damaged or out of date. It then erases its folder. */
+  replaceMember(server: string): Promise<void>;
+  /** Asks the leader to hand over to a server. Returns false if that server leads already, or the leader refuses. */
+  transferLeadership(server: string): Promise<boolean>;
+  /**
+   * Takes a backup that has every write that was acknowledged before this call. The server blocks while it encodes its
+   * state, so name a follower if the store is large.
+   */
+  backup(server: string): Promise<ReplicaBackup>;
 };
 
-type Waiting = { readonly request: number; readonly answer: (reply: KvAdminReply | null) => void };
+/** A server's reply. It has either a `result` or an `error`. */
+type Answer<T> = {
+  readonly result: T;
+  readonly error?: Pick<ReplicaError, "code" | "message">;
+  readonly bytes: Uint8Array;
+};
+
+/** The pause after a server that neither leads nor knows a leader. */
+const PAUSE_US = 20_000;
+const CHANGE_IS_GONE =
+  "admin.change no longer exists. Call addMember, removeMember or replaceMember with the name of a server.";
 
 /**
- * Creates an operator's client, which opens its own port on the host and supports one request at a time. `random`
- * chooses the first request number, so that replies to an earlier boot are not mistaken for current replies.
+ * Creates an operator's client of the KV store. It holds a connection only during a call.
+ *
+ * @throws {RangeError} If an option is invalid.
+ * @example
+ * ```ts
+ * import type { Program } from "seedbed/host";
+ * import { createKvAdmin } from "seedbed/kv";
+ *
+ * export const operator: Program = async (host) => {
+ *   const admin = createKvAdmin(host, { members: ["n1", "n2", "n3"], raftPort: 7000, clientPort: 7001 });
+ *   if ((await admin.status("n3"))?.role === "waiting") await admin.replaceMember("n3");
+ * };
+ * ```
  */
-export function createKvAdmin(
-  host: Host,
-  options: { readonly timeoutUs: number; readonly random: HostRandom; readonly transport?: KvTransport },
-): KvAdmin {
-  let waiting: Waiting | null = null;
-  let nextRequest = 1 + options.random.uint32();
-  const socket: DatagramSocket<KvMessage> = (options.transport ?? datagrams)(host, {
-    port: 0,
-    codec: kvCodec,
-    onMessage: (message) => {
-      const isReply = message.kind === "group-reply" || message.kind === "change-reply";
-      if (isReply && message.request === waiting?.request) waiting.answer(message);
-    },
-  });
-  const ask = (server: Address, request: KvAdminRequest): Promise<KvAdminReply | null> =>
-    new Promise((resolve) => {
-      const timer = host.timers.after(options.timeoutUs, () => waiting?.answer(null));
-      const answer = (reply: KvAdminReply | null): void => {
-        waiting = null;
-        timer.cancel();
-        resolve(reply);
-      };
-      waiting = { request: request.request, answer };
-      socket.send(server, request);
-    });
-  return {
-    group: async (server) => {
-      const reply = await ask(server, { kind: "group", request: nextRequest++ });
-      if (reply?.kind !== "group-reply") return null;
-      const { member, isLeader, term, configuration } = reply;
-      return { member, isLeader, term, configuration };
-    },
-    change: async (server, { add = [], promote = [], remove = [] }) => {
-      const reply = await ask(server, { kind: "change", request: nextRequest++, change: { add, promote, remove } });
-      return reply?.kind === "change-reply" ? reply.refusal : "no-answer";
-    },
-    close: () => socket.close(),
+export function createKvAdmin(host: Host, options: KvOptions): KvAdmin {
+  const settings = settingsOf(options);
+  const remote = new RemoteReplicas(host, settings);
+  const named =
+    <T>(call: (server: string) => Promise<T>) =>
+    async (server: string): Promise<T> => {
+      demandMember(settings, "server", server);
+      return await untilHostEnds(host, () => call(server), throwEnded);
+    };
+  const admin: KvAdmin = {
+    status: named((server) => remote.inspect<ReplicaStatus>(server, "status")),
+    health: named((server) => remote.inspect<ReplicaHealth>(server, "health")),
+    group: named((server) => remote.inspect<GroupView>(server, "group")),
+    addMember: named((server) => remote.atLeader<void>("addMember", server)),
+    removeMember: named((server) => remote.atLeader<void>("removeMember", server)),
+    replaceMember: named((server) => remote.atLeader<void>("replaceMember", server)),
+    transferLeadership: named((server) => remote.atLeader<boolean>("transferLeadership", server)),
+    backup: named((server) => remote.backup(server)),
   };
+  return Object.defineProperty(admin, "change", { value: () => Promise.reject(new TypeError(CHANGE_IS_GONE)) });
+}
+
+function throwEnded(hasBegun: boolean): never {
+  throw new ReplicaError(hasBegun ? "indeterminate" : "unavailable", "The host has ended.");
+}
+
+class RemoteReplicas {
+  readonly #host: Host;
+  readonly #settings: KvSettings;
+  /** The position in `members` of the presumed leader. */
+  #position = 0;
+
+  constructor(host: Host, settings: KvSettings) {
+    this.#host = host;
+    this.#settings = settings;
+  }
+
+  async inspect<T>(server: string, method: AdminCall["method"], waitUs = this.#settings.timeoutUs): Promise<T | null> {
+    return (await this.#ask<T>(server, { method, name: "", timeoutUs: waitUs }, waitUs))?.result ?? null;
+  }
+
+  async backup(server: string): Promise<ReplicaBackup> {
+    const { timeoutUs, attemptTimeoutUs } = this.#settings;
+    const call = { method: "backup", name: "", timeoutUs } as const;
+    const answer = await this.#ask<ReplicaBackup>(server, call, timeoutUs + attemptTimeoutUs);
+    if (answer === null) throw new ReplicaError("unavailable", `${server} has not sent a whole backup in time.`);
+    return { ...resultOf(answer), bytes: answer.bytes };
+  }
+
+  /** Finds the leader, and makes one call there. The call is never repeated, because it may have taken effect. */
+  async atLeader<T>(method: AdminCall["method"], name: string): Promise<T> {
+    const { clock, timers } = this.#host;
+    const { members, timeoutUs, attemptTimeoutUs } = this.#settings;
+    for (const deadlineUs = clock.monotonicUs() + timeoutUs; clock.monotonicUs() < deadlineUs; ) {
+      const position = this.#position;
+      const server = members[position]!;
+      const status = await this.inspect<ReplicaStatus>(server, "status", attemptTimeoutUs);
+      if (status?.role === "leader") {
+        const answer = await this.#ask<T>(server, { method, name, timeoutUs }, timeoutUs + attemptTimeoutUs);
+        if (answer !== null) return resultOf(answer);
+        throw new ReplicaError("indeterminate", `${server} has not replied. The call may or may not take effect.`);
+      }
+      const named = members.indexOf(status?.leader ?? "");
+      this.#position = named >= 0 ? named : (position + 1) % members.length;
+      await timers.sleep(PAUSE_US);
+    }
+    throw new ReplicaError("unavailable", "The group has not changed. No leader has answered in time.");
+  }
+
+  /** Makes a call on a new connection. Resolves with null if that fails, or is silent for `waitUs`. */
+  #ask<T>(server: string, call: Omit<AdminCall, "kind">, waitUs: number): Promise<Answer<T> | null> {
+    const { timers } = this.#host;
+    return new Promise((resolve) => {
+      const pieces: Uint8Array[] = [];
+      const end = (answer: Answer<T> | null): void => {
+        timer.cancel();
+        channel.close();
+        resolve(answer);
+      };
+      let timer = timers.after(waitUs, () => end(null));
+      const channel = dialStreams(this.#host, (message) => {
+        if (message?.kind !== "admin-reply") return end(null);
+        if (message.json !== "") return end({ ...JSON.parse(message.json), bytes: concatenate(pieces) });
+        pieces.push(message.bytes);
+        timer.cancel();
+        timer = timers.after(waitUs, () => end(null));
+      });
+      channel.send({ host: server, port: this.#settings.clientPort }, { kind: "admin", ...call });
+    });
+  }
+}
+
+function resultOf<T>({ result, error }: Answer<T>): T {
+  if (error !== undefined) throw new ReplicaError(error.code, error.message);
+  return result;
 }

@@ -5,10 +5,15 @@ import type { RaftStateRecord } from "../../checkers/raft/record.ts";
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { RAFT_DEFAULTS } from "../raft/options.ts";
-import { createKvClient, type KvClient } from "./client.ts";
-import type { KvOperation, Outcome } from "./operation.ts";
-import { KV_CLIENT_DEFAULTS, KV_SERVER_DEFAULTS, type KvServerSettings } from "./options.ts";
-import { type KvMember, kvServer } from "./server.ts";
+import {
+  createKvAdmin,
+  createKvClient,
+  type KvAdmin,
+  type KvOperation,
+  type KvOptions,
+  kvServer,
+  type Outcome,
+} from "./index.ts";
 
 const SECOND_US = 1_000_000;
 const ADMIN = "c1";
@@ -18,15 +23,15 @@ type Bench = {
   readonly monitor: RaftMonitor;
   /** What each node last told of itself. */
   readonly states: Map<string, RaftStateRecord>;
-  /** A client of its own for what the script of operations cannot say; used within `onClient`. */
-  onClient(use: (client: KvClient) => Promise<void>): Promise<void>;
+  /** Runs an operator's program on a host of its own. */
+  onClient(use: (admin: KvAdmin) => Promise<void>): Promise<void>;
   /** Runs operations one after the other on a client host of its own, and the world until they are done. */
   run(operations: readonly KvOperation[], pauseUs?: number): Promise<readonly Outcome[]>;
 };
 
 async function onBench(
   size: number,
-  settings: Partial<KvServerSettings>,
+  settings: Partial<KvOptions>,
   use: (bench: Bench) => Promise<void>,
 ): Promise<void> {
   await withNodeEngine({}, async (engine) => {
@@ -35,20 +40,18 @@ async function onBench(
     control.world.onObservation("raft.state", (_host, _incarnation, data) => monitor.observe(data as RaftStateRecord));
     const states = new Map<string, RaftStateRecord>();
     control.world.onObservation("raft.state", (host, _incarnation, data) => states.set(host, data as RaftStateRecord));
-    const members: KvMember[] = [];
-    for (let id = 1; id <= size; id += 1) members.push({ id, host: `n${id}`, raftPort: 7_000, clientPort: 7_001 });
-    const program = kvServer({ members, settings: { ...KV_SERVER_DEFAULTS, ...settings } });
-    for (const { host: name } of members) control.addHost({ name, program });
+    const members = Array.from({ length: size }, (_, i) => `n${i + 1}`);
+    const limits = { timeoutUs: 3 * SECOND_US, attemptTimeoutUs: 300_000, raft: RAFT_DEFAULTS };
+    const store = { members, raftPort: 7_000, clientPort: 7_001, folder: "/raft", ...limits, ...settings };
+    for (const name of members) control.addHost({ name, program: kvServer(store) });
     let queue: readonly KvOperation[] = [];
     let pauseUs = 0;
     let outcomes: Outcome[] = [];
-    const servers = members.map(({ id, host, clientPort: port }) => ({ id, address: { host, port } }));
-    let client: KvClient | null = null;
     control.addHost({
       name: ADMIN,
       isSupervised: false,
       program: async (host) => {
-        client ??= createKvClient(host, { servers, settings: KV_CLIENT_DEFAULTS });
+        const client = createKvClient(host, store);
         for (;;) {
           await host.timers.sleep(1_000);
           for (const operation of queue.slice(outcomes.length)) {
@@ -58,7 +61,7 @@ async function onBench(
         }
       },
     });
-    for (const { host } of members) control.boot(host, true);
+    for (const host of members) control.boot(host, true);
     control.boot(ADMIN);
     const run: Bench["run"] = async (operations, pause = 0) => {
       queue = operations;
@@ -77,7 +80,7 @@ async function onBench(
         name,
         isSupervised: false,
         program: async (host) => {
-          await useClient(createKvClient(host, { servers, settings: KV_CLIENT_DEFAULTS }));
+          await useClient(createKvAdmin(host, store));
           isDone = true;
         },
       });
@@ -169,15 +172,12 @@ test("a node that was down catches up by a snapshot", async () => {
   });
 });
 
-test("a wiped node stays out: it opens no port, and the others go on without it", async () => {
+test("a wiped node stays out, and the others go on without it", async () => {
   await onBench(3, {}, async ({ control, run }) => {
     await run(count(0, 5));
-    const refused: unknown[] = [];
-    control.world.onObservation("raft.refused", (host) => refused.push(host));
     control.wipe("n1");
     control.boot("n1");
     expect((await run(count(5, 10))).every(({ type }) => type === "ok")).toBe(true);
-    expect(refused).toEqual(["n1"]);
     control.kill("n2");
     // One voter is left of three: what the wiped node would have to vouch for is not decided.
     const outcomes = await run([put("x", "1")]);
@@ -257,25 +257,13 @@ test("without servers a first write and a read fail; a write that may have been 
   });
 });
 
-test("an expired session is info once, and a new one is registered after", async () => {
-  await onBench(1, { sessionTtlUs: 1_000_000, logTimeAdvanceUsMax: 10_000_000 }, async ({ control, run }) => {
-    expect(await run([put("x", "1")])).toEqual([{ type: "ok", value: null }]);
-    await control.run(control.nowUs + 5 * SECOND_US);
-    expect(await run([put("x", "2"), put("x", "3"), get("x")])).toEqual([
-      { type: "info", error: "the session expired" },
-      { type: "ok", value: null },
-      { type: "ok", value: "3" },
-    ]);
-  });
-});
-
 test("the lead is handed over when a client asks for it, and nothing is lost by that", async () => {
   await onBench(3, {}, async ({ control, states, run, onClient }) => {
     await run(count(0, 3));
     const leader = [...states.values()].find(({ role }) => role === "leader")!;
     const target = (leader.node % 3) + 1;
-    await onClient(async (client) => {
-      expect(await client.transferLeadership(target)).toBe("started");
+    await onClient(async (admin) => {
+      expect(await admin.transferLeadership(`n${target}`)).toBe(true);
     });
     await run(count(3, 10));
     expect(states.get(`n${target}`)?.role).toBe("leader");

@@ -1,14 +1,14 @@
 /**
  * The commands in the KV store's replicated log, and their encoding. Sizes are in bytes:
  *
- *     all:       kind (1), proposed time (8)
- *     register:  registration (6), client
- *     a write:   session (6), sequence (6), key
- *       put:     value
- *       cas:     has from (1), from, to
+ *     all:  `FORMAT` (1), member (2), call (6), session (6), sequence (6), kind (1), key
+ *     put:  value
+ *     cas:  has from (1), from, to
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { crc32OfRange } from "../kit/checksum.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
+import type { CommandFormat } from "../raft/replica/command-format.ts";
 import { refuseOperation } from "./operation.ts";
 
 export type Write =
@@ -16,51 +16,48 @@ export type Write =
   | { readonly f: "delete"; readonly key: string }
   | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: string | null, to: string] };
 
-export type Command =
-  | {
-      readonly kind: "register";
-      readonly proposedUs: number;
-      /**
-       * The address of the client, as "host:port". Together with `registration`, which is the same in every retry, it
-       * identifies this registration.
-       */
-      readonly client: string;
-      readonly registration: number;
-    }
-  | {
-      readonly kind: "write";
-      /**
-       * The wall-clock time of the leader that proposed the command. The store's log time follows it, within limits.
-       */
-      readonly proposedUs: number;
-      readonly session: number;
-      /** The number of the write within its session, from 1. A retry has the same number as the first attempt. */
-      readonly sequence: number;
-      readonly write: Write;
-    };
-
-const REGISTER = 1;
+/** The first byte of a command, which is also the version of its format. Entries of release 0.11.0 have lower ones. */
+const FORMAT = 5;
+/** The size of a command without its key and values. */
+export const HEADER_BYTES = 22;
+/** The number of bytes at the start of a command from which its fingerprint is computed. */
+const FINGERPRINT_BYTES = 128;
 /** The byte that identifies each kind of write in the log. These values are stored, so they must never change. */
 const CODES: { readonly [f in Write["f"]]: number } = { put: 2, delete: 3, cas: 4 };
 const WRITES = Object.keys(CODES) as readonly Write["f"][];
 
-export function encodeCommand(command: Command): Uint8Array {
-  if (command.kind === "register") {
-    const writer = new ByteWriter(15 + sizeOfText32(command.client));
-    writer.byte(REGISTER);
-    writer.u64(command.proposedUs);
-    writer.u48(command.registration);
-    writer.text32(command.client);
+export const COMMANDS: Omit<CommandFormat<unknown, Write>, "earlier" | "onApplied"> = {
+  firstByte: FORMAT,
+  encode: ({ from, number, client, sequence = 0, command }) => {
+    const writer = new ByteWriter(HEADER_BYTES + sizeOfWrite(command));
+    writer.byte(FORMAT);
+    writer.u16(from);
+    writer.u48(number);
+    writer.u48(Number(client));
+    writer.u48(sequence);
+    writer.byte(CODES[command.f]);
+    writeWrite(writer, command);
     return writer.finish();
-  }
-  const { write } = command;
-  const writer = new ByteWriter(21 + sizeOfWrite(write));
-  writer.byte(CODES[write.f]);
-  writer.u64(command.proposedUs);
-  writer.u48(command.session);
-  writer.u48(command.sequence);
-  writeWrite(writer, write);
-  return writer.finish();
+  },
+  decode: (data) => {
+    const reader = new ByteReader(data);
+    reader.byte();
+    const from = reader.u16();
+    const number = reader.u48();
+    const client = String(reader.u48());
+    const sequence = reader.u48();
+    const command = readWrite(reader, writeKindOf(reader, reader.byte()));
+    reader.end();
+    return { from, number, client, sequence, command };
+  },
+  fingerprintOf: (_, data) => crc32OfRange(data, HEADER_BYTES - 1, Math.min(data.length, FINGERPRINT_BYTES)),
+  // A session makes one write at a time.
+  recordsPerClient: 1,
+};
+
+/** Returns the kind of write with this code. Throws DecodeError for an unknown code. */
+export function writeKindOf(reader: ByteReader, code: number): Write["f"] {
+  return WRITES.find((each) => CODES[each] === code) ?? reader.fail(`command ${code} is unknown.`);
 }
 
 /** Returns the number of bytes that `writeWrite` writes for this operation. */
@@ -91,23 +88,4 @@ export function readWrite(reader: ByteReader, f: Write["f"]): Write {
   if (f !== "cas") refuseOperation(f, "readWrite");
   const from = reader.flag() ? reader.text32() : null;
   return { f, key, value: [from, reader.text32()] };
-}
-
-/** Decodes a command of the log. Throws DecodeError for invalid bytes. */
-export function decodeCommand(bytes: Uint8Array): Command {
-  const reader = new ByteReader(bytes);
-  const code = reader.byte();
-  const proposedUs = reader.u64();
-  if (code === REGISTER) {
-    const registration = reader.u48();
-    const client = reader.text32();
-    reader.end();
-    return { kind: "register", proposedUs, client, registration };
-  }
-  const f = WRITES.find((each) => CODES[each] === code) ?? reader.fail(`command ${code} is unknown.`);
-  const session = reader.u48();
-  const sequence = reader.u48();
-  const write = readWrite(reader, f);
-  reader.end();
-  return { kind: "write", proposedUs, session, sequence, write };
 }

@@ -1,57 +1,89 @@
-/** Settings of the store's servers and clients. */
-import { RAFT_DEFAULTS, type RaftOptions } from "../raft/options.ts";
-import type { SessionLimits } from "./sessions.ts";
+/** The options of `seedbed/kv`, their defaults for production, and their validation. */
+import { refuseUnknown } from "../../sim/unknown-options.ts";
+import { demand, demandLike, isPort } from "../kit/demands.ts";
+import { OPTIONAL_NAMES, type RaftOptions } from "../raft/options.ts";
+import { demandChangeable, demandNames, REPLICA_DEFAULTS, raftOptionsOf } from "../raft/replica/options.ts";
 
-/** The limits and features of a server. */
-export type KvServerSettings = SessionLimits & {
-  /** The options of the Raft protocol. */
+/** Describes one store. Pass the same object to its servers and to its clients. */
+export type KvOptions = {
+  /** The host names of all servers. The list and its order must be the same everywhere, and must never change. */
+  readonly members: readonly string[];
+  /** The port for traffic between the servers. */
+  readonly raftPort: number;
+  /** The port on which the servers accept clients. */
+  readonly clientPort: number;
+  /**
+   * The number of `members`, from the start of the list, that found the store. The others wait until `addMember` adds
+   * them. The number must never change. Default: all of them.
+   */
+  readonly founders?: number;
+  /**
+   * The bytes of a backup, from which a new store takes its data. Give every founder the same backup, an empty folder
+   * and `isClusterFirst`. Later boots may keep this option.
+   */
+  readonly restore?: Uint8Array;
+  /** The folder of a server's files, directly below the root of the host's disk. Default: "/kv". */
+  readonly folder?: string;
+  /**
+   * Raft options of the servers, which override `REPLICA_DEFAULTS` of `seedbed/raft`. With the transport "datagrams",
+   * clients use UDP too. The members can change only with `hasPreVote` and `hasCheckQuorum`, and without `hasRepair`.
+   */
+  readonly raft?: Partial<RaftOptions>;
+  /** How long a client waits for the outcome of a call, including all its attempts. Default: 5 s. */
+  readonly timeoutUs?: number;
+  /** How long a client waits for one server's reply before it tries the next server. Default: 1 s. */
+  readonly attemptTimeoutUs?: number;
+};
+
+/** The validated options of a store, with their defaults. */
+export type KvSettings = Required<Omit<KvOptions, "founders" | "restore" | "raft">> & {
+  readonly restore: Uint8Array | undefined;
+  readonly founders: number | undefined;
   readonly raft: RaftOptions;
-  /**
-   * Maximum number of commands that wait for their commit at one leader. Clients of further commands are asked to
-   * retry.
-   */
-  readonly pendingMax: number;
-  /** If true, followers also serve linearizable reads, by requesting a read index from the leader. */
-  readonly hasFollowerReads: boolean;
 };
 
-/** The default settings of a KV server. */
-export const KV_SERVER_DEFAULTS: KvServerSettings = {
-  raft: RAFT_DEFAULTS,
-  sessionTtlUs: 60_000_000,
-  logTimeAdvanceUsMax: 100_000,
-  sessionsMax: 1_000,
-  pendingMax: 1_000,
-  hasFollowerReads: false,
-};
+/**
+ * Changes the cluster id in Raft's messages, so that the servers ignore those of release 0.11.0 and are ignored by them.
+ * That release cannot read today's log.
+ */
+const CLUSTER_MASK = 0x4b56_0000;
 
-/** The timeouts and retries of a client. */
-export type KvClientSettings = {
-  /** Timeout of one attempt, after which the client retries, normally at the next server. */
-  readonly attemptTimeoutUs: number;
-  /** Timeout of an operation, including all its attempts. */
-  readonly operationTimeoutUs: number;
-  /** Maximum number of attempts of one operation. */
-  readonly attemptsMax: number;
-  /**
-   * How long the client keeps retrying an unresponsive server before it tries the next. With 0, it moves on after one
-   * timeout.
-   */
-  readonly patienceUs: number;
-  /** Maximum of the random pause before a retry when no leader is known. */
-  readonly backoffUsMax: number;
-  /**
-   * If true, each read goes to a random server instead of the leader. Use it if the servers have `hasFollowerReads`.
-   */
-  readonly readsFromAnyServer: boolean;
-};
+/** Validates the options, and fills in the defaults. Throws RangeError for an invalid option. */
+export function settingsOf(options: KvOptions): KvSettings {
+  refuseUnknownOptions(options);
+  demandLike("options", options, { members: [""] });
+  const { raftPort, clientPort, founders, restore, folder = "/kv" } = options;
+  const { timeoutUs = 5_000_000, attemptTimeoutUs = 1_000_000 } = options;
+  const members = [...options.members];
+  const count = members.length;
+  demandNames("options.members", members);
+  for (const [i, name] of members.entries())
+    demand(members.indexOf(name) === i, `options.members[${i}]`, "a name that is listed only once", name);
+  for (const [name, port] of Object.entries({ raftPort, clientPort }))
+    demand(isPort(port), `options.${name}`, "an integer from 1 to 65535", port);
+  demand(clientPort !== raftPort, "options.clientPort", "another port than raftPort", clientPort);
+  for (const [name, value] of Object.entries({ timeoutUs, attemptTimeoutUs }))
+    demand(Number.isSafeInteger(value) && value >= 1, `options.${name}`, "whole microseconds from 1", value);
+  demand(typeof folder === "string" && /^\/[^/]+$/.test(folder), "options.folder", 'a path such as "/kv"', folder);
+  if (options.raft !== undefined) demandLike("options.raft", options.raft, {});
+  const given = raftOptionsOf(options.raft);
+  const raft = { ...given, cluster: (given.cluster ^ CLUSTER_MASK) >>> 0 };
+  if (founders !== undefined) {
+    const isCount = Number.isInteger(founders) && founders >= 1 && founders <= count;
+    demand(isCount, "options.founders", `an integer from 1 to ${count}`, founders);
+    demandChangeable(raft);
+  }
+  return { members, raftPort, clientPort, founders, restore, folder, raft, timeoutUs, attemptTimeoutUs };
+}
 
-/** The default settings of a KV client. */
-export const KV_CLIENT_DEFAULTS: KvClientSettings = {
-  attemptTimeoutUs: 300_000,
-  operationTimeoutUs: 3_000_000,
-  attemptsMax: 30,
-  patienceUs: 0,
-  backoffUsMax: 50_000,
-  readsFromAnyServer: false,
-};
+/** Throws RangeError if `options`, or an object nested in it, has an unknown key. */
+function refuseUnknownOptions(options: KvOptions): void {
+  const names = "members raftPort clientPort founders restore folder raft timeoutUs attemptTimeoutUs";
+  refuseUnknown("The KV store", options, { names });
+  refuseUnknown("options.raft", options.raft ?? {}, { defaults: REPLICA_DEFAULTS, names: OPTIONAL_NAMES });
+}
+
+/** Throws RangeError unless `name` is that of a server. */
+export function demandMember({ members }: KvSettings, what: string, name: string): void {
+  demand(members.includes(name), what, `one of the members ${members.join(", ")}`, name);
+}

@@ -1,8 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DecodeError } from "../kit/decode-error.ts";
-import { type Command, decodeCommand, encodeCommand, type Write } from "./command.ts";
+import { COMMANDS, type Write } from "./command.ts";
 import { type KvMessage, type KvSubject, kvCodec } from "./protocol.ts";
+import { applyWrite, emptyStore, STORE_CODEC } from "./store.ts";
 
 const u48 = fc.integer({ min: 0, max: 281_474_976_710_655 });
 const text = fc.string({ unit: "grapheme", maxLength: 12 });
@@ -15,36 +16,16 @@ const subject: fc.Arbitrary<KvSubject> = fc.oneof(
   fc.record({ kind: fc.constant("register" as const), client: text, registration: u48 }),
   fc.record({ kind: fc.constant("write" as const), session: u48, sequence: u48 }),
   fc.record({ kind: fc.constant("get" as const), key: text }),
-  fc.record({ kind: fc.constant("transfer" as const), to: fc.integer({ min: 0, max: 65_535 }) }),
 );
-const ids = fc.array(fc.integer({ min: 0, max: 65_535 }), { maxLength: 5 });
 const admin: fc.Arbitrary<KvMessage> = fc.oneof(
-  fc.record({ kind: fc.constant("group" as const), request: u48 }),
-  fc.record({
-    kind: fc.constant("group-reply" as const),
-    request: u48,
-    member: fc.integer({ min: 0, max: 65_535 }),
-    isLeader: fc.boolean(),
-    term: u48,
-    configuration: fc.record({ voters: ids, outgoing: ids, learners: ids }),
-  }),
-  fc.record({
-    kind: fc.constant("change" as const),
-    request: u48,
-    change: fc.record({ add: ids, promote: ids, remove: ids }),
-  }),
-  fc.record({
-    kind: fc.constant("change-reply" as const),
-    request: u48,
-    refusal: fc.option(fc.constantFrom("not-leader" as const, "young-term" as const, "no-quorum" as const)),
-  }),
+  fc.record({ kind: fc.constant("admin"), method: fc.constantFrom("status", "backup"), name: text, timeoutUs: u48 }),
+  fc.record({ kind: fc.constant("admin-reply"), json: text, bytes: fc.uint8Array() }),
 );
 const message: fc.Arbitrary<KvMessage> = fc.oneof(
   admin,
   fc.record({ kind: fc.constant("register" as const), request: u48, registration: u48 }),
   fc.record({ kind: fc.constant("get" as const), request: u48, key: text, isStaleOk: fc.boolean() }),
   fc.record({ kind: fc.constant("write" as const), request: u48, session: u48, sequence: u48, write }),
-  fc.record({ kind: fc.constant("transfer" as const), request: u48, to: fc.integer({ min: 0, max: 65_535 }) }),
   fc.record({
     kind: fc.constant("reply" as const),
     request: u48,
@@ -62,15 +43,13 @@ const message: fc.Arbitrary<KvMessage> = fc.oneof(
     leader: fc.integer({ min: 0, max: 65_535 }),
   }),
 );
-const command: fc.Arbitrary<Command> = fc.oneof(
-  fc.record({
-    kind: fc.constant("register" as const),
-    proposedUs: fc.maxSafeNat(),
-    client: text,
-    registration: u48,
-  }),
-  fc.record({ kind: fc.constant("write" as const), proposedUs: fc.maxSafeNat(), session: u48, sequence: u48, write }),
-);
+const command = fc.record({
+  from: fc.nat(65_535),
+  number: u48,
+  client: u48.map(String),
+  sequence: u48,
+  command: write,
+});
 
 test("every message comes back from its bytes, and sizeOf is their number", () => {
   fc.assert(
@@ -99,25 +78,33 @@ test("flipped bits and cut messages are always noticed", () => {
 test("every command comes back from its bytes", () => {
   fc.assert(
     fc.property(command, (sent) => {
-      expect(decodeCommand(encodeCommand(sent))).toEqual(sent);
+      expect(COMMANDS.decode(COMMANDS.encode(sent))).toEqual(sent);
     }),
     { numRuns: 400 },
+  );
+});
+
+test("a store comes back from its snapshot", () => {
+  const session = fc.record({ sequence: u48, isSwapped: fc.boolean() }, { noNullPrototype: true });
+  fc.assert(
+    fc.property(fc.array(write), fc.array(fc.tuple(u48, session)), (writes, sessions) => {
+      const store = { ...emptyStore(), earlierSessions: new Map(sessions) };
+      for (const each of writes) applyWrite(store, each);
+      expect(STORE_CODEC.decode(STORE_CODEC.encode(store))).toEqual(store);
+    }),
   );
 });
 
 test("types of messages come from a small fixed set", () => {
   const types = new Set(fc.sample(message, 300).map((sample) => kvCodec.typeOf(sample)));
   expect([...types].sort((a, b) => (a < b ? -1 : 1))).toEqual([
+    "kv-admin",
+    "kv-admin-reply",
     "kv-cas",
-    "kv-change",
-    "kv-change-reply",
     "kv-delete",
     "kv-get",
-    "kv-group",
-    "kv-group-reply",
     "kv-put",
     "kv-register",
     "kv-reply",
-    "kv-transfer",
   ]);
 });

@@ -1,16 +1,12 @@
 /**
  * The messages between KV clients and servers. Their encoding, with sizes in bytes, is the CRC-32 of the rest (4), the
- * version (1), the kind (1), the request number (6), and the fields of that kind.
- *
- * A reply identifies both the attempt, by its request number, and the command whose result it carries, by its
- * `subject`. The server takes the subject from the executed command and not from the request, so a client detects a
- * misrouted result.
+ * version (1), the kind (1), and the fields of that kind. Requests and replies are those of release 0.11.0, so that
+ * clients can be upgraded after the servers.
  */
 import type { Address, Codec } from "../../sim/host.ts";
-import { TEXT32, U16, U48 } from "../kit/fixed-shapes.ts";
+import { BLOB32, TEXT32, U16, U48 } from "../kit/fixed-shapes.ts";
 import { sealedCodec, withVersion } from "../kit/sealed.ts";
-import { choice, constant, FLAG, nullable, oneOf, type Shape, struct } from "../kit/shape.ts";
-import { ADMIN_VARIANTS, type KvAdminMessage } from "./admin-protocol.ts";
+import { choice, constant, FLAG, nullable, oneOf, type Shape, struct, UINT } from "../kit/shape.ts";
 import { readWrite, sizeOfWrite, type Write, writeWrite } from "./command.ts";
 
 /**
@@ -27,11 +23,7 @@ export type KvRequest =
       readonly session: number;
       readonly sequence: number;
       readonly write: Write;
-    }
-  /**
-   * Asks the leader to transfer its leadership to the member `to`. The reply "ok" means that the transfer has begun.
-   */
-  | { readonly kind: "transfer"; readonly request: number; readonly to: number };
+    };
 
 export type KvStatus = "ok" | "not-leader" | "unknown-session" | "stale-sequence" | "retry";
 
@@ -39,22 +31,7 @@ export type KvStatus = "ok" | "not-leader" | "unknown-session" | "stale-sequence
 export type KvSubject =
   | { readonly kind: "register"; readonly client: string; readonly registration: number }
   | { readonly kind: "write"; readonly session: number; readonly sequence: number }
-  | { readonly kind: "get"; readonly key: string }
-  | { readonly kind: "transfer"; readonly to: number };
-
-/** Returns a string that identifies a command. Two subjects have the same key only if they are equal. */
-export function subjectKey(subject: KvSubject): string {
-  switch (subject.kind) {
-    case "register":
-      return `register ${subject.client} ${subject.registration}`;
-    case "write":
-      return `write ${subject.session} ${subject.sequence}`;
-    case "get":
-      return `get ${subject.key}`;
-    case "transfer":
-      return `transfer ${subject.to}`;
-  }
-}
+  | { readonly kind: "get"; readonly key: string };
 
 /**
  * Returns the identity of the command in a request from the client at `from`. The reply must carry the same identity.
@@ -62,40 +39,58 @@ export function subjectKey(subject: KvSubject): string {
 export function subjectOf(request: KvRequest, from: Address): KvSubject {
   switch (request.kind) {
     case "register":
-      return { kind: "register", client: clientName(from), registration: request.registration };
+      return { kind: "register", client: `${from.host}:${from.port}`, registration: request.registration };
     case "write":
       return { kind: "write", session: request.session, sequence: request.sequence };
     case "get":
       return { kind: "get", key: request.key };
-    case "transfer":
-      return { kind: "transfer", to: request.to };
   }
-}
-
-export function clientName({ host, port }: Address): string {
-  return `${host}:${port}`;
 }
 
 export type KvReply = {
   readonly kind: "reply";
   readonly request: number;
   readonly status: KvStatus;
-  /**
-   * Identifies the command that was executed. It may be null if the status is "not-leader" or "retry", because nothing
-   * was executed.
-   */
+  /** Identifies the command that the reply is for. */
   readonly subject: KvSubject | null;
-  /** The result of a get. It is null for an absent key, and for other requests. */
+  /** The result of a get, or null for an absent key. For a new session, the sequence number before its first. */
   readonly value: string | null;
   /** For a cas, true if it wrote its value. */
   readonly isSwapped: boolean;
   /** For a register request, the id of the new session. Otherwise 0. */
   readonly session: number;
-  /** The id of the leader as far as the server knows, or 0 if it knows none. */
+  /** The position of the leader in `members`, counted from 1, or 0 if the server knows none. */
   readonly leader: number;
 };
 
-export type KvMessage = KvRequest | KvReply | KvAdminMessage;
+const METHODS = [
+  "status",
+  "health",
+  "group",
+  "addMember",
+  "removeMember",
+  "replaceMember",
+  "transferLeadership",
+  "backup",
+] as const;
+
+/** An operator's call of a method of the server's replica. A connection carries one call. */
+export type AdminCall = {
+  readonly kind: "admin";
+  readonly method: (typeof METHODS)[number];
+  /** The name of the server that the call is about, or "". */
+  readonly name: string;
+  readonly timeoutUs: number;
+};
+
+/** The outcome of an operator's call as JSON. The `bytes` of a backup precede it, in replies whose `json` is empty. */
+export type AdminReply = { readonly kind: "admin-reply"; readonly json: string; readonly bytes: Uint8Array };
+
+export type KvMessage = KvRequest | KvReply | AdminCall | AdminReply;
+
+export function isRequest(message: KvMessage): message is KvRequest {
+  return message.kind === "get" || message.kind === "write" || message.kind === "register";
+}
 
 const VERSION = 1;
 
@@ -104,7 +99,6 @@ const SUBJECT = choice<KvSubject | null>((subject) => subject?.kind ?? "none", {
   register: struct({ kind: constant("register"), registration: U48, client: TEXT32 }),
   write: struct({ kind: constant("write"), session: U48, sequence: U48 }),
   get: struct({ kind: constant("get"), key: TEXT32 }),
-  transfer: struct({ kind: constant("transfer"), to: U16 }),
 });
 
 /**
@@ -131,8 +125,8 @@ const VARIANTS = {
     subject: SUBJECT,
     value: nullable(TEXT32),
   }),
-  transfer: struct({ kind: constant("transfer"), request: U48, to: U16 }),
-  ...ADMIN_VARIANTS,
+  admin: struct<AdminCall>({ kind: constant("admin"), method: oneOf(METHODS), name: TEXT32, timeoutUs: UINT }),
+  "admin-reply": struct<AdminReply>({ kind: constant("admin-reply"), json: TEXT32, bytes: BLOB32 }),
 };
 
 /**

@@ -1,82 +1,85 @@
 /**
- * Transports between KV clients and servers: datagrams, or TCP if a proxy is between them. The TCP transport is
- * unreliable too: a message is dropped if its connection is down or full, and the client's retries handle that.
+ * Carries the messages between KV clients and servers, in datagrams or on TCP. TCP is treated as unreliable too: a
+ * message is dropped if its connection is down or full, and the client's retries handle that.
  *
- * The first frame on a connection is the client's address, since the server sees only the proxy's address.
+ * The first frame on a connection names the client, since the server may see only a proxy's address.
  */
-import {
-  type Address,
-  type Connection,
-  type ConnectionHandlers,
-  type DatagramOptions,
-  type DatagramSocket,
-  type Host,
-  NetError,
-} from "../../sim/host.ts";
+import { type Address, type Connection, type ConnectionHandlers, type Host, NetError } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { TEXT32, U16 } from "../kit/fixed-shapes.ts";
 import { StreamFrames, streamFrame } from "../kit/frame.ts";
 import { sealedCodec } from "../kit/sealed.ts";
 import { struct } from "../kit/shape.ts";
-import { clientName, type KvMessage } from "./protocol.ts";
+import { type KvMessage, kvCodec } from "./protocol.ts";
 
-export type KvTransport = (host: Host, options: DatagramOptions<KvMessage>) => DatagramSocket<KvMessage>;
+/** Sends messages to the sender of a request. It sends all of them or none. */
+export type Reply = (...messages: readonly KvMessage[]) => void;
+export type RequestHandler = (message: KvMessage, from: Address, reply: Reply) => void;
+
+/** A client's end of the transport. */
+export type Channel = { send(to: Address, message: KvMessage): void; close(): void };
+/** Called with each message from a server, and with null if the connection to that server has failed. */
+export type ReplyHandler = (message: KvMessage | null) => void;
 
 const HELLO = sealedCodec(struct<Address>({ host: TEXT32, port: U16 }), () => "kv-hello");
 const CONNECT_TIMEOUT_US = 500_000;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 3 };
 
-export const datagrams: KvTransport = (host, options) => host.net.open(options);
+export function acceptDatagrams(host: Host, port: number, onRequest: RequestHandler): void {
+  const socket = host.net.open({
+    port,
+    codec: kvCodec,
+    onMessage: (request, from) =>
+      onRequest(request, from, (...messages) => {
+        for (const message of messages) socket.send(from, message);
+      }),
+  });
+}
 
-/**
- * The server's side of the TCP transport. A reply is sent on the connection that carried the client's latest request.
- */
-export const acceptStreams: KvTransport = (host, { port, codec, onMessage }) => {
-  const routes = new Map<string, Link>();
-  const listener = host.net.listen(port, (connection) => {
+export function acceptStreams(host: Host, port: number, onRequest: RequestHandler): void {
+  host.net.listen(port, (connection) => {
     let client: Address | null = null;
     connection.setKeepAlive(KEEP_ALIVE);
+    const reply: Reply = (...messages) => link.send(messages.map((message) => kvCodec.encode(message)));
     const onFrame = (payload: Uint8Array): void => {
       if (client === null) client = HELLO.decode(payload);
-      else {
-        routes.set(clientName(client), link);
-        void onMessage(codec.decode(payload), client);
-      }
+      else onRequest(kvCodec.decode(payload), client, reply);
     };
-    const link: Link = openLink(connection, onFrame, () => {
-      if (client !== null && routes.get(clientName(client)) === link) routes.delete(clientName(client));
-    });
+    const link: Link = openLink(connection, onFrame, () => {});
     return link.handlers;
   });
-  return {
-    address: listener.address,
-    send: (to, message) => routes.get(clientName(to))?.send(codec.encode(message)),
-    close: () => listener.close(),
-  };
-};
+}
+
+export function sendDatagrams(host: Host, onReply: ReplyHandler): Channel {
+  return host.net.open({ port: 0, codec: kvCodec, onMessage: (message) => onReply(message) });
+}
 
 /**
  * A client's TCP connection. `link` is null while it is being opened, and `waiting` then holds only the latest request.
  */
-type Dial = { readonly to: string; waiting: Uint8Array; link: Link | null; close: () => void };
+type Dial = { readonly to: Address; waiting: Uint8Array; link: Link | null; close: () => void };
 
-/** The client's side of the TCP transport. It keeps one connection at a time. */
-export const dialStreams: KvTransport = (host, { port, codec, onMessage }) => {
-  // This socket only reserves an address, by which servers distinguish this client from others on the same host.
-  const identity = host.net.open({ port, codec, onMessage: () => {} });
+/** Returns a channel that keeps one TCP connection at a time. */
+export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
   let current: Dial | null = null;
+  const close = (): void => {
+    const dial = current;
+    current = null;
+    dial?.close();
+  };
   const connect = (to: Address, waiting: Uint8Array): void => {
-    current?.close();
-    const dial: Dial = { to: clientName(to), waiting, link: null, close: () => {} };
+    close();
+    const dial: Dial = { to, waiting, link: null, close: () => {} };
     current = dial;
     const onLost = (): void => {
-      if (current === dial) current = null;
+      if (current !== dial) return;
+      current = null;
+      onReply(null);
     };
     const onOpen = (connection: Connection): ConnectionHandlers => {
       dial.close = () => connection.close();
-      dial.link = openLink(connection, (payload) => void onMessage(codec.decode(payload), to), onLost);
-      dial.link.send(HELLO.encode(identity.address));
-      dial.link.send(dial.waiting);
+      dial.link = openLink(connection, (payload) => onReply(kvCodec.decode(payload)), onLost);
+      dial.link.send([HELLO.encode({ host: host.name, port: connection.local.port }), dial.waiting]);
       return dial.link.handlers;
     };
     const onStart = (cancel: () => void): void => {
@@ -88,23 +91,19 @@ export const dialStreams: KvTransport = (host, { port, codec, onMessage }) => {
     });
   };
   return {
-    address: identity.address,
     send: (to, message) => {
-      const payload = codec.encode(message);
+      const payload = kvCodec.encode(message);
       // Reconnect whenever the client tries another server. A proxy chooses its backend once per connection, so only a
       // new connection can reach a new leader.
-      if (current === null || current.to !== clientName(to)) connect(to, payload);
+      if (current === null || current.to.host !== to.host) connect(to, payload);
       else if (current.link === null) current.waiting = payload;
-      else current.link.send(payload);
+      else current.link.send([payload]);
     },
-    close: () => {
-      current?.close();
-      identity.close();
-    },
+    close,
   };
-};
+}
 
-type Link = { readonly handlers: ConnectionHandlers; send(payload: Uint8Array): void };
+type Link = { readonly handlers: ConnectionHandlers; send(payloads: readonly Uint8Array[]): void };
 
 function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void, onClose: () => void): Link {
   const frames = new StreamFrames();
@@ -123,8 +122,8 @@ function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void
   };
   return {
     handlers: { onData, onDrain, onEnd: () => connection.end(), onClose },
-    send: (payload) => {
-      if (isWritable) isWritable = connection.write(streamFrame(payload));
+    send: (payloads) => {
+      if (isWritable) for (const payload of payloads) isWritable = connection.write(streamFrame(payload));
     },
   };
 }

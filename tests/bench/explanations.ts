@@ -21,7 +21,7 @@ import { scoreExplanations } from "./explanations/score.ts";
 
 /** The explanation was developed on these, so they are never drawn. */
 const DEVELOPED_ON: readonly string[] =
-  "ETCD-5 ETCD-14 ETCD-21 DUR-2 HPV-2 KV-3 L4LB-4 LASHUP-2 PUB-03 PUB-09 PUB-24 PUB-25 RAFT-2 RAFT-6 RAFT-11 RCRDT-3 SWIM-1".split(
+  "ETCD-5 ETCD-14 ETCD-21 DUR-2 HPV-2 L4LB-4 LASHUP-2 PUB-03 PUB-09 PUB-24 PUB-25 RAFT-2 RAFT-6 RAFT-11 RCRDT-3 SWIM-1".split(
     " ",
   );
 

@@ -5,7 +5,7 @@ import { keyedCodec } from "../../systems/crdt/replication/keyed-message.ts";
 import { replicaCodec } from "../../systems/crdt/replication/message.ts";
 import { opCodec } from "../../systems/crdt/replication/op-message.ts";
 import { crc32 } from "../../systems/kit/checksum.ts";
-import { decodeCommand, encodeCommand } from "../../systems/kv/command.ts";
+import { COMMANDS } from "../../systems/kv/command.ts";
 import { kvCodec } from "../../systems/kv/protocol.ts";
 import { pingCodec } from "../../systems/membership/detector/ping.ts";
 import { swimCodec } from "../../systems/membership/detector/swim-message.ts";
@@ -57,7 +57,6 @@ const subjects = [
   { kind: "register", client: "c", registration: 4 },
   { kind: "write", session: 4, sequence: 5 },
   { kind: "get", key: "k" },
-  { kind: "transfer", to: 4 },
 ];
 const statuses = words("ok not-leader unknown-session stale-sequence retry");
 const reply = { kind: "reply", value: "v", isSwapped: true, session: 2, leader: 3 };
@@ -66,22 +65,8 @@ const kv = [
   { kind: "get", key: "k", isStaleOk: true },
   ...writes,
   ...subjects.map((subject, i) => ({ ...reply, status: statuses[i], subject })),
-  { kind: "transfer", to: 2 },
-  { kind: "group" },
-  {
-    kind: "group-reply",
-    member: 2,
-    isLeader: true,
-    term: 3,
-    configuration: { voters: [4], outgoing: [5], learners: [] },
-  },
-  { kind: "change", change: { add: [2], promote: [3], remove: [4] } },
-  ...[null, "not-leader", "no-quorum"].map((refusal) => ({ kind: "change-reply", refusal })),
 ].map((message) => ({ ...message, request: 1 }));
-const commands = [{ kind: "register", client: "c", registration: 2 }, ...writes].map((each) => ({
-  ...each,
-  proposedUs: 1,
-}));
+const commands = writes.map(({ write }) => ({ from: 1, number: 4, client: "2", sequence: 3, command: write }));
 
 const overlay = [
   { kind: "join", ref: 300 },
@@ -177,7 +162,7 @@ const keyed = [
 export const WIRE_SAMPLES = {
   raft: [raftCodec, raft],
   kv: [kvCodec, kv],
-  "kv commands": [{ encode: encodeCommand, decode: decodeCommand }, commands],
+  "kv commands": [COMMANDS, commands],
   overlay: [overlayCodec, overlay],
   swim: [swimCodec, swim],
   ping: [pingCodec, ping],

@@ -1,6 +1,5 @@
 /** The witness of each bug of the Raft family, and what it breaks. */
-import { witnessKv1 } from "./kv-1.fixture.ts";
-import { witnessKv2, witnessKv3 } from "./kv-sessions.fixture.ts";
+import { witnessKv2, witnessPub09 } from "./kv-sessions.fixture.ts";
 import { witnessPub01 } from "./pub-01.fixture.ts";
 import { witnessPub02 } from "./pub-02.fixture.ts";
 import { witnessPub03 } from "./pub-03.fixture.ts";
@@ -8,7 +7,6 @@ import { witnessPub04 } from "./pub-04.fixture.ts";
 import { witnessPub05 } from "./pub-05.fixture.ts";
 import { witnessPub06 } from "./pub-06.fixture.ts";
 import { witnessPub07 } from "./pub-07.fixture.ts";
-import { witnessPub09 } from "./pub-09.fixture.ts";
 import { witnessPub10 } from "./pub-10.fixture.ts";
 import { witnessPub11 } from "./pub-11.fixture.ts";
 import { witnessPub12 } from "./pub-12.fixture.ts";
@@ -58,9 +56,7 @@ export const CASES: { readonly [id: string]: Case } = {
   "PUB-10": { witness: witnessPub10, breaks: ["leader"] },
   "PUB-11": { witness: witnessPub11, breaks: ["stale-read"] },
   "PUB-12": { witness: witnessPub12, breaks: ["lost-write"] },
-  "KV-1": { witness: witnessKv1, breaks: ["foreign-answer"] },
-  "KV-2": { witness: witnessKv2, breaks: ["kv.answer-follows-log"] },
-  "KV-3": { witness: witnessKv3, breaks: ["kv.answer-follows-log"] },
+  "KV-2": { witness: witnessKv2, breaks: ["applied-twice"] },
   "RAFT-1": { witness: witnessRaft1, breaks: ["raft-applied"] },
   "RAFT-2": { witness: witnessRaft2, breaks: ["raft.needless-cut"] },
   "RAFT-3": { witness: witnessRaft3, breaks: ["raft.acknowledged-durable"] },

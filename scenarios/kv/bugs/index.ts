@@ -99,7 +99,7 @@ export const BUGS: readonly Bug[] = [
       "The client retries after a lost reply, and the state machine does not remember that it already applied the command.",
     invariant: "a client's operation takes effect at most once",
     scenario: "kv",
-    checks: ["linearizable", "durable-writes"],
+    checks: ["linearizable", "durable-writes", "kv.answer-follows-log", "replica-applies-once"],
     difficulty: "easy",
   },
   {
@@ -136,40 +136,15 @@ export const BUGS: readonly Bug[] = [
     difficulty: "easy",
   },
   {
-    id: "KV-1",
-    title: "A retry takes over the request waiting at its old index",
-    source: "Seedbed: a bug in systems/kv",
-    mechanism:
-      "The leader tracks waiting clients by log index. It is deposed, its log is truncated, and after re-election it proposes another client's command at the same index. A retry of the lost command then receives that command's result, and the other client gets no response.",
-    invariant: "a response belongs to the command that the client sent",
-    scenario: "kv-partitions",
-    // With three nodes, the deposed leader is soon re-elected. Many clients with long timeouts leave many uncommitted
-    // entries in its log.
-    settings: { nodes: "3", clients: "8", electionTimeoutUsMin: "60000", attemptTimeoutUs: "300000", pace: "usual" },
-    checks: ["kv.answer-names-its-command", "linearizable", "durable-writes"],
-    difficulty: "hard",
-  },
-  {
     id: "KV-2",
-    title: "A command from an expired session reopens the session",
+    title: "A command whose record has expired counts as new",
     source: "invented: based on Raft thesis, section 6.3 (a retry after the session expired must not be executed)",
     mechanism:
-      "The state machine creates a session for an unknown id. A write is applied and its response is lost. The session and its cached response expire before the retry, so the write is applied again.",
+      "A session keeps only the result of its last write, and forgets how far its earlier writes went. A delayed copy of an earlier write is then applied again.",
     invariant: "a client's operation takes effect at most once",
     scenario: "kv",
     checks: ["kv.answer-follows-log", "linearizable", "durable-writes"],
     difficulty: "medium",
-  },
-  {
-    id: "KV-3",
-    title: "A session expires although its client is active",
-    source: "invented",
-    mechanism:
-      "Commands do not renew their session, so it expires one lifetime after it began. All replicas agree on this, and the client reports the write as indeterminate.",
-    invariant: "a session expires only after being idle for its whole lifetime",
-    scenario: "kv",
-    checks: ["kv.answer-follows-log"],
-    difficulty: "easy",
   },
   {
     id: "RAFT-1",

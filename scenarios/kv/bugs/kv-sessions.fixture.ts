@@ -1,65 +1,48 @@
-/** KV-2 and KV-3: sessions that expire. The store of any root is judged by the present monitor. */
-import { KvStoreMonitor } from "../../../checkers/kv/store-monitor.ts";
+/** PUB-09 and KV-2: a write reaches the store twice (Raft thesis, section 6.3). */
 import type { Write } from "../../../systems/kv/command.ts";
-import { KV_SERVER_DEFAULTS } from "../../../systems/kv/options.ts";
-import type { CommandResult } from "../../../systems/kv/store.ts";
-import { openStore } from "./kv-store.fixture.ts";
-import { expectStep, type Verdict } from "../../witness.fixture.ts";
+import type { KvMessage } from "../../../systems/kv/protocol.ts";
+import { expectStep, load, type Verdict } from "../../witness.fixture.ts";
+import { withRealStore } from "./real-store.fixture.ts";
 
-type Replica = {
-  readonly monitor: KvStoreMonitor;
-  register(proposedUs: number): void;
-  put(proposedUs: number, session: number, sequence: number): CommandResult;
-};
+const COUNT: Write = { f: "cas", key: "n", value: [null, "1"] };
+const RESET: Write = { f: "delete", key: "n" };
 
-const LIMITS = { ...KV_SERVER_DEFAULTS, sessionTtlUs: 250_000 };
-const PUT: Write = { f: "put", key: "k", value: "1" };
-
-async function openReplica(root: string): Promise<Replica> {
-  const monitor = new KvStoreMonitor(LIMITS);
-  let clients = 0;
-  const { commit } = await openStore(root, LIMITS, (index, result, command) =>
-    monitor.applied({ host: "n1", index, command, result }),
+/** One session sets a counter, the session `resetBy` deletes it, and the first write arrives again. */
+async function repeatAfterReset(root: string, resetBy: number): Promise<Verdict> {
+  const { dialStreams } = await load<typeof import("../../../systems/kv/transport.ts")>(
+    root,
+    "systems/kv/transport.ts",
   );
-  return {
-    monitor,
-    register: (proposedUs) => {
-      clients += 1;
-      commit({ kind: "register", proposedUs, client: `c${clients}:1`, registration: 1 });
-    },
-    put: (proposedUs, session, sequence) => commit({ kind: "write", proposedUs, session, sequence, write: PUT }),
-  };
-}
-
-function verdictOf({ monitor }: Replica, told: { readonly held: string; readonly broke: string }): Verdict {
-  const first = monitor.violations.find(({ designRule }) => designRule === undefined);
-  if (first === undefined) return { violated: [], told: told.held };
-  return { violated: ["kv.answer-follows-log"], told: `${told.broke} (${first})` };
-}
-
-export async function witnessKv2(root: string): Promise<Verdict> {
-  const replica = await openReplica(root);
-  replica.register(1_000_000);
-  replica.register(1_000_000);
-  expectStep(replica.put(1_000_000, 1, 1).status === "applied", "the first attempt of client 1");
-
-  // Its answer is lost. Client 2 goes on, until the silent session of client 1 has expired; then the retry comes.
-  for (let i = 1; i <= 3; i += 1) replica.put(1_000_000 + 100_000 * i, 2, i);
-  replica.put(1_300_000, 1, 1);
-  return verdictOf(replica, {
-    held: "the retry of an expired session is refused",
-    broke: "the retry of an expired session took effect a second time",
+  const count: KvMessage = { kind: "write", request: 1, session: 1, sequence: 1, write: COUNT };
+  const requests: KvMessage[] = [
+    count,
+    { kind: "write", request: 2, session: resetBy, sequence: 2, write: RESET },
+    count,
+    { kind: "get", request: 3, key: "n", isStaleOk: false },
+  ];
+  return withRealStore(root, { seed: "sessions", members: ["n1"] }, async (control) => {
+    const replies: (KvMessage | null)[] = [];
+    await control.run(1_000_000);
+    control.addHost({
+      name: "c1",
+      program: (host) => {
+        const sendNext = (): void => channel.send({ host: "n1", port: 7_001 }, requests[replies.length]!);
+        const channel = dialStreams(host, (reply) => void (replies.push(reply) < requests.length && sendNext()));
+        sendNext();
+      },
+    });
+    control.boot("c1");
+    await control.run(2_000_000);
+    const read = replies[3];
+    expectStep(read?.kind === "reply" && read.status === "ok", "the final read");
+    if (read?.kind === "reply" && read.value === null)
+      return { violated: [], told: "the repeated write changed nothing" };
+    return { violated: ["applied-twice"], told: "one cas took effect twice: the deleted counter is back" };
   });
 }
 
-export async function witnessKv3(root: string): Promise<Verdict> {
-  const replica = await openReplica(root);
-  replica.register(1_000_000);
+/** A reply is lost, and the client asks again (rqlite/rqlite#1628, rabbitmq/ra#145, Jepsen on jetcd 0.8.2). */
+export const witnessPub09 = (root: string): Promise<Verdict> => repeatAfterReset(root, 2);
 
-  // A write every 100 ms: the session is never silent for 250 ms.
-  for (let i = 1; i <= 4; i += 1) replica.put(1_000_000 + 100_000 * i, 1, i);
-  return verdictOf(replica, {
-    held: "a session that is in use does not expire",
-    broke: "a session expired while it was in use",
-  });
-}
+/** A delayed copy of a write arrives after the next write of its session. */
+export const witnessKv2 = (root: string): Promise<Verdict> => repeatAfterReset(root, 1);

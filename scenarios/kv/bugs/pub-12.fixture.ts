@@ -8,7 +8,7 @@ import type { KvOperation, Outcome } from "../../../systems/kv/operation.ts";
 import { expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
 const SECOND_US = 1_000_000;
-const MEMBER = { id: 1, host: "n1", raftPort: 7_000, clientPort: 7_001 };
+const STORE = { members: ["n1"], raftPort: 7_000, clientPort: 7_001 };
 /** A power loss may spare unsynced sectors, by draw: with this many seeds some run loses them. */
 const SEEDS = 6;
 
@@ -31,17 +31,15 @@ async function readAfterPowerLoss(root: string, seed: string): Promise<string | 
   const { Control } = await load<typeof import("../../../sim/control.ts")>(root, "sim/control.ts");
   const { kvServer } = await load<typeof import("../../../systems/kv/server.ts")>(root, "systems/kv/server.ts");
   const { createKvClient } = await load<typeof import("../../../systems/kv/client.ts")>(root, "systems/kv/client.ts");
-  const options = await load<typeof import("../../../systems/kv/options.ts")>(root, "systems/kv/options.ts");
   return withNodeEngine({}, async (engine) => {
     const control = new Control({ seed, engine });
-    control.addHost({ name: "n1", program: kvServer({ members: [MEMBER], settings: options.KV_SERVER_DEFAULTS }) });
-    const servers = [{ id: 1, address: control.address("n1", MEMBER.clientPort) }];
+    control.addHost({ name: "n1", program: kvServer(STORE) });
     let pending: KvOperation | null = null;
     let outcome: Outcome | null = null;
     control.addHost({
       name: "c1",
       program: async (host) => {
-        const client = createKvClient(host, { servers, settings: options.KV_CLIENT_DEFAULTS });
+        const client = createKvClient(host, STORE);
         for (;;) {
           await host.timers.sleep(1_000);
           if (pending === null) continue;

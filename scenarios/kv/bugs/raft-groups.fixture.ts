@@ -79,13 +79,13 @@ export async function witnessRaft12(root: string): Promise<Verdict> {
 
 /** RAFT-13: a founder loses its disk and boots again. On the simulator, with the real node. */
 export function witnessRaft13(root: string): Promise<Verdict> {
-  return withRealStore(root, { seed: "raft-13", founders: 3 }, async (control, monitor) => {
-    await control.run(1_000_000);
+  return withRealStore(root, { seed: "raft-13" }, async (control, monitor) => {
+    await control.run(2_000_000);
     control.wipe("n2");
     control.boot("n2");
-    await control.run(1_500_000);
+    await control.run(4_000_000);
     return verdictOf(monitor, {
-      held: "the host came back as a member that there never was",
+      held: "the host waits to be replaced",
       broke: "the host came back as the member whose promises it has lost",
     });
   });

@@ -21,10 +21,19 @@ export type CommandFormat<State, Command> = {
   fingerprintOf(command: Command, data: Uint8Array): number;
   /** The number of commands for which a client's session keeps the outcome. All members must use the same number. */
   readonly recordsPerClient: number;
-  /** Called for each command in the log. `isRepeat` is true if its client's session kept it from being applied. */
-  onApplied?(entry: Entry, submission: Submission<Command>, outcome: Outcome, isRepeat: boolean): void;
+  /** Called for each command in the log, including those that a session has kept from being applied. */
+  onApplied?(applied: AppliedCommand<State, Command>): void;
   /** Reads the log that the state machine has written before it ran on a replica. */
   readonly earlier?: EarlierLog<State>;
+};
+
+export type AppliedCommand<State, Command> = {
+  readonly index: number;
+  readonly submission: Submission<Command>;
+  readonly outcome: Outcome;
+  /** True if the outcome comes from the client's session. */
+  readonly isRepeated: boolean;
+  readonly state: State;
 };
 
 export type EarlierLog<State> = {

@@ -177,7 +177,7 @@ export class Machine<State, Command> implements StateMachine {
     const earlier = client === undefined ? null : this.sessions.recall(client, sequence, fingerprint);
     const outcome = earlier ?? this.#execute(entry, command);
     if (this.isHalted) return 0;
-    format.onApplied?.(entry, submission, outcome, earlier !== null);
+    format.onApplied?.({ index: entry.index, submission, outcome, isRepeated: earlier !== null, state: this.state });
     if (earlier === null) {
       if (client !== undefined) this.sessions.record(client, sequence, outcome, fingerprint);
       this.watchers.push(entry, outcome);

@@ -57,7 +57,7 @@ export const SYSTEMS: readonly System[] = [
     "ETCD-3": [["systems/etcd/lessor.ts", "const lease = this.#leases.get(id);\n    if (lease === undefined) return;\n    const kept", "effect((this.#leaseOf.get(key) ?? id) !== id)"]],
     "PUB-14": [TOMBSTONE],
     "ETCD-23": [["systems/etcd/store.ts", "const isDifferent =", "effect(isComparable && compact_revision !== this.mvcc.compacted)"]],
-    "KV-2": [["systems/kv/store.ts", "if (this.#sessions.touch(command.session) ===", "effect(this.#sessions.touch(command.session) === undefined)"]],
+    "KV-2": [["systems/raft/replica/sessions.ts", "if (record === undefined) return null;", "effect(record === undefined && sequence <= floor)"]],
     "PUB-17": [TOMBSTONE],
   } },
   { half: "other", scenario: "tests/bench/protocols/primary-backup.scenario.mjs", bugs: {

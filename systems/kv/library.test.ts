@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createKvAdmin, createKvClient, kvServer } from "../index.ts";
+import { createKvClient, kvServer } from "./index.ts";
 import { OK, SECOND, STORE, withStore } from "./store.fixture.ts";
 
 const put = (value: string) => ({ f: "put", key: "k", value }) as const;
@@ -15,7 +15,7 @@ test.each([
   [{ founders: 3, raft: { hasRepair: true } }, "options.raft.hasRepair"],
   [{ folder: "kv" }, "options.folder"],
   [{ timeoutUs: 0.5 }, "options.timeoutUs"],
-  [{ raft: { transport: "datagrams" } }, "options.raft.transport"],
+  [{ raft: { transport: "pigeons" } }, "options.raft.transport"],
   [{ raft: { heartbeatUs: 9 * SECOND } }, "heartbeatUs"],
 ])("the options %j are refused", (overrides, message) => {
   expect(() => kvServer({ ...STORE, ...overrides })).toThrow(message);
@@ -49,15 +49,14 @@ test("an idle client keeps its session while others write", () =>
     expect(outcome).toEqual(OK);
   }));
 
-test("a second call is refused, a changed operation is sent as it was, and close ends a call", () =>
+test("a changed operation is sent as it was, and close ends a call", () =>
   withStore(STORE, async (run) => {
     const outcomes = await run(async (host) => {
       const client = createKvClient(host, STORE);
       const operation = { ...put("given") };
       const first = client.invoke(operation);
       operation.value = "changed";
-      const second = await client.invoke(GET).catch((error) => error.name);
-      const outcomes = [await first, second, await client.invoke(GET)];
+      const outcomes = [await first, await client.invoke(GET)];
       const interrupted = client.invoke(put("late"));
       client.close();
       client.close();
@@ -65,51 +64,17 @@ test("a second call is refused, a changed operation is sent as it was, and close
     });
     const error = "the client is closed";
     const closed = ["info", "fail"].map((type) => ({ type, error }));
-    expect(outcomes).toEqual([OK, "RangeError", { type: "ok", value: "given" }, ...closed]);
+    expect(outcomes).toEqual([OK, { type: "ok", value: "given" }, ...closed]);
   }));
 
-test("an operator replaces a lost disk as the manual describes", () => {
-  const store = { ...STORE, founders: 3 };
-  return withStore(store, async (run, control) => {
-    await run((host) => createKvClient(host, store).invoke(put("kept")));
-    control.kill("n3");
-    control.wipe("n3");
-    control.boot("n3");
-    const voters = await run(async (host) => {
-      await host.timers.sleep(3 * SECOND);
-      const admin = createKvAdmin(host, store);
-      const views = await Promise.all(store.members.map((name) => admin.group(name)));
-      const leader = store.members[views.findIndex((view) => view.isLeader)];
-      const { member } = views[2];
-      for (const change of [{ add: [member] }, { promote: [member], remove: [3] }])
-        while ((await admin.change(leader, change)) !== null) await host.timers.sleep(SECOND);
-      await host.timers.sleep(SECOND);
-      return (await admin.group("n3")).configuration.voters;
+test("one client may have more calls open than it has connections", () =>
+  withStore(STORE, async (run) => {
+    const keys = Array.from({ length: 150 }, (_, i) => `k${i}`);
+    const outcomes = await run(async (host) => {
+      const client = createKvClient(host, STORE);
+      const swaps = await Promise.all(keys.map((key) => client.invoke({ f: "cas", key, value: [null, key] })));
+      const reads = await Promise.all(keys.map((key) => client.invoke({ f: "get", key })));
+      return [swaps.map(({ result }) => result), reads.map(({ value }) => value)];
     });
-    expect(voters).toEqual([1, 2, 6]);
-    control.kill("n1");
-    expect(await run((host) => createKvClient(host, store).invoke(GET))).toEqual({ type: "ok", value: "kept" });
-    const refusals = await run(async (host) => {
-      const admin = createKvAdmin(host, store);
-      const calls = [
-        admin.group("n9"),
-        admin.change("n2", { add: ["n3"] }),
-        admin.change("n2", { delete: [1] }),
-        createKvAdmin(host, STORE).change("n2", { remove: [1] }),
-      ];
-      return await Promise.all(calls.map((call) => call.catch((error) => error.name)));
-    });
-    expect(refusals).toEqual(Array(4).fill("RangeError"));
-  });
-});
-
-test("an incarnation that is too large for a member id matters only if the disk needs a new id", () =>
-  withStore({ ...STORE, founders: 3 }, async (run) => {
-    const start = (name: string, isClusterFirst: boolean) =>
-      run(async (host) => {
-        const boot = { ...host.boot, incarnation: 1_800_000_000, isClusterFirst };
-        return await kvServer({ ...STORE, members: [name], founders: 1 })({ ...host, boot });
-      });
-    expect(await start("c1", true)).toBe(undefined);
-    expect(await start("c2", false)).toContain("gives an id above 65535");
+    expect(outcomes).toEqual([keys.map(() => true), keys]);
   }));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createKvClient } from "../index.ts";
+import { createKvClient } from "./index.ts";
 import { OK, SECOND, STORE, withStore } from "./store.fixture.ts";
 
 test("a server that was down catches up with a large state, whose snapshots fail no write", () => {

@@ -1,9 +1,9 @@
 /** Starts a simulated KV store for the tests of `seedbed/kv`. */
 import { expect } from "vitest";
-import { withNodeEngine } from "../../../runtime/engine/engine.ts";
-import { Control } from "../../../sim/control.ts";
-import type { Host } from "../../../sim/host.ts";
-import { type KvOptions, kvServer } from "../index.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
+import { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { type KvOptions, kvServer } from "./index.ts";
 
 export const SECOND = 1_000_000;
 export const STORE = { members: ["n1", "n2", "n3"], raftPort: 7000, clientPort: 7001 };
@@ -12,11 +12,17 @@ export const OK = { type: "ok", value: null };
 /** Runs a program on a new client host, and returns its result. */
 type Run = <T>(program: (host: Host) => Promise<T>) => Promise<T>;
 
-export function withStore(options: KvOptions, body: (run: Run, control: Control) => Promise<void>): Promise<void> {
+/** `prepare` is called before each start of a server, and may return other options for it. */
+export function withStore(
+  options: KvOptions,
+  body: (run: Run, control: Control) => Promise<void>,
+  prepare: (host: Host) => Promise<KvOptions | undefined> = async () => undefined,
+): Promise<void> {
   return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
     const control = new Control({ seed: "library", engine });
     control.isSupervising = false;
-    for (const name of options.members) control.addHost({ name, program: kvServer(options) });
+    const program = async (host: Host) => kvServer((await prepare(host)) ?? options)(host);
+    for (const name of options.members) control.addHost({ name, program });
     for (const name of options.members) control.boot(name, true);
     let clients = 0;
     const run: Run = async (program) => {

@@ -1,0 +1,69 @@
+/**
+ * Changes the folder of a KV server before the server starts, as an operator would: it puts a folder of release 0.11.0
+ * there, erases the folder, or replaces it with an older copy or with one of another store.
+ */
+import type { Host } from "../../sim/host.ts";
+import { replaceFile } from "../../systems/kit/files.ts";
+import { emptyStore, STORE_CODEC } from "../../systems/kv/store.ts";
+import { openDisk } from "../../systems/raft/boot.ts";
+import { FROM_INITIAL } from "../../systems/raft/group-id.ts";
+import { REPLICA_DEFAULTS } from "../../systems/raft/index.ts";
+import { recordFounders } from "../../systems/raft/replica/founders.ts";
+import { discardStorage } from "../../systems/raft/storage.ts";
+
+export const FOLDER = "/raft";
+
+export type FolderChange =
+  | { readonly kind: "erase" }
+  | { readonly kind: "older-copy"; readonly files: readonly { readonly path: string; readonly bytes: Uint8Array }[] }
+  | { readonly kind: "other-store"; readonly founders: readonly string[] };
+
+/** Formats the folder of an empty store of release 0.11.0, whose log begins at `firstPosition`. */
+export async function formatOldFolder(
+  host: Host,
+  nodes: readonly string[],
+  firstPosition: { readonly index: number; readonly term: number },
+): Promise<void> {
+  const firstState = [STORE_CODEC.encode(emptyStore())];
+  const { storage } = await openDisk(host, {
+    id: nodes.indexOf(host.name) + 1,
+    members: nodes.map((name, i) => ({ id: i + 1, address: { host: name, port: 0 } })),
+    options: REPLICA_DEFAULTS,
+    stateMachine: { apply: () => 0, snapshot: () => firstState, restore: () => {} },
+    directory: FOLDER,
+    firstState,
+    firstPosition,
+  });
+  await storage.close();
+}
+
+/** Changes the folder, and returns the host on which the server must then run. */
+export async function changeFolder(host: Host, change: FolderChange): Promise<Host> {
+  if (change.kind === "other-store") {
+    const group = { origin: FROM_INITIAL, nonce: 1 };
+    await recordFounders(host, FOLDER, { founders: change.founders, group, ballot: null });
+    return hidden(host);
+  }
+  await discardStorage(host, FOLDER);
+  if (change.kind === "erase") return host;
+  for (const { path, bytes } of change.files)
+    await replaceFile(host, { folder: FOLDER, name: path.slice(FOLDER.length + 1) }, bytes);
+  return hidden(host);
+}
+
+/**
+ * Returns a view of the host that publishes nothing until the server has given up its folder. The monitors would
+ * otherwise blame Raft for the lost entries. They still see everything that the other members do.
+ */
+function hidden(host: Host): Host {
+  let isHidden = true;
+  const overrides: Pick<Host, "observe" | "channel" | "mark"> = {
+    observe: (kind, data) => (isHidden ? undefined : host.observe(kind, data)),
+    channel: (kind) => (isHidden ? { hasSubscribers: false, publish: () => {} } : host.channel(kind)),
+    mark: (name) => {
+      isHidden &&= name !== "raft.older-copy";
+      host.mark(name);
+    },
+  };
+  return Object.create(host, Object.getOwnPropertyDescriptors(overrides));
+}

@@ -1,0 +1,163 @@
+/**
+ * Performs the operations of a KV client, one at a time. It finds the leader, retries, and reports each operation as
+ * `ok`, `fail` or `info` (unknown).
+ *
+ * A write keeps its session and sequence number across attempts, so it takes effect at most once. It is `fail` only if
+ * no attempt was sent, because the network may duplicate even a refused attempt and deliver it to a leader later. A
+ * read without a reply is `fail`, since it has no effect.
+ */
+import type { Host, Timer } from "../../sim/host.ts";
+import type { Write } from "./command.ts";
+import type { KvOperation, Outcome } from "./operation.ts";
+import type { KvSettings } from "./options.ts";
+import type { KvMessage, KvReply, KvRequest } from "./protocol.ts";
+import { type Channel, dialStreams, sendDatagrams } from "./transport.ts";
+
+/** The position in `members` of the server to try next, which is the presumed leader. A client's requesters share it. */
+export type Target = { position: number };
+
+/** The end of an attempt: a reply, no reply in time, or a failed connection. */
+type Answer = KvReply | "silence" | "disconnected";
+type Waiting = { readonly request: number; readonly answer: (answer: Answer) => void; readonly timer: Timer };
+
+/** Maximum of the random pause before a retry when no leader is known. */
+const BACKOFF_US_MAX = 50_000;
+/** The factor that spreads the first request numbers of requesters over 47 bits. */
+const REQUEST_STRIDE = 0x8000;
+
+export class Requester {
+  readonly #host: Host;
+  readonly #settings: KvSettings;
+  readonly #target: Target;
+  readonly #channel: Channel;
+  /** It starts at a random number, because a reply to an earlier user of the same port may still arrive. */
+  #nextRequest: number;
+  #waiting: Waiting | null = null;
+  #deadlineUs = 0;
+  #isClosed = false;
+  /** The id of the session, or 0 if there is none yet or the session has expired. */
+  #session = 0;
+  #sequence = 0;
+
+  constructor(host: Host, settings: KvSettings, target: Target) {
+    this.#host = host;
+    this.#settings = settings;
+    this.#target = target;
+    this.#nextRequest = host.random.uint32() * REQUEST_STRIDE;
+    const open = settings.raft.transport === "datagrams" ? sendDatagrams : dialStreams;
+    this.#channel = open(host, (message) => this.#onMessage(message));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#channel.close();
+    this.#endAttempt("silence");
+  }
+
+  /** Tries an operation until the monotonic time `deadlineUs`. The previous operation must have ended. */
+  perform(operation: KvOperation, deadlineUs: number): Promise<Outcome> {
+    this.#deadlineUs = deadlineUs;
+    return operation.f === "get" ? this.#get(operation) : this.#write(operation);
+  }
+
+  async #get({ key, isStaleOk = false }: KvOperation & { readonly f: "get" }): Promise<Outcome> {
+    while (this.#hasTime()) {
+      // Each attempt has a new request number, and the server obtains a new read index for it.
+      const request: KvRequest = { kind: "get", request: this.#nextRequest++, key, isStaleOk };
+      const reply = await (isStaleOk ? this.#attemptAtAny(request) : this.#attempt(request));
+      if (reply?.status === "ok") return { type: "ok", value: reply.value };
+    }
+    return { type: "fail", error: "no answer in time" };
+  }
+
+  async #write(write: Write): Promise<Outcome> {
+    if (this.#session === 0 && !(await this.#register()))
+      return { type: "fail", error: "no session: nothing was sent" };
+    const session = this.#session;
+    const sequence = ++this.#sequence;
+    let wasSent = false;
+    while (this.#hasTime()) {
+      if (wasSent) this.#host.mark("kv.write-retried");
+      wasSent = true;
+      const reply = await this.#attempt({ kind: "write", request: this.#nextRequest++, session, sequence, write });
+      if (reply?.status === "ok")
+        return { type: "ok", value: null, ...(write.f === "cas" && { result: reply.isSwapped }) };
+      if (reply?.status === "unknown-session") {
+        this.#session = 0;
+        return { type: "info", error: "the session expired" };
+      }
+    }
+    return wasSent ? { type: "info", error: "no answer in time" } : { type: "fail", error: "no time left to send it" };
+  }
+
+  async #register(): Promise<boolean> {
+    const registration = this.#nextRequest;
+    while (this.#hasTime()) {
+      const reply = await this.#attempt({ kind: "register", request: this.#nextRequest++, registration });
+      if (reply?.status !== "ok") continue;
+      this.#session = reply.session;
+      this.#sequence = Number(reply.value);
+      return true;
+    }
+    return false;
+  }
+
+  #hasTime(): boolean {
+    return !this.#isClosed && this.#host.clock.monotonicUs() < this.#deadlineUs;
+  }
+
+  /**
+   * Sends one attempt to the presumed leader, and resolves with the reply or null. It then chooses the server for the
+   * next attempt: the leader that the reply names, or else the next server, unless this one has taken the request. It
+   * backs off after a refusal that names no other leader.
+   */
+  async #attempt(request: KvRequest): Promise<KvReply | null> {
+    const target = this.#target;
+    const { position } = target;
+    const count = this.#settings.members.length;
+    const answer = await this.#send(request, position);
+    const reply = typeof answer === "string" ? null : answer;
+    const named = (reply?.leader ?? 0) - 1;
+    if (named >= 0 && named < count && named !== position) target.position = named;
+    else if (reply?.status !== "ok") {
+      // Another requester may have moved on already.
+      if (named !== position && target.position === position) target.position = (position + 1) % count;
+      if (answer !== "silence") await this.#pause();
+    }
+    return reply;
+  }
+
+  async #attemptAtAny(request: KvRequest): Promise<KvReply | null> {
+    const answer = await this.#send(request, this.#host.random.below(this.#settings.members.length));
+    if (typeof answer !== "string" && answer.status === "ok") return answer;
+    if (answer !== "silence") await this.#pause();
+    return null;
+  }
+
+  #send(request: KvRequest, position: number): Promise<Answer> {
+    const { members, clientPort: port, attemptTimeoutUs } = this.#settings;
+    const leftUs = this.#deadlineUs - this.#host.clock.monotonicUs();
+    const timeoutUs = Math.max(1, Math.min(attemptTimeoutUs, leftUs));
+    return new Promise((answer) => {
+      const timer = this.#host.timers.after(timeoutUs, () => this.#endAttempt("silence"));
+      this.#waiting = { request: request.request, answer, timer };
+      this.#channel.send({ host: members[position]!, port }, request);
+    });
+  }
+
+  #onMessage(message: KvMessage | null): void {
+    if (message === null) this.#endAttempt("disconnected");
+    else if (message.kind === "reply" && message.request === this.#waiting?.request) this.#endAttempt(message);
+  }
+
+  #endAttempt(answer: Answer): void {
+    const waiting = this.#waiting;
+    this.#waiting = null;
+    waiting?.timer.cancel();
+    waiting?.answer(answer);
+  }
+
+  #pause(): Promise<void> {
+    return this.#host.timers.sleep(this.#host.random.between(1, BACKOFF_US_MAX));
+  }
+}
