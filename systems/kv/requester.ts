@@ -121,7 +121,7 @@ export class Requester {
     if (named >= 0 && named < count && named !== position) target.position = named;
     else if (reply?.status !== "ok") {
       // Another requester may have moved on already.
-      if (named !== position && target.position === position) target.position = (position + 1) % count;
+      if (reply?.status !== "retry" && target.position === position) target.position = (position + 1) % count;
       if (answer !== "silence") await this.#pause();
     }
     return reply;
