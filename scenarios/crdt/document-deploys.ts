@@ -103,7 +103,9 @@ export class DeployedDevice {
    * document agrees with the saved one on the fields that this node's version knows.
    */
   #check(): void {
-    const whole = crdt.CrdtDocument.load(ALL_FIELDS, this.#withoutErased(this.#document.save()), NEVER_WRITES);
+    const whole = crdt.CrdtDocument.load(ALL_FIELDS, this.#document.save(), NEVER_WRITES);
+    // Updates that still wait may have erased content, so check the save's state, which a new peer gets without them.
+    this.#withoutErased(whole.changesSince(crdt.CrdtDocument.open(undefined, NEVER_WRITES).version()));
     const { actual, expected } = tallyOf(whole);
     reject(this.#host, "document-deploys", mismatch("the save of the notes", actual, expected));
     const [shown, value] = [this.#document.read(), whole.read()];
