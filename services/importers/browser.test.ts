@@ -95,7 +95,7 @@ test("a HAR file is linked to its pages, and keeps none of their secrets", () =>
     { request: { method: "POST", url: "http://a/?token=q1w2e3r4t5y6" }, response: { status: 200 } },
   ];
   const text = flowsText(harFlows({ log: { entries } }, "a", "a").flows);
-  expect(text).toMatch(/"format": 2.*token=\{\{step.captures.token\}\}/s);
+  expect(text).toMatch(/"format": 3.*token=\{\{step.captures.token\}\}/s);
   expect(text).not.toMatch(/hunter|q1w2/);
 });
 
