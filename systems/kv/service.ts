@@ -48,15 +48,15 @@ export class Service {
   }
 
   #read(attempt: Attempt<"get">): void {
-    const { calls, machine } = this.member!;
+    const member = this.member!;
     const { key, isStaleOk } = attempt.request;
     const answer = (): void => {
-      const value = machine.state.values.get(key) ?? null;
+      const value = member.machine.state.values.get(key) ?? null;
       this.#host.observe("kv.read", () => ({ key, value, client: attempt.from.host }));
       this.#reply(attempt, "ok", { value });
     };
     if (isStaleOk) answer();
-    else calls.read(answer).catch(() => this.#reply(attempt, "retry"));
+    else member.calls.tryRead((isConfirmed) => (isConfirmed ? answer() : this.#reply(attempt, "retry")));
   }
 
   #submit(attempt: Attempt<"write">): void {
@@ -74,10 +74,11 @@ export class Service {
   }
 
   onApplied({ index, submission, outcome, isRepeated, state }: AppliedCommand<Store, Write>): void {
+    if (isRepeated) this.#host.mark("kv.command-repeated");
+    if (this.#waiting.size === 0 && !this.#applied.hasSubscribers) return;
     const { client, sequence = 0, command: write } = submission;
     const session = Number(client);
     const isSwapped = "result" in outcome && outcome.result === true;
-    if (isRepeated) this.#host.mark("kv.command-repeated");
     if (this.#applied.hasSubscribers) {
       const result = "result" in outcome ? { isSwapped, isRepeated } : null;
       this.#applied.publish({ index, session, sequence, write, result, values: () => new Map(state.values) });

@@ -29,6 +29,7 @@ export type SubmitOptions = CallOptions & {
 };
 
 export const NO_OPTIONS: CallOptions = Object.freeze({});
+const KNOWN_OPTIONS = { defaults: { timeoutUs: 0, signal: 0, client: 0, sequence: 0 } };
 const CLIENT_LENGTH_MAX = 128;
 
 /**
@@ -43,7 +44,7 @@ export function optionsOf<T extends CallOptions>(given: T | undefined): T {
 export function checkCallOptions(options: SubmitOptions): void {
   const { timeoutUs = 1, signal, client, sequence } = options;
   demand(!("aborted" in options), "options", "an object such as { signal }", options);
-  refuseUnknown("A call of the replica", options, { names: "timeoutUs signal client sequence" });
+  refuseUnknown("A call of the replica", options, KNOWN_OPTIONS);
   demand(Number.isSafeInteger(timeoutUs) && timeoutUs >= 1, "options.timeoutUs", "an integer from 1", timeoutUs);
   const isSignal = signal === undefined || typeof signal?.addEventListener === "function";
   demand(isSignal, "options.signal", "an AbortSignal", signal);

@@ -122,6 +122,8 @@ export class Calls {
   /** True while a command waits for the send window. Later commands wait behind it. */
   #isHolding = false;
   #isReleaseDue = false;
+  /** Functions that settle the promises of the calls that have just ended. */
+  readonly #settlements: (() => void)[] = [];
   #isTicking = false;
 
   constructor(host: Host, settings: Settings, member: MemberView) {
@@ -149,6 +151,17 @@ export class Calls {
   }
 
   /**
+   * Makes one attempt of a linearizable read, for a caller that retries by itself and needs no promise. `done` is called
+   * from a synchronous handler, with true if the state may now be read.
+   */
+  tryRead(done: (isConfirmed: boolean) => void): void {
+    const member = this.#member;
+    this.usage.reads += 1;
+    if (member.problem !== null || !member.isReady) done(false);
+    else member.node!.read((isConfirmed) => done(isConfirmed && member.problem === null));
+  }
+
+  /**
    * Completes the call with this number, with the result or error of `outcome`. The promise is settled in a later
    * event, because Raft calls this from synchronous handlers.
    */
@@ -160,10 +173,18 @@ export class Calls {
     if (call.signal !== undefined) this.#countSignal(call.signal, -1);
     try {
       const value = copyOfResult(outcome(), call.query !== null) as never;
-      this.#host.timers.after(0, () => call.resolve(value));
+      this.#settleSoon(() => call.resolve(value));
     } catch (error) {
-      this.#host.timers.after(0, () => call.reject(error));
+      this.#settleSoon(() => call.reject(error));
     }
+  }
+
+  /** Calls that end together share one timer, which costs more than the rest of a small call. */
+  #settleSoon(settle: () => void): void {
+    if (this.#settlements.push(settle) > 1) return;
+    this.#host.timers.after(0, () => {
+      for (const each of this.#settlements.splice(0)) each();
+    });
   }
 
   /**
@@ -360,7 +381,7 @@ function usageOf(host: Host, folder: string): Usage {
 
 /** Returns a deep copy of the result of a command or query. Throws TypeError if it cannot be copied. */
 export function copyOfResult<T>(result: T, isQuery: boolean): T {
-  if (result === null || ["undefined", "boolean", "number", "string"].includes(typeof result)) return result;
+  if (result == null || typeof result === "boolean" || typeof result === "number") return result;
   try {
     return structuredClone(result);
   } catch (cause) {

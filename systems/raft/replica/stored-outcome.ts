@@ -17,6 +17,8 @@ const ERRORS = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, U
 
 /** Encodes an outcome. If that is impossible, it encodes a TypeError with the reason, and never throws. */
 export function storeOutcome(outcome: Outcome): string {
+  if ("result" in outcome && typeof outcome.result === "boolean")
+    return outcome.result ? "[false,true]" : "[false,false]";
   try {
     const budget = { length: LENGTH_MAX };
     const isError = "error" in outcome;
