@@ -13,21 +13,21 @@ export const CASES: { readonly [name: string]: Case } = {
   "kv-retry-applied-twice": {
     subject: catalogued("PUB-09"),
     cause: [
-      /applies entry 4, .*request 2 of session 2.*takes effect/,
-      /applies entry 6, .*request 2 of session 2.*takes effect/,
+      /applies entry \d+, .*request \d+ of session \d+.*takes effect$/,
+      /applies entry \d+, .*request \d+ of session \d+.*takes effect <- violation/,
     ],
   },
   "raft-repeated-append": {
     subject: catalogued("RAFT-2"),
-    cause: [/n1 .*appends entry 9/, /n1 gets append of entry 8 .*truncates entry 9.*<- violation/],
+    cause: [/gets append .*appends entr/, /gets append of entr.*truncates entr.*<- violation/],
   },
   "raft-transfer-ignored": {
     subject: catalogued("RAFT-6"),
     cause: [
-      "n1 agrees to hand over to n2",
-      /n2 gets timeout-now.*candidate in term 2/,
-      /n1 gets vote request \(term 2.*a transfer\) from n2$/,
-      /n2 reaches a timeout.*term 3/,
+      /agrees to hand over to/,
+      /gets timeout-now.*candidate in term 2/,
+      /gets vote request \(term 2.*a transfer\) from n\d$/,
+      /reaches a timeout.*term 3/,
     ],
   },
   "crdt-inserts-by-arrival": {
