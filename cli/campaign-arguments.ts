@@ -32,7 +32,7 @@ import type { BaselineFlags } from "./complete-report.ts";
 import { isOnGithub } from "./github-report.ts";
 import { readJson } from "./input.ts";
 import type { ShrinkFlags } from "./shrink-flags.ts";
-import { CORE_FAULTS } from "./core-systems.ts";
+import { CORE_FAULTS } from "./report/core-systems.ts";
 
 type BudgetFlags = ShrinkFlags & BaselineFlags;
 

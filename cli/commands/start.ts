@@ -1,6 +1,6 @@
 /** `seedbed start`, which is `npm start` in a clone: a short campaign of the core systems, with a summary by system. */
 import type { CampaignArguments } from "../campaign-arguments.ts";
-import { CORE_SYSTEMS } from "../core-systems.ts";
+import { CORE_SYSTEMS } from "../report/core-systems.ts";
 import { coreReporter } from "../report/core-summary.ts";
 import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";

@@ -4,7 +4,7 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import { compareSeeds } from "../../campaign/runs/seed-order.ts";
 import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
-import { CORE_FAMILIES, CORE_SYSTEMS, type CoreSystem } from "../core-systems.ts";
+import { CORE_FAMILIES, CORE_SYSTEMS, type CoreSystem } from "./core-systems.ts";
 import { corpusLine } from "./corpus.ts";
 import { costLines } from "./costs.ts";
 import { baselineLines } from "./kinds.ts";

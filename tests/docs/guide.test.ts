@@ -2,7 +2,7 @@ import * as path from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { selectScenarios } from "../../campaign/catalog.ts";
-import { CORE_SYSTEMS } from "../../cli/core-systems.ts";
+import { CORE_SYSTEMS } from "../../cli/report/core-systems.ts";
 import { guidePages, isShownAs } from "./guide.ts";
 import { blocksOf, pageNames, readPage, SKILL } from "./pages.ts";
 

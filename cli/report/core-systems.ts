@@ -1,6 +1,6 @@
 /** The core systems that `seedbed start` tests, and the faults that each of them must get. */
-import type { WantedFaults } from "../campaign/runs/wanted-faults.ts";
-import { FAMILY_WORDS } from "../nemesis/kinds/families.ts";
+import type { WantedFaults } from "../../campaign/runs/wanted-faults.ts";
+import { FAMILY_WORDS } from "../../nemesis/kinds/families.ts";
 
 export type CoreSystem = {
   readonly name: string;
