@@ -126,7 +126,6 @@ test.each([
   ["refused-connections", "gives up", {}, isRefusing, "refused three times"],
   ["periodic-work", "periodic", {}, ({ settings }) => settings.chaosUs > 100e6, "offline"],
   ["silent-connections", "no timeout", { hasSilentConnections: true }, hasFault(({ isSilent }) => isSilent), "cannot"],
-  ["missed-bulk", "compaction", { stress: true }, ({ settings }) => settings.hasBulk, "after a removal"],
 ])("%s shows the bug %j", async (condition, bug, options, has, reason) => {
   const seeds = await seedsWith(toy(bug, options), 4, has);
   const failure = await firstFailure(toy(bug, options), seeds);
@@ -135,11 +134,19 @@ test.each([
   expect(await firstFailure(without(condition, toy(bug, options)), [failure.seed])).toBeNull();
 });
 
+test("missed-bulk shows a bug of compaction, which the bulk alone does not", async () => {
+  const seeds = await seedsWith(toy("compaction"), 1, ({ settings }) => settings.hasBulk);
+  expect((await firstFailure(toy("compaction"), seeds))?.reason).toContain("after a removal");
+  expect(await firstFailure(toy(null), seeds)).toBeNull();
+  const input = resolveInput(await learnTiming(toy("compaction")), { seed: seeds[0] });
+  expect((await run(toy("compaction"), { ...input, plan: { format: 1, faults: [] } })).verdict).toBe("held");
+});
+
 test("calls of one participant overlap only with stress", async () => {
   const subject = toy("not reentrant", { stress: true });
   expect((await firstFailure(subject, ["1"], { hasBursts: true, hasBulk: false }))?.reason).toContain("on no replica");
-  expect(await firstFailure(toy("not reentrant"), ["1"])).toBeNull();
-  const { history } = await execute(toy(null, { stress: true }), { seed: "1", settings: { hasBursts: true } });
+  expect(await firstFailure(toy("not reentrant", { stress: false }), ["1"])).toBeNull();
+  const { history } = await execute(toy(null), { seed: "1", settings: { hasBursts: true, runSize: 100 } });
   const open = new Set();
   let most = 0;
   for (const { type, process } of history.filter(({ process }) => process % 3 === 0)) {
@@ -221,13 +228,11 @@ test("a job hangs only if the queue claims to survive that, and the summary name
 test("stress restarts the servers that keep their data, unless the user has listed the kinds", () => {
   const [db, api] = [keepingData(() => {}), () => {}];
   const faultsOf = (more) => queue({ servers: { db, api, bus: redisServer }, participant: () => ({}), ...more }).faults;
-  expect(faultsOf({}).kinds).not.toContain("kill");
-  expect(faultsOf({ stress: true })).toMatchObject({
-    kinds: expect.arrayContaining(["kill"]),
-    spared: { api: ["kill"] },
-  });
-  expect(faultsOf({ stress: true, faults: { spared: { api: ["pause"] } } }).spared).toEqual({ api: ["kill", "pause"] });
-  expect(faultsOf({ stress: true, faults: { also: { servers: ["kill"] } } }).spared).toBeUndefined();
+  const killsOf = (more) => ["db", "api", "bus"].map((host) => faultsOf(more).addedKinds[host].kill);
+  expect(killsOf({})).toEqual(["always", "learned", "always"]);
+  expect(killsOf({ stress: false })).toEqual([undefined, "learned", "always"]);
+  expect(faultsOf({ servers: { db, bus: redisServer } }).kinds).toContain("kill");
+  expect(killsOf({ faults: { servers: ["pause"] } })).toEqual([undefined, undefined, undefined]);
   expect(faultsOf({ stress: true, faults: { servers: ["pause"] } }).kinds).toEqual(["pause"]);
 });
 

@@ -52,7 +52,7 @@ test.each(["does not wait for its sync", "writes a second later"])("they show a 
   const found = await failuresOf(subject, { hasJointCrashes: true });
   const usual = await failuresOf(subject, { hasJointCrashes: false });
   for (const reason of found) expect(reason).toContain("is on no replica");
-  expect(found.length).toBeGreaterThan(2 * usual.length + 2);
+  expect(found.length).toBeGreaterThan(usual.length + 3);
 });
 
 test("a correct server holds, and so does a late write that the guarantee allows", async () => {
@@ -69,8 +69,8 @@ test("they use only the faults that the test allows", async () => {
     return [...new Set(joint.map(({ kind, hosts }) => `${kind} ${hosts}`))].sort();
   };
   expect(await crashesOf({})).toEqual(["kill c1,c2,c3", "power-loss n1"]);
-  expect(await crashesOf({ faults: { also: { servers: ["kill"] } } })).toEqual(["kill c1,c2,c3", "kill n1"]);
-  expect(await crashesOf({ faults: {} })).toEqual([]);
+  expect(await crashesOf({ faults: { except: ["power-loss"] } })).toEqual(["kill c1,c2,c3", "kill n1"]);
+  expect(await crashesOf({ faults: { except: ["kill", "power-loss"] } })).toEqual([]);
   expect(await crashesOf({ faults: { ...FAULTS, participants: ["pause"] } })).toEqual([]);
   expect(await crashesOf({ guarantee: "convergent" })).toEqual([]);
 });

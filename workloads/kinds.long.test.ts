@@ -119,8 +119,11 @@ test("a client that queues while offline must deliver what it could not acknowle
     if (message.endsWith("5")) throw new Error("offline");
     return [message];
   };
-  expect(await topic(dropping, { guarantee: "at-least-once" })).toEqual([]);
-  expect(await topic(dropping, { guarantee: "offline-queue" })).toEqual(["a subscriber missed a message"]);
+  const expectedErrors = ["offline"];
+  expect(await topic(dropping, { guarantee: "at-least-once", expectedErrors })).toEqual([]);
+  expect(await topic(dropping, { guarantee: "offline-queue", expectedErrors })).toEqual([
+    "a subscriber missed a message",
+  ]);
   expect(await topic((message) => [message, message], { guarantee: "offline-queue" })).toEqual([]);
 });
 

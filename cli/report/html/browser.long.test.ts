@@ -18,8 +18,7 @@ let browser: Browser;
 let page: Page;
 
 beforeAll(async () => {
-  // Healing keeps a node down in this older run, which gives the legend an entry.
-  const outcome = await execute(lessonStaleRead, { seed: "13", settings: { hasFixes07: false } }, { isTracing: true });
+  const outcome = await execute(lessonStaleRead, { seed: "13" }, { isTracing: true });
   fs.writeFileSync(file, await formatPage(runPage(outcome, { replay: "seedbed replay lesson-stale-read --seed 13" })));
   browser = await chromium.launch({ executablePath: process.env["CHROMIUM"] ?? "/usr/bin/chromium", timeout: 120_000 });
   page = await browser.newPage({ viewport: { width: 1280, height: 1000 } });
@@ -53,7 +52,7 @@ test("opens with the verdict and the operations that prove it, and a click on on
 });
 
 test("a system without roles or observed state gets no legend for them and no state panel", async () => {
-  expect((await page.locator(".legend").textContent())!.trim()).toBe("down or paused");
+  expect((await page.locator(".legend").textContent())!.trim()).toBe("");
   expect(await page.locator(".details .record").count()).toBe(1);
   expect(await page.locator(".states").count()).toBe(0);
 });
