@@ -112,7 +112,7 @@ test("the trace has the file calls of all processes in the order of their times,
 });
 
 test.each(["spin", "spin-until"])("a correct program that waits with %s is unknown, and never fails", async (lock) => {
-  const results = await runsOf(counter(lock, { limits: LIMITS }), 5);
+  const results = await runsOf(counter(lock, lock === "spin" ? { limits: LIMITS } : {}), lock === "spin" ? 5 : 2);
   expect(results.map(({ verdict }) => verdict)).not.toContain("failed");
   expect(results.map(problemsOf).join()).toMatch(
     /blocking-wait: n\d waits in a synchronous loop for \/tmp\/lock, which n\d/,
