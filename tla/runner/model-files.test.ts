@@ -31,7 +31,8 @@ function outcome(files: Files, spec = "Trip", config?: string): string {
       library: [],
     });
     const { verdict, distinct } = checkSpecification({
-      ...model,
+      spec: model.spec,
+      config: model.config,
       load: moduleLoader(model),
       configName: path.basename(model.configFile),
       surroundings: { readText: (name) => readDataFile(path.join(folder, name)) },
