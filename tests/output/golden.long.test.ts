@@ -37,7 +37,7 @@ export default {
 
 const toys = exampleFiles("workloads");
 const SUBJECTS = {
-  core: { files: { "cached.scenario.mjs": CACHING_KV }, correct: "kv", faulty: "cached.scenario.mjs" },
+  core: { files: { "cached.scenario.mjs": CACHING_KV }, correct: "kv", faulty: "cached.scenario.mjs", seeds: 6 },
   workload: {
     files: {
       ...toys,
@@ -50,6 +50,7 @@ const SUBJECTS = {
     },
     correct: "counter.scenario.mjs",
     faulty: "repeating.scenario.mjs",
+    seeds: 12,
   },
 };
 
@@ -83,14 +84,16 @@ function expectFailure(text) {
   expect(blocksIn(text)).not.toEqual([]);
   for (const block of blocksIn(text)) {
     expect(linesIn(block.trim())).toBeLessThanOrEqual(LINES_MAX.block);
-    expect(block.match(/npx seedbed \w+/g)).toEqual(["npx seedbed explain"]);
+    // No seed repeats an aimed run, so its block also says how to replay it.
+    const commands = /FAIL .* aimed run /.test(block) ? ["replay", "explain"] : ["explain"];
+    expect(block.match(/(?<=npx seedbed )\w+/g)).toEqual(commands);
   }
   expect(text).toMatch(/\nfailed: .*$/);
 }
 
-describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty }) => {
+describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty, seeds }) => {
   const run = project(files);
-  const flags = "--seeds 6 --base golden --workers 1 --shrink-attempts 25";
+  const flags = `--seeds ${seeds} --base golden --workers 1 --shrink-attempts 25`;
 
   test("a pass", async () => {
     const text = await run(`campaign ${correct} ${flags}`, 0);
