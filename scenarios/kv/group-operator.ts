@@ -12,6 +12,7 @@ import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { orExit } from "../../systems/kit/files.ts";
 import { createKvAdmin, createKvClient, type KvAdmin, type KvOptions } from "../../systems/kv/index.ts";
+import { membersOf } from "../../systems/raft/configuration.ts";
 import { ReplicaError } from "../../systems/raft/index.ts";
 import { decodeBackup } from "../../systems/raft/replica/backup.ts";
 import type { Request } from "../../systems/raft/replica/decision.ts";
@@ -183,7 +184,9 @@ export class GroupOperator {
   async #swapFolder(host: Host, admin: KvAdmin, store: KvOptions, random: Random): Promise<void> {
     const { ledger } = this;
     const { voters, founders } = ledger;
-    if (voters.length < ledger.staying.length || !voters.every((name) => ledger.isSound(name))) return;
+    // The group must be able to spare one member, so none may be lost, catching up or leaving.
+    const count = Math.max(ledger.staying.length, membersOf(ledger.newest.configuration).length);
+    if (voters.length < count || !voters.every((name) => ledger.isSound(name))) return;
     const leader = (await admin.status(voters[0]!))?.leader ?? null;
     if (leader === null || !(await admin.group(leader))?.isLeader) return;
     const name = random.pick(voters.filter((voter) => voter !== leader));

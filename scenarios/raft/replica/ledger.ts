@@ -132,9 +132,12 @@ export class Ledger {
     return this.#control.nowUs < this.#chaosEndUs;
   }
 
-  /** Returns true if no fault has permanently damaged the host's disk. */
+  /**
+   * Returns true if no fault has permanently damaged the host's disk, or cut the host off for good. A host is quarantined
+   * when such a fault begins, even if the fault then damages nothing.
+   */
   isSound(host: string): boolean {
-    return !this.#control.host(host).disk.hasLastingHarm;
+    return !this.#control.host(host).disk.hasLastingHarm && !this.#control.quarantined.has(host);
   }
 
   isServing(host: string): boolean {
