@@ -19,7 +19,10 @@ const CLUSTER = 0x0102_0304;
 
 export class RaftWireMonitor implements Monitor<RaftRecords> {
   readonly name = "raft.wire";
-  readonly listens: Listeners<RaftRecords> = { "raft.turn": (record, { host }) => this.#observe(record, host) };
+  readonly listens: Listeners<RaftRecords> = {
+    "raft.turn": (record, { host }) => this.#observe(record, host),
+    "raft.sent-unwatched": (record, { host }) => this.#noteSent(record, host),
+  };
   readonly violations: Violation[] = [];
   /** The highest term that each member has sent in a message, by member id. */
   readonly #terms: Map<number, number> = new Map();
@@ -32,6 +35,10 @@ export class RaftWireMonitor implements Monitor<RaftRecords> {
     const isHeard = "from" in input && input.to === node && !input.kind.startsWith("repair-");
     if (isHeard && input.term > (this.#terms.get(input.from) ?? -1))
       this.violations.push({ host, message: `${host} heard ${describe(input)}, which no member had sent.` });
+    this.#noteSent({ node, sent }, host);
+  }
+
+  #noteSent({ node, sent }: RaftRecords["raft.sent-unwatched"], host: string): void {
     for (const message of sent) {
       this.#terms.set(node, Math.max(message.term, this.#terms.get(node) ?? 0));
       const count = this.#counts.get(message.kind) ?? 0;

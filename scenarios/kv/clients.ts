@@ -18,6 +18,15 @@ const SHORT_LIVED_DIVISOR = 12;
 /** Number of calls after which a client is replaced in runs with `sessions: "few"`. */
 const FEW_CALLS = 20;
 const SIDE_PAUSE_US_MAX = 80_000;
+/** The number of callers in a burst. It exceeds the 64 calls that a client has in flight. */
+const BURST_CALLERS = 80;
+/** How many of them write. Each write may register a session, which every later snapshot has to carry. */
+const BURST_WRITERS = 4;
+/** A call must end within this many steps after its timeout. A pause of the host uses up only one of them. */
+const GRACE_STEPS = 6;
+const GRACE_STEP_US = 50_000;
+
+type Invoke = (operation: KvOperation) => Promise<Outcome>;
 
 /** Returns the client of one process. With `readsAnywhere`, it first sends each read to a random server. */
 export function storeClient(host: Host, context: KvContext, store: KvOptions, readsAnywhere: boolean): Client {
@@ -30,8 +39,11 @@ export function storeClient(host: Host, context: KvContext, store: KvOptions, re
   });
   let current = open();
   const readers = readsAnywhere ? nodes.map((name) => createKvClient(host, onlyAt(store, name))) : [];
-  if (settings.sessions !== "ample" && host.name === clients.at(-1))
+  if (settings.sessions !== "ample" && host.name === clients.at(-1)) {
     host.spawn("side-calls", () => makeSideCalls(host, context, (operation) => current.client.invoke(operation)));
+    // Over connections, the servers may hold the sockets of a burst until their keep-alive ends, beyond the leak check.
+    if (store.raft?.transport === "datagrams") host.spawn("burst", () => makeBurst(host, context, store));
+  }
   return {
     invoke: async (planned) => {
       const operation = asKv(planned);
@@ -55,32 +67,63 @@ function onlyAt({ founders: _, ...store }: KvOptions, name: string): KvOptions {
   return { ...store, members: [name], timeoutUs: store.attemptTimeoutUs! };
 }
 
-/**
- * Writes and reads a key of its own while the process's calls are open on the same client, which may be closed under
- * these calls. A read must return the last acknowledged value or one whose outcome was unknown. A stale read may return
- * any earlier value, but none whose write has failed.
- */
-async function makeSideCalls(
-  host: Host,
-  { settings }: KvContext,
-  invoke: (operation: KvOperation) => Promise<Outcome>,
-): Promise<void> {
-  const key = `side/${host.boot.incarnation}`;
-  const outcomes = new Map<string | null, Outcome["type"]>([[null, "ok"]]);
-  let acknowledged: string | null = null;
+/** Makes calls while the process's calls are open on the same client, which may be closed under these calls. */
+async function makeSideCalls(host: Host, { settings }: KvContext, invoke: Invoke): Promise<void> {
+  const own = ownKey(host, `side/${host.boot.incarnation}`, invoke);
   while (host.clock.monotonicUs() - bootUsOf(settings) < chaosEndUs(settings)) {
     await host.timers.sleep(host.random.between(1, SIDE_PAUSE_US_MAX));
-    const value = String(outcomes.size);
-    const { type } = await invoke({ f: "put", key, value });
-    outcomes.set(value, type);
-    if (type === "ok") acknowledged = value;
-    const isStaleOk = host.random.chance(300_000);
-    const read = await invoke({ f: "get", key, isStaleOk });
-    const written = read.type === "ok" ? outcomes.get(read.value) : undefined;
-    const isPossible =
-      read.type === "ok"
-        ? written === "info" || read.value === acknowledged || (isStaleOk && written === "ok")
-        : read.type === "fail";
-    host.always(isPossible, "kv.outcomes", () => ({ read, isStaleOk, acknowledged, written: written ?? null }));
+    await own.write();
+    await own.read();
   }
+}
+
+/** Opens more calls on one client than it can have in flight, and adds further ones as they end. All must end in time. */
+async function makeBurst(host: Host, { settings }: KvContext, store: KvOptions): Promise<void> {
+  await host.timers.sleep(host.random.between(1, settings.chaosUs));
+  if (host.clock.monotonicUs() - bootUsOf(settings) >= chaosEndUs(settings)) return;
+  const timeoutUs = 2 * settings.attemptTimeoutUs;
+  const client = createKvClient(host, { ...store, timeoutUs });
+  let open = 2 * BURST_CALLERS;
+  const invoke: Invoke = (operation) => client.invoke(operation).finally(() => open--);
+  for (let caller = 0; caller < BURST_CALLERS; caller++) {
+    const own = ownKey(host, `burst/${host.boot.incarnation}/${caller}`, invoke);
+    host.spawn("burst-caller", async () => {
+      await (caller % (BURST_CALLERS / BURST_WRITERS) === 0 ? own.write() : own.read());
+      await own.read();
+    });
+  }
+  // Each caller makes two calls, one after the other.
+  for (let call = 0; call < 2; call++) {
+    await host.timers.sleep(timeoutUs);
+    for (let step = 0; step < GRACE_STEPS; step++) await host.timers.sleep(GRACE_STEP_US);
+  }
+  host.always(open === 0, "kv.outcomes", () => ({ callsPastTheirTimeout: open, timeoutUs }));
+  client.close();
+}
+
+/**
+ * Returns the calls of the only user of a key. A read must return the last acknowledged value or one whose outcome was
+ * unknown. A stale read may return any earlier value, but none whose write has failed.
+ */
+function ownKey(host: Host, key: string, invoke: Invoke): { write(): Promise<void>; read(): Promise<void> } {
+  const outcomes = new Map<string | null, Outcome["type"]>([[null, "ok"]]);
+  let acknowledged: string | null = null;
+  return {
+    write: async () => {
+      const value = String(outcomes.size);
+      const { type } = await invoke({ f: "put", key, value });
+      outcomes.set(value, type);
+      if (type === "ok") acknowledged = value;
+    },
+    read: async () => {
+      const isStaleOk = host.random.chance(300_000);
+      const read = await invoke({ f: "get", key, isStaleOk });
+      const written = read.type === "ok" ? outcomes.get(read.value) : undefined;
+      const isPossible =
+        read.type === "ok"
+          ? written === "info" || read.value === acknowledged || (isStaleOk && written === "ok")
+          : read.type === "fail";
+      host.always(isPossible, "kv.outcomes", () => ({ read, isStaleOk, acknowledged, written: written ?? null }));
+    },
+  };
 }

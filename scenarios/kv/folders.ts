@@ -2,7 +2,8 @@
  * Changes the folder of a KV server before the server starts, as an operator would: it puts a folder of release 0.11.0
  * there, erases the folder, or replaces it with an older copy or with one of another store.
  */
-import type { Host } from "../../sim/host.ts";
+import type { RaftTurnRecord } from "../../checkers/raft/record.ts";
+import type { Channel, Host } from "../../sim/host.ts";
 import { replaceFile } from "../../systems/kit/files.ts";
 import { emptyStore, STORE_CODEC } from "../../systems/kv/store.ts";
 import { openDisk } from "../../systems/raft/boot.ts";
@@ -13,9 +14,16 @@ import { discardStorage } from "../../systems/raft/storage.ts";
 
 export const FOLDER = "/raft";
 
+export type FolderCopy = readonly { readonly path: string; readonly bytes: Uint8Array }[];
+
 export type FolderChange =
   | { readonly kind: "erase" }
-  | { readonly kind: "older-copy"; readonly files: readonly { readonly path: string; readonly bytes: Uint8Array }[] }
+  | {
+      readonly kind: "older-copy";
+      readonly files: FolderCopy;
+      /** If set, the server runs only for `forUs`, and then gets the change `next`. */
+      readonly brief?: { readonly forUs: number; readonly next: FolderChange };
+    }
   | { readonly kind: "other-store"; readonly founders: readonly string[] };
 
 /** Formats the folder of an empty store of release 0.11.0, whose log begins at `firstPosition`. */
@@ -42,24 +50,34 @@ export async function changeFolder(host: Host, change: FolderChange): Promise<Ho
   if (change.kind === "other-store") {
     const group = { origin: FROM_INITIAL, nonce: 1 };
     await recordFounders(host, FOLDER, { founders: change.founders, group, ballot: null });
-    return hidden(host);
+    return hidden(host, false);
   }
   await discardStorage(host, FOLDER);
   if (change.kind === "erase") return host;
   for (const { path, bytes } of change.files)
     await replaceFile(host, { folder: FOLDER, name: path.slice(FOLDER.length + 1) }, bytes);
-  return hidden(host);
+  return hidden(host, change.brief !== undefined);
 }
 
 /**
  * Returns a view of the host that publishes nothing until the server has given up its folder. The monitors would
- * otherwise blame Raft for the lost entries. They still see everything that the other members do.
+ * otherwise blame Raft for the lost entries. They still see its messages, and everything that the other members do. If
+ * `mustAbstain` is true, the server must grant no vote or pre-vote.
  */
-function hidden(host: Host): Host {
+function hidden(host: Host, mustAbstain: boolean): Host {
   let isHidden = true;
+  const onTurn = ({ node, sent }: RaftTurnRecord): void => {
+    host.observe("raft.sent-unwatched", () => ({ node, sent }));
+    const grant = sent.find((message) => "isGranted" in message && message.isGranted);
+    if (mustAbstain) host.always(grant === undefined, "kv.older-copy-abstains", () => ({ grantedTo: grant!.to }));
+  };
+  const muted = <Data>(kind: string): Channel<Data> => ({
+    hasSubscribers: kind === "raft.turn",
+    publish: (data) => (kind === "raft.turn" ? onTurn(data as RaftTurnRecord) : undefined),
+  });
   const overrides: Pick<Host, "observe" | "channel" | "mark"> = {
     observe: (kind, data) => (isHidden ? undefined : host.observe(kind, data)),
-    channel: (kind) => (isHidden ? { hasSubscribers: false, publish: () => {} } : host.channel(kind)),
+    channel: (kind) => (isHidden ? muted(kind) : host.channel(kind)),
     mark: (name) => {
       isHidden &&= name !== "raft.older-copy";
       host.mark(name);

@@ -4,8 +4,10 @@
  * group to survive the loss of one more disk.
  *
  * After the faults, it replaces the lost disks. It then gives one follower an older copy of its folder, or the folder of
- * another store. That server must report the problem, and is replaced too.
+ * another store. That server must report the problem, and is replaced too. In some runs, the older copy first meets
+ * candidates that lack a committed entry, while the peers that know better are slow to reply.
  */
+import { pairsBetween } from "../../nemesis/execute/targets.ts";
 import type { Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -17,7 +19,7 @@ import { ReplicaError } from "../../systems/raft/index.ts";
 import { decodeBackup } from "../../systems/raft/replica/backup.ts";
 import type { Request } from "../../systems/raft/replica/decision.ts";
 import { ignoreReplicaError, Ledger } from "../raft/replica/ledger.ts";
-import { changeFolder, FOLDER, type FolderChange } from "./folders.ts";
+import { changeFolder, FOLDER, type FolderChange, type FolderCopy } from "./folders.ts";
 import { has, type KvContext } from "./settings.ts";
 
 const PAUSE_US_MAX = 120_000;
@@ -32,6 +34,8 @@ const BACKUP_PER_MILLION = 100_000;
 /** Highest member id that may be assigned during the faults. Trace validation supports 16 members. */
 const IDS_MAX = 10;
 const REPAIR_US_MAX = 40_000_000;
+/** The number of times that an older copy boots among stale candidates. Not every boot coincides with an election. */
+const CONTESTED_BOOTS = 4;
 
 const operators: WeakMap<KvContext, GroupOperator> = new WeakMap();
 
@@ -87,7 +91,11 @@ export class GroupOperator {
       if (this.#folderChanges.has(host.name)) host.exit("The operator changes the folder.");
       else if (this.#isWorking()) host.timers.after(POLL_US, poll);
     };
-    if (this.#changesFolders) poll();
+    const brief = change?.kind === "older-copy" ? change.brief : undefined;
+    if (brief !== undefined) {
+      this.#folderChanges.set(host.name, brief.next);
+      host.timers.after(brief.forUs, poll);
+    } else if (this.#changesFolders) poll();
     return prepared;
   }
 
@@ -192,18 +200,31 @@ export class GroupOperator {
     const name = random.pick(voters.filter((voter) => voter !== leader));
     const files = this.#control.host(name).disk.durableView();
     const copy = files.filter(({ path }) => path.startsWith(`${FOLDER}/`));
-    const client = createKvClient(host, store);
-    const { type } = await client.invoke({ f: "put", key: "operator", value: name }).finally(() => client.close());
-    await host.timers.sleep(4 * POLL_US);
-    const lag = (await admin.health(leader))?.members.find((member) => member.name === name)?.lag;
-    if (type !== "ok" || lag !== 0) return;
+    const isOutdated = async (): Promise<boolean> => {
+      const client = createKvClient(host, store);
+      const { type } = await client.invoke({ f: "put", key: "operator", value: name }).finally(() => client.close());
+      await host.timers.sleep(4 * POLL_US);
+      const lag = (await admin.health(leader))?.members.find((member) => member.name === name)?.lag;
+      return type === "ok" && lag === 0;
+    };
     const reports = async (change: FolderChange, role: string): Promise<void> => {
       this.#step = `${name} has the folder "${change.kind}", but not the role ${role}`;
       this.#folderChanges.set(name, change);
       do await host.timers.sleep(POLL_US);
       while (this.#folderChanges.has(name) || (await admin.status(name))?.role !== role);
     };
-    if (random.chance(600_000)) await reports({ kind: "older-copy", files: copy }, "waiting");
+    // Only among an odd number of voters can one member complete two quorums that share no other.
+    if (voters.length % 2 === 1 && random.chance(600_000)) {
+      const stale = voters.filter((voter) => voter !== leader && voter !== name).slice(0, (voters.length - 1) / 2);
+      const informed = ledger.nodes.filter((node) => node !== name && !stale.includes(node));
+      const releases = [this.#cut(stale, informed)];
+      if (await isOutdated()) {
+        releases.push(this.#cut([name], informed));
+        await reports(this.#briefBoots(copy), "waiting");
+      }
+      for (const release of releases) release();
+    } else if (!(await isOutdated())) return;
+    else if (random.chance(600_000)) await reports({ kind: "older-copy", files: copy }, "waiting");
     else {
       await reports(
         { kind: "other-store", founders: ledger.ids.get(name)! <= founders.length ? founders : [] },
@@ -212,5 +233,23 @@ export class GroupOperator {
       await reports({ kind: "erase" }, "waiting");
     }
     await this.#replaceLostDisks(host, admin);
+  }
+
+  /**
+   * Returns a change after which the server boots several times with an older copy, and then with an empty folder. Each
+   * boot with the copy is shorter than the election timeout for which a member waits for its peers' replies, so a
+   * correct member votes in none of them.
+   */
+  #briefBoots(files: FolderCopy): FolderChange {
+    const forUs = Math.floor((this.#context.settings.electionTimeoutUsMin * 9) / 10);
+    let next: FolderChange = { kind: "erase" };
+    for (let i = 0; i < CONTESTED_BOOTS; i++) next = { kind: "older-copy", files, brief: { forUs, next } };
+    return next;
+  }
+
+  /** Blocks the network between two sets of hosts, and returns a function that ends the block. */
+  #cut(side: readonly string[], other: readonly string[]): () => void {
+    const pairs = [...pairsBetween(side, other), ...pairsBetween(other, side)];
+    return this.#control.network.addRule({ pairs, props: { block: true }, fault: null });
   }
 }

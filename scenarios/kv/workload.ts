@@ -53,8 +53,9 @@ export function kvOperations(
       if (kind === "put" || kind === "cas") latest.set(key, value);
       let afterUs = random.between(0, thinkUsMax);
       if (kind === "cas" && random.chance(PREPARED_PER_MILLION)) {
-        before = `${value}.expected`;
-        operations.push({ process, afterUs, f: "put", key, value: before });
+        const { stored, expected } = drawComparison(`${value}.expected`, random, context);
+        before = expected;
+        operations.push({ process, afterUs, f: stored === null ? "delete" : "put", key, value: stored });
         afterUs = 0;
       }
       operations.push({ process, afterUs, f: kind, key, value: argumentOf(kind, value, before) });
@@ -92,6 +93,24 @@ function valueNamed(name: string, random: Random, { settings }: KvContext): stri
   if (random.chance(750_000)) return name;
   const length = random.chance(50_000) ? Math.min(4 * settings.chunkBytes, 5_000) : 0;
   return (random.pick(UNTIDY_TEXTS) + name).padEnd(length, "x");
+}
+
+/**
+ * Returns what a client stores before a compare-and-set, and what it then expects. Both are normally `name`. With
+ * `hasUntidyData`, they may be any two values that careless code confuses, where null is an absent key.
+ */
+function drawComparison(
+  name: string,
+  random: Random,
+  { settings }: KvContext,
+): { readonly stored: string | null; readonly expected: string | null } {
+  if (!has(settings, "hasUntidyData") || random.chance(500_000)) return { stored: name, expected: name };
+  const similar = random.pick<readonly (string | null)[]>([
+    [null, ""],
+    [null, "", "null", "0", " "],
+    [name, name.toUpperCase(), `${name} `, `${name}\u00e9`, `${name}e\u0301`],
+  ]);
+  return { stored: random.pick(similar), expected: random.pick(similar) };
 }
 
 function argumentOf(kind: Kind, value: string, before: string | null): PlannedOperation["value"] {
