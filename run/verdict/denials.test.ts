@@ -31,6 +31,7 @@ async function outcomeOf(code: string, isLosing = false) {
       client: () => ({ invoke: async () => ({ type: "ok" }) }),
       operations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
       faults: { kinds: [] },
+      machines: () => null,
       checks: [{ name: "kept", check: () => (isLosing ? invalidVerdict("kept", 1, lines) : validVerdict("kept", 1)) }],
     }),
     { seed: "1" },

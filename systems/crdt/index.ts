@@ -59,7 +59,7 @@ export * from "./types/lww-register.ts";
 export * from "./types/merkle-register.ts";
 export * from "./types/move-tree.ts";
 export type { MvOp, MvStore } from "./types/mv-store.ts";
-export * from "./types/or-map.ts";
+export { type CrdtMap, crdtMap, type MapOp, type MapStore, type MapType } from "./types/or-map.ts";
 export * from "./types/or-set.ts";
 export { OriginList } from "./lists/origin-list.ts";
 export type { DotRange, ListDelete, ListInsert, OriginOp, OriginRule } from "./lists/origin-run.ts";

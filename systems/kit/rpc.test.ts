@@ -30,6 +30,8 @@ test("under storms, no call runs twice or after it was unreachable, and no recor
       };
     },
     faults: { also: { servers, participants: ["kill"] } },
+    // A burst of calls can exceed `repliesMax`.
+    expectedErrors: ["ran over 3 calls"],
   });
   for (let seed = 1; seed <= sweep(3, 200); seed++) {
     const { properties } = await run(storms, { seed: `${seed}` });

@@ -69,6 +69,8 @@ test("a server loads neither the simulator nor tsx", async () => {
     expect.stringMatching(/dist\/sim\/arguments\.js$/),
     expect.stringMatching(/dist\/sim\/copies\.js$/),
     expect.stringMatching(/dist\/sim\/host\.js$/),
+    expect.stringMatching(/dist\/sim\/suggest\.js$/),
+    expect.stringMatching(/dist\/sim\/unknown-options\.js$/),
   ]);
 });
 

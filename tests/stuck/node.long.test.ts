@@ -56,7 +56,7 @@ test.each([
   const result = await run(immediatesScenario(mode), CALM);
   expect(result.verdict).toBe(verdict);
   expect(result.events).toBeLessThan(400_000);
-  if (verdict === "failed") expect(reasonOf(result, "liveness")).toContain("client n1 waits for use");
+  if (verdict === "failed") expect(reasonOf(result, "calls-return")).toMatch(/use\(\) of n1 .* has not returned/);
 });
 
 test("a Host program may poll for a timer with immediates", async () => {

@@ -148,7 +148,7 @@ async function beginFounding(host: DiskHost, start: Start): Promise<Identity> {
   if (members === null || !(start.isFirst || (isInterrupted && begun.origin === origin)))
     throw new UntrustedDiskError(
       origin === FROM_INITIAL
-        ? "Its disk holds no member of the group. To found a new group, give each founder a new directory and set " +
+        ? "Its disk holds no member of the group. Only to found a new group, give each founder a new directory and set " +
             "isClusterFirst for that start."
         : "Its disk holds no member of the group, and options.restore founds one only with isClusterFirst. " +
             "That flag counts only at the first start of a host's directory, so repeat a restore in a new directory.",
