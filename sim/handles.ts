@@ -35,14 +35,14 @@ export type Offer = {
    * Set if `actions` evidently has another purpose, and the test has not declared it. Generated plans never call such
    * actions; only a plan that the user supplies does.
    */
-  readonly hasForeignActions?: true;
+  readonly hasForeignActions?: boolean;
   /** Set if Seedbed only presumes that `state` is meant for it, because the test has not declared so. */
-  readonly isStatePresumed?: true;
+  readonly isStatePresumed?: boolean;
   /**
    * Set if the function `state` forwards whatever arguments it gets, as the client of an API does, so it may require
    * arguments.
    */
-  readonly isStateForwarded?: true;
+  readonly isStateForwarded?: boolean;
   /** If the program is one part of a composition, the name prefix of that part, such as "store/". */
   readonly [PART_PREFIX]?: string;
 };

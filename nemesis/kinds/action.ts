@@ -66,7 +66,7 @@ export function actionsOf({ offers }: Pick<Machine, "offers">): Map<string, () =
 
 /** Returns the names of the host's actions that generated plans may call. */
 export function drawableActions({ offers }: Machine): string[] {
-  const drawable = offers.filter(({ hasForeignActions }) => !hasForeignActions).flatMap(offeredBy);
+  const drawable = offers.filter(({ hasForeignActions }) => hasForeignActions !== true).flatMap(offeredBy);
   return [...new Set(drawable.map(({ fullName }) => fullName))];
 }
 

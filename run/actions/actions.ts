@@ -27,7 +27,7 @@ async function heal(run: Run, endFaults: () => Promise<void>): Promise<void> {
   const { control, workload, warnings } = run;
   for (const host of control.hosts)
     for (const { actions, hasForeignActions } of host.offers) {
-      if (hasForeignActions) continue;
+      if (hasForeignActions === true) continue;
       const names = Object.keys(actions ?? {});
       if (typeof actions === "function" || names.some((name) => !actionsOf(host).has(name)))
         warnings.add("actions must be an object of functions without required arguments: anything else is not called");

@@ -14,7 +14,7 @@ import { outcomeOf, runSeed, SEEDS } from "./runs.mjs";
 /** All workloads call these through the same code, so they are broken only in one. */
 const COMMON = { names: ["start", "atRest", "state"], workload: "keyValue" };
 /** These are no functions of a workload; only a server has `seedbedFaults`. An action may throw or take long, and is covered by actions.test.ts. */
-const OTHER_NAMES = ["actions", "hasForeignActions", "isStateForwarded", "seedbedFaults", "then"];
+const OTHER_NAMES = ["actions", "seedbedFaults", "then"];
 /** A broken system waits for its deadline and its overtime. */
 const SHORT = { withinUs: 30_000_000, limits: { overtimeUs: 1_000_000 } };
 const SILENT = ["does nothing", "returns a wrong value"];
