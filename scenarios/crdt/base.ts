@@ -136,7 +136,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
       await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
       if (context.settings.hasSecondReplica && name === context.nodes[0])
-        await runSecondReplica(real, { isKeyed: kind.isKeyed });
+        await runSecondReplica(real, { isKeyed: kind.isKeyed, host });
     },
     client: (host, context) => {
       const client = new StoreClient(host, {

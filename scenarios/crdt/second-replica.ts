@@ -12,15 +12,21 @@ type Tags = ReturnType<typeof TAGS.create>;
 type Operation = ReturnType<typeof TAGS.add>;
 type Prepare = (state: Tags, actor: string) => Operation | null;
 
+type Store = {
+  readonly isKeyed: boolean;
+  /** The host as the store sees it. A folder is reserved under the boot's number, which the store may count itself. */
+  readonly host: Host;
+};
+
 /**
  * Runs a second replica and checks how it handles misuse: a folder that is in use, a value of the wrong type, and
  * `prepare` callbacks that make nested updates or throw.
  */
-export async function runSecondReplica(host: Host, { isKeyed }: { readonly isKeyed: boolean }): Promise<void> {
+export async function runSecondReplica(host: Host, { isKeyed, host: storeHost }: Store): Promise<void> {
   const refuses = async (what: string, call: Promise<unknown>): Promise<void> =>
     host.always((await call.catch(() => null)) === null, "crdt-refuses", () => `accepted ${what}`);
   const options = { type: TAGS, peers: [host.name], port: 7109, roundUs: 1_000_000 };
-  await refuses("a folder in use", Replica.start(host, options));
+  await refuses("a folder in use", Replica.start(storeHost, options));
   const own = { host: isolatedHost(host), folder: "/tags" };
   const replica = await startOnlyCopy<Replica<Tags, Operation> | KeyedReplica<Tags, Operation>>(host, {
     ...own,
