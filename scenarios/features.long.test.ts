@@ -11,7 +11,7 @@ import { sweep } from "../tests/sweep.ts";
 /** These checks hold only under the plan, or the calm, of their scenario. */
 const STAGED = [
   ...["replaces-the-leader", "keeps-the-leader", "writes-complete"],
-  ...["hands-over", "operations-complete", "storage.drilled"],
+  ...["hands-over", "operations-complete", "storage.drilled", "throughput-returns"],
 ];
 const SEEDS_MAX = 200;
 
