@@ -34,6 +34,7 @@ const BACKUP_PER_MILLION = 100_000;
 /** Highest member id that may be assigned during the faults. Trace validation supports 16 members. */
 const IDS_MAX = 10;
 const REPAIR_US_MAX = 40_000_000;
+const EXIT_REASON = "The operator changes the folder.";
 /** The number of times that an older copy boots among stale candidates. Not every boot coincides with an election. */
 const CONTESTED_BOOTS = 4;
 
@@ -83,12 +84,16 @@ export class GroupOperator {
 
   /** Makes a pending change of a server's folder, and restarts its host for the next. Returns the server's host. */
   async prepareServer(host: Host): Promise<Host> {
+    // Forget an exit that the operator ordered, so that the run does not report several of them as a crash loop.
+    const { exits } = this.#control;
+    const ordered = exits.findLastIndex((exit) => exit.host === host.name && exit.reason === EXIT_REASON);
+    if (ordered >= 0) exits.splice(ordered, 1);
     const change = this.#folderChanges.get(host.name);
     if (change !== undefined) this.ledger.ids.delete(host.name);
     const prepared = change === undefined ? host : await orExit(host, () => changeFolder(host, change));
     this.#folderChanges.delete(host.name);
     const poll = (): void => {
-      if (this.#folderChanges.has(host.name)) host.exit("The operator changes the folder.");
+      if (this.#folderChanges.has(host.name)) host.exit(EXIT_REASON);
       else if (this.#isWorking()) host.timers.after(POLL_US, poll);
     };
     const brief = change?.kind === "older-copy" ? change.brief : undefined;
