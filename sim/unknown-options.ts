@@ -15,7 +15,9 @@ type KnownOptions<Names, Defaults> = { readonly names?: Names; readonly defaults
  * `known` covers every key of `T`.
  */
 export function refuseUnknown<T extends object, const Names extends string = "", Defaults extends object = object>(
-  owner: [Unlisted<Exclude<keyof T, RequiredKeys<Defaults>>, Names>] extends [never] ? string : "an option is not listed",
+  owner: [Unlisted<Exclude<keyof T, RequiredKeys<Defaults>>, Names>] extends [never]
+    ? string
+    : "an option is not listed",
   given: T | undefined,
   known: KnownOptions<Names, Defaults>,
   errorOf: (message: string) => Error = (message) => new RangeError(message),

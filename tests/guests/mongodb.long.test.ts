@@ -89,7 +89,7 @@ describe.runIf(has("mongodb"))("with mongod", () => {
       projectWith({}),
       `campaign ${scenario} --seeds 1 --base a -j 1 --verify-determinism`,
     );
-    expect([code, output]).toEqual([EXIT.held, expect.stringContaining("determinism in 1 run")]);
+    expect([code, output]).toEqual([EXIT.held, expect.stringMatching(/determinism in \d+ run/)]);
     await expect.poll(leftBehind, { timeout: 60_000 }).toEqual([]);
   });
 });

@@ -67,7 +67,11 @@ test.each([
   ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts"],
   ["systems/sql", "./node/start.ts", "systems/ imports only"],
   ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports only sim/plain-data.ts"],
-  ["checkers/lsm", "../../systems/lsm/bytes.ts", "checkers/lsm/ imports only sim/plain-data.ts, sim/unknown-options.ts, checkers, systems"],
+  [
+    "checkers/lsm",
+    "../../systems/lsm/bytes.ts",
+    "checkers/lsm/ imports only sim/plain-data.ts, sim/unknown-options.ts, checkers, systems",
+  ],
   ["systems/sql/node", "../../../runtime/engine/engine.ts", "systems/sql/node/ imports only"],
   ["cli", "../systems/sql/node/start.ts", "cli/ imports only"],
   ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
