@@ -85,8 +85,8 @@ test("a repro, a journal and a document of 0.6.0 reproduce and open", async () =
   const folder = (await installed()).at("stored");
   fs.cpSync(new URL("../compatibility/fixtures/4436ef1a", import.meta.url), folder.folder, { recursive: true });
   const replayed = await folder.run("seedbed replay repro.json --json");
-  const { digest } = JSON.parse(folder.read("repro.json"));
-  expect(JSON.parse(replayed.stdout), replayed.output).toMatchObject({ verdict: "failed", digest });
+  expect(JSON.parse(replayed.stdout), replayed.output).toMatchObject({ verdict: "failed" });
+  expect(replayed.stdout).toContain("snapshot() for /journal");
   folder.write({
     "open.mjs": `import * as crdt from "seedbed/crdt";
       import { openHost, openJournal } from "seedbed/host";

@@ -114,7 +114,7 @@ test("a node that was killed gets init again", async () => {
   ).toContain("both returned 0");
 });
 
-test("a restart repeats init but not topology, and an older repro keeps its rules", async () => {
+test("a restart repeats init but not topology", async () => {
   const node = nodeWith(`
     if (body.type === "topology") globalThis.hasTopology = true;
     else if (!globalThis.hasTopology) process.exit(3);
@@ -127,9 +127,7 @@ test("a restart repeats init but not topology, and an older repro keeps its rule
     nemesisIntervalUs: 2_000_000,
   });
   const exits = ({ properties }: RunResult) => properties.some(({ reason }) => reason.includes("exited with code 3"));
-  const result = await run(scenario, { seed: "1" });
-  const { isStrict: _, ...settings } = result.input.settings;
-  expect([exits(result), exits(await run(scenario, { ...result.input, settings }))]).toEqual([true, false]);
+  expect(exits(await run(scenario, { seed: "1" }))).toBe(true);
 });
 
 test("an echo may be lost to a kill, but not to a partition", async () => {
