@@ -36,7 +36,7 @@ import type { Facts } from "./hello.ts";
 import { Machine } from "./machine.ts";
 import { Notices, type ReplicaStatus } from "./notices.ts";
 import type { MachineDefinition, Settings } from "./options.ts";
-import { readOutcomes, writeOutcomes } from "./outcome-file.ts";
+import { outcomesPauseUs, readOutcomes, writeOutcomes } from "./outcome-file.ts";
 import { Polls } from "./polls.ts";
 import { type Requester, Requests } from "./requests.ts";
 import { firstRoster } from "./roster.ts";
@@ -234,12 +234,14 @@ export class Member<State, Command> implements GroupMember, Requester {
 
   async #saveOutcomes(): Promise<void> {
     const { folder, raft } = this.#settings;
+    const startUs = this.#host.clock.monotonicUs();
     if (this.#hasNewOutcomes()) {
       const outcomes = { ...this.machine.throws.recent(), doubtedAt: this.divergence.doubtedAt };
       this.#outcomes = { count: outcomes.count, doubtedAt: outcomes.doubtedAt, nextUs: Infinity };
       await writeOutcomes(this.#storageHost, folder, outcomes);
     }
-    if (this.#outcomes !== null) this.#outcomes.nextUs = this.#host.clock.monotonicUs() + raft.electionTimeoutUsMax;
+    const nowUs = this.#host.clock.monotonicUs();
+    if (this.#outcomes !== null) this.#outcomes.nextUs = nowUs + outcomesPauseUs(nowUs - startUs, raft);
   }
 
   /**

@@ -23,6 +23,7 @@ export type StoredOutcomes = {
 };
 
 const FILE_NAME = "outcomes";
+const PAUSE_PER_SLOW_WRITE = 20;
 const OUTCOMES = withVersion(
   1,
   struct<StoredOutcomes>({ from: UINT, count: UINT, thrown: listOf(UINT), doubtedAt: UINT }),
@@ -40,6 +41,14 @@ export async function readOutcomes(host: DiskHost, folder: string): Promise<Stor
 
 export function writeOutcomes(host: DiskHost, folder: string, outcomes: StoredOutcomes): Promise<void> {
   return replaceFile(host, { folder, name: FILE_NAME }, seal(OUTCOMES, outcomes));
+}
+
+/**
+ * Returns the pause after a write of the file that took `writeUs`. On a slow disk its syncs delay those of the log, so
+ * they get only a small share of that disk's time.
+ */
+export function outcomesPauseUs(writeUs: number, raft: { readonly electionTimeoutUsMax: number }): number {
+  return writeUs < raft.electionTimeoutUsMax / 2 ? raft.electionTimeoutUsMax : PAUSE_PER_SLOW_WRITE * writeUs;
 }
 
 /**
