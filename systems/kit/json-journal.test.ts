@@ -125,10 +125,11 @@ test("a record of 0.6.0 that is nested beyond the limit still loads", () =>
 
 test("a journal that a wipe has erased is refused at every boot, until skipsDamage accepts the loss", () => {
   let options = {};
-  const program = (host: Host) => openList(host, options).catch((error: Error) => ({ error: error.message }));
+  const program = (host: Host): Promise<Partial<Awaited<ReturnType<typeof openList>> & { error: string }>> =>
+    openList(host, options).catch((error: Error) => ({ error: error.message }));
   return play(cluster(1, program), async (t) => {
-    await t.on("n1", ({ append }) => append("a"));
-    for (const kind of ["wipe", "kill"]) {
+    await t.on("n1", ({ append }) => append!("a"));
+    for (const kind of ["wipe", "kill"] as const) {
       t.fault({ kind, hosts: ["n1"] })();
       expect(await t.on("n1", ({ error }) => error)).toMatch(/^.journal has lost all its files.*skipsDamage: true/);
     }
