@@ -56,9 +56,9 @@ test("a statement that the engine refuses in a run restarts try on PGlite, thoug
     /does not support .*to_tsvector.*\nA real Postgres can serve it.*\nThe fallback to PGlite needs @electric-sql\/pglite/,
   );
   await project.follow(missing, "pglite");
-  const output = await folder.expect(command);
+  const output = await folder.expect(command, 2);
   expect(output).toMatch(
-    /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*1 run: none failed\n/s,
+    /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*unknown.*PGlite/s,
   );
-  expect(folder.read("bank.scenario.mjs")).not.toContain("engine");
+  expect(folder.read("bank.scenario.mjs")).toContain('engine: "pglite"');
 }, 600_000);
