@@ -7,6 +7,8 @@ import { serveGateway, settingsOfFlags } from "./process.ts";
 
 export async function start(args: TlsArguments & { readonly [name: string]: unknown }): Promise<number> {
   const flags = textValues(GATEWAY_FLAGS, args);
-  const settings = settingsOfFlags(flags, { tls: readTls(args), acceptsOpenAccess: args["acceptOpenAccess"] === true });
+  const read = readTls(args);
+  const tls = read && { cert: read.cert, key: read.key, ca: read.ca };
+  const settings = settingsOfFlags(flags, { tls, acceptsOpenAccess: args["acceptOpenAccess"] === true });
   return await serveGateway(await loadPackages("serve gateway"), settings);
 }
