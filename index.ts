@@ -14,7 +14,7 @@ export type {
 export { runCampaign } from "./campaign/run-campaign.ts";
 export type { CampaignEvent, CampaignOptions } from "./campaign/campaign-options.ts";
 export type { CampaignReport } from "./campaign/summary/campaign-report.ts";
-export type { PlannedRun } from "./campaign/runs/run-plan.ts";
+export type { GivenRun, PlannedRun } from "./campaign/runs/run-plan.ts";
 export { builtIn, type Cataloged, type ScenarioRef, type Selection, selectScenarios } from "./campaign/catalog.ts";
 export { UsageError } from "./runtime/command/errors.ts";
 export { checkedExecute as execute, learnTiming, run } from "./run/execute.ts";

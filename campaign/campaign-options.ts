@@ -7,7 +7,7 @@ import type { Elsewhere } from "./workers/executor.ts";
 import type { EpisodesReport } from "./summary/episodes.ts";
 import type { FailureDetails } from "./workers/protocol.ts";
 import type { RunLine } from "./store/run-line.ts";
-import type { PlannedRun, RunPlan } from "./runs/run-plan.ts";
+import type { GivenRun, PlannedRun, RunPlan } from "./runs/run-plan.ts";
 import type { ScenarioPlace } from "./scenario-place.ts";
 import type { Store } from "./store/store.ts";
 import type { Origin } from "./runs/run-name.ts";
@@ -17,7 +17,7 @@ export type CampaignOptions = {
   /** The scenarios that the runs belong to, from `selectScenarios`. */
   readonly scenarios: readonly Cataloged[];
   /** A list of runs, or a plan that generates them on demand. The known failures in corpus/ are added to a list. */
-  readonly runs: readonly PlannedRun[] | RunPlan;
+  readonly runs: readonly (GivenRun | PlannedRun)[] | RunPlan;
   /** The results of an interrupted campaign. Their runs are not repeated. */
   readonly finished?: Iterable<RunLine>;
   /** The common prefix of the seeds, or null if they have none. Used in the report. */

@@ -24,7 +24,7 @@ import { Repeats } from "./repeats.ts";
 import { Records } from "./store/records.ts";
 import { type RunLine, shownRun } from "./store/run-line.ts";
 import { RunOrder } from "./runs/run-order.ts";
-import { listedRuns, nameOf, type PlannedRun, type RunPlan } from "./runs/run-plan.ts";
+import { isFromCorpus, listedRuns, nameOf, type PlannedRun, type RunPlan, seedRun } from "./runs/run-plan.ts";
 import { scenarioPlace } from "./scenario-place.ts";
 import { TimeLimit } from "./runs/time-limit.ts";
 import { sharedStateOf } from "./verify.ts";
@@ -59,7 +59,7 @@ export class Campaign {
   constructor(options: ConductedOptions, executor: Executor = new Executor(options)) {
     const { runs, scenarios, newPerRunMin = 0 } = options;
     this.#options = options;
-    this.#plan = "corpusLength" in runs ? runs : listedRuns(runs);
+    this.#plan = "corpusLength" in runs ? runs : listedRuns(runs.map((run) => ("origin" in run ? run : seedRun(run))));
     this.aggregate = options.aggregate ?? new Aggregate(scenarios.map(({ scenario }) => scenario.name));
     const firstLook = this.#plan.corpusLength + ESTIMATE_RUNS_MIN * scenarios.length;
     this.#isBelowNoveltyLimit = noveltyLimit(this.aggregate, { newPerRunMin, firstLook });
@@ -190,7 +190,7 @@ export class Campaign {
    * schedule waits for every result, so it is given the result of an earlier run with that error.
    */
   #leavesOut({ index, run, job }: Task): boolean {
-    const broken = run.isCorpus || this.#plan.rounds ? null : this.#repeatedError(job.scenario);
+    const broken = isFromCorpus(run) || this.#plan.rounds ? null : this.#repeatedError(job.scenario);
     if (broken !== null) this.#plan.schedule?.learn(index, broken);
     return broken !== null;
   }

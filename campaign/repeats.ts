@@ -7,7 +7,7 @@ import type { CampaignOptions, ConductedOptions } from "./campaign-options.ts";
 import type { Executor, Task } from "./workers/executor.ts";
 import type { Records } from "./store/records.ts";
 import { shownRun } from "./store/run-line.ts";
-import { nameOf } from "./runs/run-plan.ts";
+import { isFromCorpus, nameOf } from "./runs/run-plan.ts";
 import { Traces } from "./failures/traces.ts";
 import { inOrderOfVerification, type Programs, type Repeated, TRACES_AGREE, verify } from "./verify.ts";
 import { savedFiles } from "./workers/pinned-files.ts";
@@ -112,7 +112,7 @@ export class Repeats {
     this.#options.onEvent?.({
       type: "divergence",
       scenario: job.scenario.name,
-      ...referenceTo({ ...run, ...nameOf(run) }),
+      ...referenceTo({ ...nameOf(run), isCorpus: isFromCorpus(run) }),
       difference: difference ?? TRACES_AGREE,
     });
     return true;

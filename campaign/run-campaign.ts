@@ -15,9 +15,7 @@ import { conclude } from "./summary/conclude.ts";
  * import { runCampaign, selectScenarios } from "seedbed";
  *
  * const scenarios = await selectScenarios({ arguments: ["kv"] });
- * const runs = scenarios.flatMap((entry) =>
- *   ["1", "2", "3"].map((seed) => ({ entry, input: { seed }, isCorpus: false })),
- * );
+ * const runs = scenarios.flatMap((entry) => ["1", "2", "3"].map((seed) => ({ entry, input: { seed } })));
  * const { exitCode } = await runCampaign({
  *   scenarios,
  *   runs,

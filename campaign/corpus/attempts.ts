@@ -8,14 +8,13 @@ import { brokenOperation } from "./operations.ts";
 import type { Task } from "../workers/executor.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import { type Kinds, namesOf } from "../failures/kinds.ts";
-import type { Repro } from "../failures/repro.ts";
-import type { PlannedRun } from "../runs/run-plan.ts";
+import type { PlannedRun, ReplayRun } from "../runs/run-plan.ts";
 
 /**
  * A corpus entry with its index in the run plan. `index` is -1 for a known failure that runs although this campaign
  * does not record its result, for example because it belongs to another shard.
  */
-export type PlacedEntry = { readonly index: number; readonly run: PlannedRun & { readonly kept: Repro } };
+export type PlacedEntry = { readonly index: number; readonly run: ReplayRun };
 
 export type Attempt = Kinds & { readonly task: Task; readonly result: PoolResult; readonly kinds: readonly string[] };
 
@@ -51,7 +50,8 @@ export function runOf({ run, recorded, attempts }: Search, number: number): Plan
     const { result } = attempts.get(i)!; // variations start only after all recorded runs have a result
     return { ...each, events: result.type === "done" ? result.summary.events : 0 };
   });
-  return { ...named, isNeighbour: true, input: neighbourOf(origins, number - recorded.length, entry.scenario) };
+  const input = neighbourOf(origins, number - recorded.length, entry.scenario);
+  return { ...named, origin: "variation", of: run.origin, input };
 }
 
 export function firstOf({ attempts }: Search, matches: (attempt: Attempt) => boolean): number | undefined {

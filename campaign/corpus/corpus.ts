@@ -22,7 +22,7 @@ import {
 import { corpusFilesFor, isSeedbed } from "./folders.ts";
 import { type Repro, soleOf } from "../failures/repro.ts";
 import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
-import type { PlannedRun } from "../runs/run-plan.ts";
+import type { PlannedRun, ReplayRun } from "../runs/run-plan.ts";
 
 type Notice = (message: string) => void;
 
@@ -36,7 +36,7 @@ const NEIGHBOURS_OF_OWN = 3;
  * Returns one run for each corpus entry of the selected scenarios. `notice` is called for files and lines that are left
  * out. Throws UsageError for a line that is not a repro, or is a repro of another scenario.
  */
-export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () => {}): PlannedRun[] {
+export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () => {}): ReplayRun[] {
   noticeMisnamedFiles(corpusFolder(), selected, notice);
   return selected.flatMap((entry) => {
     const entries = filesOf(entry).flatMap((file) => {
@@ -53,14 +53,14 @@ export function corpusRuns(selected: readonly Cataloged[], notice: Notice = () =
  * failures still run, because their kinds are tolerated only while they reproduce. A corpus without known failures is
  * not parsed, since that would slow every start.
  */
-export function knownRuns(selected: readonly Cataloged[]): { readonly runs: PlannedRun[]; readonly skipped: number } {
+export function knownRuns(selected: readonly Cataloged[]): { readonly runs: ReplayRun[]; readonly skipped: number } {
   let count = 0;
   const runs = selected.flatMap((entry) => {
     const files = filesOf(entry);
     const lines = files.flatMap(linesIn).filter((line) => !isBlank(line));
     count += lines.length;
     const entries = lines.some((line) => line.includes('"known"')) ? files.flatMap((file) => entriesIn(file)) : [];
-    return runsOf(entry, entries, selected, () => {}).filter(({ kept }) => kept?.kept?.known !== undefined);
+    return runsOf(entry, entries, selected, () => {}).filter(({ kept }) => kept.kept?.known !== undefined);
   });
   return { runs, skipped: count - runs.length };
 }
@@ -70,7 +70,7 @@ export function lastFailureRuns(
   selected: readonly Cataloged[],
   repros: readonly Repro[],
   kept: readonly PlannedRun[],
-): PlannedRun[] {
+): ReplayRun[] {
   return selected.flatMap((entry) => {
     const keptIds = kept.flatMap((run) => (run.entry === entry ? run.corpusId : []));
     const own = repros.filter(
@@ -94,7 +94,7 @@ function runsOf(
   entries: readonly CorpusEntry[],
   all: readonly Cataloged[],
   notice: Notice,
-): PlannedRun[] {
+): ReplayRun[] {
   const lines = new Map<string, number>();
   const budget = isOwn(entry) ? { neighboursDefault: NEIGHBOURS_OF_OWN } : {};
   // A git merge can leave the same repro both as a known failure and as an ordinary entry. The ordinary entry is
@@ -118,7 +118,7 @@ function runsOf(
       }
       lines.set(corpusId, line);
       const kept = { ...repro, scenario: entry.scenario.name };
-      const run = { entry, input: repro.input, isCorpus: true, corpusId, kept, ...soleOf(repro) };
+      const run = { entry, input: repro.input, origin: "corpus" as const, corpusId, kept, ...soleOf(repro) };
       return { ...run, ...budget, ...refusalOf(entry, repro, where) };
     });
 }
@@ -128,7 +128,7 @@ function isOwn({ ref }: Cataloged): boolean {
   return ref.file === null && isSeedbed(".");
 }
 
-function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<PlannedRun, "refusal"> {
+function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<ReplayRun, "refusal"> {
   // Check the specification outside the `try`, so that an error in it is not blamed on the corpus entry.
   demandSpecification(scenario);
   try {

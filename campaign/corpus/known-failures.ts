@@ -4,7 +4,7 @@ import { isNeighbour } from "./neighbours.ts";
 import { isKindOf, isKnown, type Kinds, namesOf } from "../failures/kinds.ts";
 import { inputsOf, type Repro } from "../failures/repro.ts";
 import type { RunLine } from "../store/run-line.ts";
-import type { PlannedRun } from "../runs/run-plan.ts";
+import { isFromCorpus, type PlannedRun } from "../runs/run-plan.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
 
 /**
@@ -31,13 +31,17 @@ export class KnownFailures {
    * ordinary corpus entry was kept is not tolerated in that entry's runs, because its bug may be back. The exception is
    * a variation of the entry, if another of its variations was kept as a known failure.
    */
-  reasons(run: Omit<PlannedRun, "input">, found: Kinds, counts = (_kind: KnownKind): boolean => true): Reasons {
+  reasons(
+    run: Pick<PlannedRun, "entry" | "origin" | "kept">,
+    found: Kinds,
+    counts = (_kind: KnownKind): boolean => true,
+  ): Reasons {
     const { entry, kept } = run;
     const applies = ({ repro, kind }: KnownKind, names: readonly string[]): boolean =>
       kept === undefined ||
       kept.kept?.known !== undefined ||
       ![kind, ...names].some((name) => isOwnKind(kept, name)) ||
-      (run.isNeighbour === true && repro.input.seed === kept.input.seed && inputsOf(repro).some(isNeighbour));
+      (run.origin === "variation" && repro.input.seed === kept.input.seed && inputsOf(repro).some(isNeighbour));
     const own = this.#kinds.filter((each) => each.repro.scenario === entry.scenario.name && counts(each));
     const reasons = (found.kinds ?? []).flatMap((kind) => {
       const names = namesOf(found, kind);
@@ -57,7 +61,7 @@ export class KnownFailures {
    */
   mark(run: PlannedRun, line: RunLine): RunLine {
     const { kinds = [] } = line;
-    const hasFaults = run.isCorpus || Object.keys(line.faults).length + (run.input.choices?.length ?? 0) > 0;
+    const hasFaults = isFromCorpus(run) || Object.keys(line.faults).length + (run.input.choices?.length ?? 0) > 0;
     const fits = ({ repro, kind }: KnownKind): boolean => hasFaults || !needsFaults(repro, kind);
     const known = this.reasons(run, line, fits);
     const denied = Object.entries(this.reasons(run, line)).filter(([kind]) => !Object.hasOwn(known, kind));

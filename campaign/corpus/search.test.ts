@@ -10,7 +10,7 @@ const entry = { ref: { name: "s", file: null }, scenario: { name: "s" } };
 function kept(seed, fails, { known, kinds = ["p: own"], other, ...more } = {}) {
   const input = { seed, settings: {}, choices: [], reseeds: [], ...more };
   const repro = { scenario: "s", input, verdict: "failed", property: "p", kinds, kept: { known, other } };
-  return { entry, input, isCorpus: true, corpusId: seed + (more.reseeds ? "~" : ""), kept: repro, fails };
+  return { entry, input, origin: "corpus", corpusId: seed + (more.reseeds ? "~" : ""), kept: repro, fails };
 }
 
 function resultOf(kinds = []) {

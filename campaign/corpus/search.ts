@@ -25,7 +25,7 @@ import type { Task } from "../workers/executor.ts";
 import { isOwnKind, KnownFailures } from "./known-failures.ts";
 import type { PoolResult } from "../workers/pool.ts";
 import type { EntryResult } from "../store/run-line.ts";
-import type { PlannedRun } from "../runs/run-plan.ts";
+import type { PlannedRun, ReplayRun, VariationRun } from "../runs/run-plan.ts";
 import { isLastFailure } from "../runs/run-name.ts";
 import { namesOf } from "../failures/kinds.ts";
 import { describeKinds, formerKindsOf } from "../failures/signature.ts";
@@ -270,7 +270,7 @@ export class CorpusSearch {
       ([at, each]) =>
         at < runs && each.kinds.length > 0 && !this.#isNew(each) && (at < search.recorded.length || hasOwn(each)),
     );
-    const reasons = Object.values(this.known.reasons({ entry, isCorpus: false }, attempt));
+    const reasons = Object.values(this.known.reasons({ entry, origin: "seed" }, attempt));
     const isKnownNear = number >= search.recorded.length && reasons.length === attempt.kinds.length;
     const reason = kept.kept?.known ?? (isKnownNear ? reasons[0] : undefined);
     return {
@@ -308,6 +308,6 @@ export class CorpusSearch {
     // Report broken operations only if the entry does not fail, because a failure takes priority.
     const refusal = failure === undefined && entry.known !== "open" ? brokenIn(search) : undefined;
     const outcome = refusal === undefined ? { entryResult: entry } : { refusal };
-    this.#options.onEntry({ ...task, run: { ...task.run, ...outcome } }, result);
+    this.#options.onEntry({ ...task, run: { ...(task.run as ReplayRun | VariationRun), ...outcome } }, result);
   }
 }

@@ -16,6 +16,7 @@ import type { Records } from "../store/records.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
 import { withoutFaults } from "../../run/without-faults.ts";
+import { isFromCorpus } from "../runs/run-plan.ts";
 
 /** Maximum number of seeds per scenario that are repeated without faults. */
 const REPEATED_MAX = 20;
@@ -56,7 +57,7 @@ export class ToleratedRuns {
    */
   holds(task: Task, result: Extract<PoolResult, { type: "done" }>): boolean {
     const { run } = task;
-    if (run.isCorpus || result.summary.verdict !== "failed" || result.summary.digest === null) return false;
+    if (isFromCorpus(run) || result.summary.verdict !== "failed" || result.summary.digest === null) return false;
     if (!canRunWithoutFaults(run.entry.scenario)) return false;
     const line = this.#records.lineOf(task, result);
     const ended = { task, line, details: result.details, properties: result.summary.properties };

@@ -8,6 +8,7 @@ import type { TrialContext } from "./context.ts";
 import type { Outcome } from "./protocol.ts";
 import type { Subject } from "./subject.ts";
 import { runLabel } from "../runs/run-name.ts";
+import { nameOf } from "../runs/run-plan.ts";
 
 /** The outcome of one step without a mutant. `index` is the number of the run, or null for loading the scenario. */
 export type BaselineEntry = Outcome & { readonly scenario: string; readonly index: number | null };
@@ -115,7 +116,7 @@ export class BaselineError extends UsageError {
 
   constructor(context: TrialContext, index: number, outcome: Outcome) {
     const { scenario, input } = context.jobAt(index);
-    const run = runLabel({ ...context.runs.at(index), seed: input.seed }, String);
+    const run = runLabel({ ...nameOf(context.runs.at(index)), seed: input.seed }, String);
     super(`${scenario.name} fails without mutants, with ${run}: ${reasonOf(outcome)}`);
     this.index = index;
   }

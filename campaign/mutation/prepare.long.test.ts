@@ -17,7 +17,7 @@ const CHOICE = {
 test("the corpus runs before the seeds unless it is left out", async () => {
   const runsOf = async (corpus: boolean) => {
     const { runs } = await prepare({ ...CHOICE, corpus }, null, () => {});
-    return [...runs].map(({ isCorpus, input }) => (isCorpus ? "corpus" : input.seed));
+    return [...runs].map(({ origin, input }) => (origin === "corpus" ? "corpus" : input.seed));
   };
   expect([...new Set(await runsOf(true))]).toEqual(["corpus", "b/0", "b/1"]);
   expect(await runsOf(false)).toEqual(["b/0", "b/1"]);

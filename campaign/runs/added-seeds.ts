@@ -144,7 +144,7 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
     isUnrestricted ? [...open].find(({ settings }) => entry.scenario.covers?.includes(settings)) : undefined;
   for (let i = 0; open.size > 0 && i < (firstUnmet() ? COMBINATION_CANDIDATES_MAX : CANDIDATES_MAX); i++) {
     const seed = `${prefix}/cover/${i}`;
-    if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), isCorpus: false, origin: "covering" });
+    if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), origin: "covering" });
   }
   const unmet = firstUnmet();
   if (unmet !== undefined) {
@@ -208,7 +208,7 @@ export function withAddedSeeds(plan: RunPlan, base: string, selection: Selection
       if (index < length) return plan.at(index);
       const entry = scenarios[(index - length) % scenarios.length]!;
       const seed = seeds.at(Math.floor((index - length) / scenarios.length));
-      return { entry, input: inputOf(entry, seed), isCorpus: false, isAdded: true };
+      return { entry, input: inputOf(entry, seed), origin: "added" };
     },
     indexOf: (run) => {
       const row = run.corpusId === undefined && columnOf(run.scenario) >= 0 ? seeds.indexOf(run.seed) : -1;

@@ -7,7 +7,7 @@ import { compareFlags, lastFailed } from "./last-failed.ts";
 import { directedRuns } from "./directed-runs.ts";
 import { readRepro } from "../failures/repro.ts";
 import { type RunLine, shownRun } from "../store/run-line.ts";
-import { listedRuns, type PlannedRun, type RunPlan } from "./run-plan.ts";
+import { type FreshRun, isFromCorpus, listedRuns, type PlannedRun, type RunPlan, seedRun } from "./run-plan.ts";
 import { type CampaignConfig, StoredCampaign } from "../store/stored-campaign.ts";
 import { isSeed, originOf } from "./run-name.ts";
 
@@ -31,28 +31,23 @@ export async function chooseLastFailed(choice: RunChoice, notice: Notice): Promi
     const entry = selected.find(({ scenario }) => scenario.name === line.scenario);
     if (entry === undefined || special.indexOf(line) >= 0 || line.isCorpus) continue;
     if (!isSeed(line) && line.repro !== null) {
-      runs.push({
-        entry,
-        name: line.seed,
-        input: readRepro(line.repro).input,
-        origin: originOf(line),
-        isCorpus: false,
-      });
+      const origin = originOf(line) as FreshRun["origin"]; // results from the corpus were skipped above
+      runs.push({ entry, name: line.seed, input: readRepro(line.repro).input, origin });
       continue;
     }
     const wanted = input(entry, line.seed);
     demand(entry, wanted, choice.plan?.file);
-    runs.push({ entry, input: wanted, isCorpus: false });
+    runs.push(seedRun({ entry, input: wanted }));
   }
   const hasRuns = ({ entry }: PlannedRun): boolean => runs.some((run) => run.entry === entry);
-  const known = entries.filter((run) => run.kept?.kept?.known !== undefined && hasRuns(run) && !runs.includes(run));
+  const known = entries.filter((run) => run.kept.kept?.known !== undefined && hasRuns(run) && !runs.includes(run));
   const listed = [...known, ...runs];
   const plan = listedRuns(listed);
   noticeLeftOut(failed, plan, isOwn || choice.grep !== undefined ? selected : null, notice);
   const used = selected.filter(({ scenario }) => plan.counts.has(scenario.name));
   const { scenarios, all: wasAll } = campaign.flags;
   const inherited = isOwn ? {} : { inherited: { scenarios, all: choice.isAll || wasAll } };
-  const corpus = listed.filter(({ isCorpus }) => isCorpus);
+  const corpus = listed.filter(isFromCorpus);
   const skipped = entries.length - corpus.length;
   const leftOut = skipped === 0 ? {} : { corpus: { entries: skipped, by: "--last-failed" } };
   return {

@@ -25,9 +25,9 @@ async function drawnRuns(names: readonly string[], seeds?: number): Promise<Map<
     () => {},
   );
   const counts = new Map<string, number>();
-  for (const { entry, input, isCorpus } of runs) {
+  for (const { entry, input, origin } of runs) {
     const { name } = entry.scenario;
-    if (!isCorpus && /^b\/(aimed\/)?\d+$/.test(input.seed)) counts.set(name, (counts.get(name) ?? 0) + 1);
+    if (origin !== "corpus" && /^b\/(aimed\/)?\d+$/.test(input.seed)) counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return counts;
 }
@@ -112,7 +112,7 @@ test("a campaign begins with each loss in each mode of replication, unless it is
   const choice = { scenarios: ["crdt-sets", "crdt-maps"], isAll: false, base: "b", settings: {}, kinds: null };
   const endings = async (count: number): Promise<Set<string>> => {
     const { runs } = await chooseRuns({ ...choice, seeds: { kind: "counted", count } }, null, () => {});
-    const early = [...runs].filter(({ input, isCorpus }) => !isCorpus && /cover|\/[0-3]$/.test(input.seed));
+    const early = [...runs].filter(({ input, origin }) => origin !== "corpus" && /cover|\/[0-3]$/.test(input.seed));
     return new Set(
       early.flatMap(({ entry, input }) => {
         const { settings, plan } = resolveInput(entry.scenario, input);

@@ -20,7 +20,15 @@ import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
 import { checkTheme } from "./given-theme.ts";
 import { directedRuns, narrowToKinds } from "./directed-runs.ts";
 import { realTimeChoice } from "../workers/real-time.ts";
-import { listedSeeds, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
+import {
+  isFromCorpus,
+  listedSeeds,
+  numberedSeeds,
+  type PlannedRun,
+  planRuns,
+  type RunPlan,
+  type SeedList,
+} from "./run-plan.ts";
 import type { GuidedSelection } from "../search/guided-plan.ts";
 import { aimedSeeds, isAimable } from "../search/aimed.ts";
 import { scheduleRuns } from "../search/schedule.ts";
@@ -151,7 +159,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     // The default campaign, which a newcomer sees first, demonstrates each fault kind in a run of its own.
     if (isDefault) first.push(...directedRuns(selected, usedBase ?? ""));
   }
-  if (choice.isExhaustive && first.every(({ isCorpus }) => isCorpus))
+  if (choice.isExhaustive && first.every(isFromCorpus))
     throw new UsageError(
       "--exhaustive applies to episodes, and this campaign has none. Remove --episodes skip, --set, --nemesis, --plan and exact seeds.",
     );

@@ -37,7 +37,7 @@ export function directedRuns(selected: readonly Cataloged[], base: string): Plan
       atUs: Math.max(INJECTION_US, entry.scenario.faults.timing?.(context.settings).startUs ?? 0),
     };
     const plan = directedPlan(kind, { random: new Random(seed, "directed"), ...options });
-    runs.push({ entry, input: { seed, settings, plan }, isCorpus: false, origin: "directed" });
+    runs.push({ entry, input: { seed, settings, plan }, origin: "directed" });
   }
   return runs;
 }

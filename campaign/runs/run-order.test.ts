@@ -13,7 +13,7 @@ const HELD = { type: "done", summary: { verdict: "held", events: 10 }, details: 
 
 /** One entry, and seeds of 10 ms. `runs` has a letter for each run: Replay, Near or Seed. */
 function campaign({ seeds, neighboursMax, nearMs = 10, limitMs }) {
-  const run = { entry, input: repro.input, isCorpus: true, corpusId: "x", kept: repro };
+  const run = { entry, input: repro.input, origin: "corpus", corpusId: "x", kept: repro };
   const inputOf = (_entry, seed) => ({ seed });
   const plan = planRuns({ first: [run], seeds: numberedSeeds("", 0, seeds), scenarios: [entry], inputOf });
   const ended = { runs: "", stop: null, entry: undefined };
@@ -32,7 +32,7 @@ function campaign({ seeds, neighboursMax, nearMs = 10, limitMs }) {
   });
   for (const round of order.rounds())
     for (const task of round) {
-      const letter = !search.take(task, HELD) ? "S" : task.run.isNeighbour ? "N" : "R";
+      const letter = !search.take(task, HELD) ? "S" : task.run.origin === "variation" ? "N" : "R";
       ended.runs += letter;
       vi.advanceTimersByTime(letter === "N" ? nearMs : 10);
       if (ended.stop !== null) break;

@@ -6,22 +6,22 @@ const entry = (name: string): Cataloged => ({ ref: { name, file: null }, scenari
 const [a, b] = [entry("a"), entry("b")];
 
 test("each seed is run by every scenario in turn, after what comes first", () => {
-  const repro: PlannedRun = { entry: b, input: { seed: "1" }, isCorpus: true, corpusId: "x" };
+  const repro: PlannedRun = { entry: b, input: { seed: "1" }, origin: "corpus", corpusId: "x" };
   const seeds = listedSeeds(["1", "2"]);
   const plan = planRuns({ first: [repro], seeds, scenarios: [a, b], inputOf: (_entry, seed) => ({ seed }) });
-  expect([...plan].map((run) => [run.entry.scenario.name, run.input.seed, run.isCorpus])).toEqual([
-    ["b", "1", true],
-    ["a", "1", false],
-    ["b", "1", false],
-    ["a", "2", false],
-    ["b", "2", false],
+  expect([...plan].map((run) => [run.entry.scenario.name, run.input.seed, run.origin])).toEqual([
+    ["b", "1", "corpus"],
+    ["a", "1", "seed"],
+    ["b", "1", "seed"],
+    ["a", "2", "seed"],
+    ["b", "2", "seed"],
   ]);
   expect(plan).toMatchObject({ length: 5, corpusLength: 1 });
   expect(Object.fromEntries(plan.counts)).toEqual({ a: 2, b: 3 });
 });
 
 test("a result is matched with its run; one of another seed, scenario or repro has none", () => {
-  const repro: PlannedRun = { entry: a, input: { seed: "b/3" }, isCorpus: true, corpusId: "x" };
+  const repro: PlannedRun = { entry: a, input: { seed: "b/3" }, origin: "corpus", corpusId: "x" };
   const seeds = numberedSeeds("b/", 0, 12);
   const plan = planRuns({ first: [repro], seeds, scenarios: [a, b], inputOf: (_entry, seed) => ({ seed }) });
   [...plan].forEach((run, index) => {

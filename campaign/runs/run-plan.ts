@@ -11,7 +11,8 @@ import type { Origin, RunName } from "./run-name.ts";
 import { isInShard, type Shard } from "./shard.ts";
 import { runsEpisodes } from "../../run/episodes/episodes.ts";
 
-export type PlannedRun = {
+/** A run of a scenario. In a list of runs for `runCampaign`, one without an `origin` counts as a run of its seed. */
+export type GivenRun = {
   readonly entry: Cataloged;
   readonly input: RunInput;
   /**
@@ -19,26 +20,40 @@ export type PlannedRun = {
    * seed.
    */
   readonly name?: string;
-  /** Why the run is part of the campaign. Default: "corpus" if `isCorpus` is true, and otherwise usually "seed". */
-  readonly origin?: Origin;
-  readonly isCorpus: boolean;
-  /** Set for a seed that was added because no fault had an effect in the requested seeds. */
-  readonly isAdded?: true;
+};
+
+/** The origins of a run that replays a stored repro. */
+type ReplayOrigin = "corpus" | "last-failure";
+
+/** The fields that only the runs of a corpus entry have. */
+type EntryFields = {
+  /** The corpus entry that this run replays or varies. */
+  readonly kept: Repro;
   /** Identifies the repro in the corpus, because two repros may have the same seed. */
-  readonly corpusId?: string;
+  readonly corpusId: string;
   /** For a shrunk repro, the only property that decides the run's verdict. */
   readonly soleProperty?: string;
-  /** The corpus entry that this run replays or varies. */
-  readonly kept?: Repro;
   /** The default number of variations of this corpus entry. Present only if it differs from the usual default. */
   readonly neighboursDefault?: number;
   /** The reason why the scenario cannot run this corpus entry. Absent if it can. */
   readonly refusal?: string;
-  /** Set if the run is a variation of a corpus entry, rather than a replay of a recorded run. */
-  readonly isNeighbour?: true;
   /** The outcome of the corpus entry's replays and variations. Set once they have all ended. */
   readonly entryResult?: EntryResult;
 };
+
+/** A run that is generated from a seed, or derived from such runs. */
+export type FreshRun = GivenRun & { readonly origin: Exclude<Origin, ReplayOrigin> } & {
+  readonly [Field in keyof EntryFields]?: never;
+};
+
+/** A run that was recorded in an entry of the corpus, or in a failure of the previous `--watch` round. */
+export type ReplayRun = GivenRun & EntryFields & { readonly origin: ReplayOrigin };
+
+/** A variation of a recorded run. Results list it under the origin of that run, which is `of`. */
+export type VariationRun = GivenRun & EntryFields & { readonly origin: "variation"; readonly of: ReplayOrigin };
+
+/** A run of a campaign. Its `origin` says why the campaign has it. */
+export type PlannedRun = FreshRun | ReplayRun | VariationRun;
 
 export type RunPlan = Iterable<PlannedRun> & {
   /** Runs are numbered from 0 to `length` - 1. */
@@ -162,7 +177,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
     if (index < first.length) return first[index]!;
     const { entry, seed } = drawnAt(index);
     const input = inputOf(entry, seed);
-    return { entry, input, ...(input.aim === undefined ? {} : { name: seed, origin: "aimed" }), isCorpus: false };
+    return { ...seedRun({ entry, input }), ...(input.aim !== undefined && { name: seed }) };
   };
   const has = (index: number): boolean => {
     if (index >= length || shard.count === 1) return index < length;
@@ -173,7 +188,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
   return {
     length,
     size: [...counts.values()].reduce((sum, count) => sum + count, 0),
-    corpusLength: ofFirst.filter(({ isCorpus }) => isCorpus).length,
+    corpusLength: ofFirst.filter(isFromCorpus).length,
     counts,
     entries: [...new Set([...scenarios, ...first.map(({ entry }) => entry)])],
     has,
@@ -212,18 +227,22 @@ export function listedRuns(runs: readonly PlannedRun[]): RunPlan {
 }
 
 export function nameOf(run: PlannedRun): RunName & { readonly origin: Origin } {
-  const { entry, input, name, corpusId, origin = impliedOrigin(run) } = run;
+  const { entry, input, name, corpusId } = run;
   return {
     scenario: entry.scenario.name,
     seed: name ?? input.seed,
-    origin,
+    origin: run.origin === "variation" ? run.of : run.origin,
     ...(corpusId !== undefined && { corpusId }),
   };
 }
 
-function impliedOrigin({ entry, input, isCorpus, isAdded }: PlannedRun): Origin {
-  if (isCorpus) return "corpus";
-  if (isAdded) return "added";
-  if (input.aim !== undefined) return "aimed";
-  return runsEpisodes(entry.scenario, input.seed) ? "episodes" : "seed";
+/** Returns true if the run replays or varies a stored repro. */
+export function isFromCorpus(run: Pick<PlannedRun, "origin">): boolean {
+  return run.origin === "corpus" || run.origin === "last-failure" || run.origin === "variation";
+}
+
+/** Gives the run of a seed the origin that follows from its input. */
+export function seedRun(run: GivenRun): FreshRun {
+  if (run.input.aim !== undefined) return { ...run, origin: "aimed" };
+  return { ...run, origin: runsEpisodes(run.entry.scenario, run.input.seed) ? "episodes" : "seed" };
 }

@@ -7,7 +7,7 @@ const entry = (name: string): Cataloged => ({ ref: { name, file: null }, scenari
 const [a, b] = [entry("a"), entry("b")];
 const first = Array.from({ length: 9 }, (_, i): PlannedRun => {
   const seed = `old${i % 3}`;
-  return { entry: b, input: { seed }, isCorpus: true, corpusId: `x${i}` };
+  return { entry: b, input: { seed }, origin: "corpus", corpusId: `x${i}` };
 });
 
 function shards(count: number, seeds: SeedList): readonly RunPlan[] {
@@ -36,7 +36,7 @@ test.each([
     expect(runs).toHaveLength(part.size);
     for (const { scenario } of [a, b])
       expect(runs.filter((run) => run.entry.scenario === scenario)).toHaveLength(part.counts.get(scenario.name)!);
-    expect(runs.filter(({ isCorpus }) => isCorpus)).toHaveLength(part.corpusLength);
+    expect(runs.filter(({ origin }) => origin === "corpus")).toHaveLength(part.corpusLength);
     for (const { entry: of, input, corpusId } of runs) {
       const name = { scenario: of.scenario.name, seed: input.seed, ...(corpusId === undefined ? {} : { corpusId }) };
       const index = whole.indexOf(name);
@@ -58,8 +58,9 @@ test("a seed stays in its shard when others are added", () => {
   const few = shards(5, numberedSeeds("", 1, 10));
   const many = shards(5, numberedSeeds("", 1, 1000));
   for (const [i, part] of few.entries())
-    for (const { entry: of, input, isCorpus } of part)
-      if (!isCorpus) expect(many[i]!.indexOf({ scenario: of.scenario.name, seed: input.seed })).toBeGreaterThan(0);
+    for (const { entry: of, input, origin } of part)
+      if (origin !== "corpus")
+        expect(many[i]!.indexOf({ scenario: of.scenario.name, seed: input.seed })).toBeGreaterThan(0);
 });
 
 test("shards are numbered from 0 or from 1", () => {

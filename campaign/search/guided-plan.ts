@@ -86,7 +86,6 @@ export class GuidedPlan implements RunPlan {
         entry,
         name,
         input,
-        isCorpus: false,
         origin: "guided",
       })),
     );

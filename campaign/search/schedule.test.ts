@@ -10,7 +10,7 @@ const entry = (name: string, aimsFaults: boolean): Cataloged =>
 const scenarios = [entry("fresh", true), entry("spent", true), entry("plain", false)];
 
 function planOf(shard: Shard = { index: 0, count: 1 }): RunPlan {
-  const first = [{ entry: scenarios[0]!, input: { seed: "old" }, isCorpus: true }];
+  const first = [{ entry: scenarios[0]!, input: { seed: "old" }, origin: "corpus" }];
   const seeds = numberedSeeds("b/", 0, 100);
   return scheduleRuns({ first, seeds, scenarios, shard, inputOf: (_entry, seed) => ({ seed }) }, "b", true);
 }
@@ -44,7 +44,7 @@ const inputsOf = (runs: readonly PlannedRun[]): string[] =>
   runs.map(({ entry: { ref }, input }) => JSON.stringify([ref.name, input])).sort();
 
 test("every third run is aimed, and knows the hits of the generations before its own", () => {
-  const runs = handOut(planOf()).filter(({ isCorpus }) => !isCorpus);
+  const runs = handOut(planOf()).filter(({ origin }) => origin !== "corpus");
   const of = (name: string) => runs.filter(({ entry: { ref } }) => ref.name === name).map(({ input }) => input);
   expect(of("fresh").slice(0, 4)).toEqual([
     { seed: "b/0" },

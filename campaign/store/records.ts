@@ -12,7 +12,7 @@ import { failureRepro, Provenance, type Repro } from "../failures/repro.ts";
 import { RESULT_FIELDS } from "./result-fields.ts";
 import type { RunLine } from "./run-line.ts";
 import { type RunName, runLabel } from "../runs/run-name.ts";
-import { nameOf, type PlannedRun } from "../runs/run-plan.ts";
+import { isFromCorpus, nameOf, type PlannedRun } from "../runs/run-plan.ts";
 import { describeKinds, describeSignature, formerKindsOf, signaturesOf } from "../failures/signature.ts";
 import type { Store } from "./store.ts";
 import { FAILURE_FILES } from "./store-files.ts";
@@ -136,11 +136,11 @@ export class Records {
 }
 
 function originOf(run: PlannedRun): Pick<RunLine, "origin" | "isCorpus" | "isAdded" | "corpusId" | "entry"> {
-  const { isCorpus, isAdded, corpusId, entryResult: entry } = run;
+  const { corpusId, entryResult: entry } = run;
   return {
     origin: nameOf(run).origin,
-    isCorpus,
-    ...(isAdded && { isAdded }),
+    isCorpus: isFromCorpus(run),
+    ...(run.origin === "added" && { isAdded: true }),
     ...(corpusId === undefined ? {} : { corpusId }),
     ...(entry && { entry }),
   };

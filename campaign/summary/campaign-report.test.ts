@@ -8,7 +8,7 @@ import { conclude, type Conclusion } from "./conclude.ts";
 
 const entry = (name: string): Cataloged => ({ ref: { name, file: null }, scenario: { name } as Cataloged["scenario"] });
 const [a, b] = [entry("a"), entry("b")];
-const repro: PlannedRun = { entry: a, input: { seed: "old" }, isCorpus: true, corpusId: "x" };
+const repro: PlannedRun = { entry: a, input: { seed: "old" }, origin: "corpus", corpusId: "x" };
 
 const line = (scenario: string, seed: string, change: Partial<RunLine> = {}): RunLine => ({
   scenario,

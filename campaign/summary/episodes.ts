@@ -47,7 +47,7 @@ export function episodeRuns(
     Array.from({ length: episodeRunsOf(entry.scenario, isExhaustive)?.count ?? 0 }, (_, i) => ({
       entry,
       input: { seed: episodeSeed(i + 1, isExhaustive) },
-      isCorpus: false,
+      origin: "episodes" as const,
     })),
   );
 }

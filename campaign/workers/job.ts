@@ -6,7 +6,7 @@ import type { RunInput } from "../../run/result.ts";
 import { hasSpecification, isValidated, type ValidationMode } from "../../run/specification/validation.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { Job } from "./protocol.ts";
-import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
+import { isFromCorpus, nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
 import type { Repro } from "../failures/repro.ts";
 import type { RunsAs } from "../shrink/batch-runner.ts";
 
@@ -41,7 +41,7 @@ export function plannedJobOf(run: PlannedRun, options: JobOptions, isGuided: boo
   const { scenario, ref } = run.entry;
   // Always validate a corpus entry against its specification, since it has failed before. Validate its variations only
   // if the recorded run was validated.
-  const isKept = run.isNeighbour === true ? run.kept?.isValidated === true : run.isCorpus;
+  const isKept = run.origin === "variation" ? run.kept.isValidated === true : isFromCorpus(run);
   const isWanted = isKept && validation === "sampled" && hasSpecification(scenario);
   const as = {
     scenario: ref,

@@ -4,7 +4,7 @@
  */
 import { hasHung } from "../../run/stuck/hangs.ts";
 import type { ConductedOptions } from "../campaign-options.ts";
-import { nameOf } from "../runs/run-plan.ts";
+import { isFromCorpus, nameOf } from "../runs/run-plan.ts";
 import { shownRun } from "../store/run-line.ts";
 import type { Executor, Task } from "./executor.ts";
 import type { Killed, PoolResult } from "./pool.ts";
@@ -45,7 +45,7 @@ export class KilledRuns {
   add(run: KilledRun): void {
     const { executor, elsewhere, onEvent, refusal } = this.#parts;
     this.#first ??= run;
-    const isSoon = run === this.#first || run.run.isCorpus || (maybeLoops(run.killed) && !this.#hasFoundLoop);
+    const isSoon = run === this.#first || isFromCorpus(run.run) || (maybeLoops(run.killed) && !this.#hasFoundLoop);
     const next = refusal() === null ? `; it is repeated alone ${isSoon ? "now" : "after the other runs"}` : "";
     const { reason, limitMs } = run.killed;
     const limit = limitMs === undefined ? "" : ` (over ${limitMs / 1000} s, which --run-timeout raises)`;

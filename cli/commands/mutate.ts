@@ -13,7 +13,7 @@ import { mutationProgress, mutationText } from "../report/mutation.ts";
 import type { Terminal } from "../report/reporters.ts";
 import { makeTerminal } from "../terminal.ts";
 import { baseOf } from "../../campaign/runs/run-name.ts";
-import { nameOf } from "../../campaign/runs/run-plan.ts";
+import { isFromCorpus, nameOf } from "../../campaign/runs/run-plan.ts";
 
 export async function mutateCommand(args: MutateArguments): Promise<number> {
   const terminal = makeTerminal(args);
@@ -58,12 +58,13 @@ export async function mutateCommand(args: MutateArguments): Promise<number> {
 
 /** Returns the `seedbed campaign` command that repeats the run at `index`. */
 function commandFor({ runs, choice }: Prepared, index: number, terminal: Terminal): string {
-  const { entry, input, isCorpus } = runs.at(index);
+  const run = runs.at(index);
+  const { entry, input } = run;
   const { name, file } = entry.ref;
-  const base = baseOf(nameOf(runs.at(index)));
+  const base = baseOf(nameOf(run));
   const words = [
     shellPath(file === null ? name : path.relative(process.cwd(), file)),
-    isCorpus
+    isFromCorpus(run)
       ? "--seeds 1"
       : base === undefined
         ? shellFlag("--seed", input.seed)

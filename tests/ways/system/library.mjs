@@ -6,7 +6,7 @@ const scenarios = await selectScenarios({ arguments: ["echo.scenario.mjs"] });
 const store = Store.create(process.argv[2], {});
 const { report } = await runCampaign({
   scenarios,
-  runs: Array.from({ length: 24 }, (_, seed) => ({ entry: scenarios[0], input: { seed: `${seed}` }, isCorpus: false })),
+  runs: Array.from({ length: 24 }, (_, seed) => ({ entry: scenarios[0], input: { seed: `${seed}` } })),
   store,
   base: null,
   seedsText: "0..23",
