@@ -1,6 +1,7 @@
 /**
- * Transports Raft messages over TCP. Each member opens a connection to every peer and only sends on it, and receives on
- * the connections that its peers open. A frame is a length followed by a message with its checksum.
+ * Transports Raft messages over TCP. Each member opens a connection to every peer and sends on it, and receives on the
+ * connections that its peers open. Only an urgent reply travels in the other direction (`SendBack`). A frame is a length
+ * followed by a message with its checksum.
  *
  * A broken connection is reopened with exponential backoff, up to `RECONNECT_US_MAX`. Messages for a peer that is not
  * connected are dropped. If the send buffer is full, they wait in a queue, unless that is long or does not move. Raft
@@ -15,7 +16,7 @@ import { DecodeError } from "../kit/decode-error.ts";
 import { STREAM_FRAME_BYTES_MAX, StreamFrames, streamFrame } from "../kit/frame.ts";
 import { raftCodec } from "./codec.ts";
 import type { Envelope, Message, NodeId } from "./message.ts";
-import { envelopeOf, receive, type Transport, type TransportInit } from "./transport.ts";
+import { envelopeOf, receive, type SendBack, type Transport, type TransportInit } from "./transport.ts";
 
 const CONNECT_TIMEOUT_US = 200_000;
 const RECONNECT_US_MIN = 10_000;
@@ -40,12 +41,20 @@ export function connectionTransport(init: TransportInit): Transport {
   const incoming = new Set<Connection>();
   const listener = init.host.net.listen(init.port, (connection) => {
     incoming.add(connection);
-    // More incoming connections than peers suggest that a peer has reconnected. Nothing is written to incoming
+    // More incoming connections than peers suggest that a peer has reconnected. Little is written to incoming
     // connections, so only keep-alive probes can detect the stale ones.
     if (incoming.size > peers.size) for (const each of incoming) each.setKeepAlive(KEEP_ALIVE);
-    return receiveFrames(init, connection, () => {
-      incoming.delete(connection);
-    });
+    let isWritable = true;
+    const sendBack: SendBack = (message, group) => {
+      if (isWritable) isWritable = connection.write(frameOf(envelopeOf(init.cluster, message, group)));
+    };
+    return {
+      ...receiveFrames(init, connection, sendBack),
+      onDrain: () => {
+        isWritable = true;
+      },
+      onClose: () => void incoming.delete(connection),
+    };
   });
   return {
     // Connect on demand, even to a node that is not in this node's configuration. Its request needs a reply, because it
@@ -68,7 +77,15 @@ export function connectionTransport(init: TransportInit): Transport {
   };
 }
 
-function receiveFrames(init: TransportInit, connection: Connection, onClosed: () => void): ConnectionHandlers {
+function frameOf(envelope: Envelope): Uint8Array {
+  return streamFrame(raftCodec.encode(envelope));
+}
+
+function receiveFrames(
+  init: TransportInit,
+  connection: Connection,
+  sendBack?: SendBack,
+): Pick<ConnectionHandlers, "sync" | "onData" | "onEnd"> {
   const { clock } = init.host;
   const reader = new StreamFrames();
   let repeatable: Envelope | null = null;
@@ -76,7 +93,7 @@ function receiveFrames(init: TransportInit, connection: Connection, onClosed: ()
   const deliver = (envelope: Envelope): void => {
     deliveredUs = clock.monotonicUs();
     if (isBetterToRepeat(envelope.message, repeatable?.message)) repeatable = envelope;
-    receive(init, envelope);
+    receive(init, envelope, sendBack);
   };
   return {
     sync: true,
@@ -96,7 +113,6 @@ function receiveFrames(init: TransportInit, connection: Connection, onClosed: ()
       }
     },
     onEnd: () => connection.end(),
-    onClose: onClosed,
   };
 }
 
@@ -136,7 +152,7 @@ class Peer {
 
   send(envelope: Envelope): void {
     if (this.isBlocked) return;
-    const frame = streamFrame(raftCodec.encode(envelope));
+    const frame = frameOf(envelope);
     if (this.#isWritable) {
       this.#isWritable = this.#connection!.write(frame);
       return;
@@ -156,11 +172,9 @@ class Peer {
 
   connect(): void {
     if (this.#isClosed) return;
-    const handlers = (): ConnectionHandlers => ({
-      sync: true,
-      onData: () => undefined,
+    const handlers = (connection: Connection): ConnectionHandlers => ({
+      ...receiveFrames(this.#init, connection),
       onDrain: () => this.#onDrain(),
-      onEnd: () => this.#connection?.end(),
       onClose: () => this.#lost(),
     });
     this.#init.host.net.connect(this.#address, handlers, { timeoutUs: CONNECT_TIMEOUT_US }).then(

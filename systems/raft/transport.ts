@@ -24,6 +24,9 @@ export type Transport = {
   close(): void;
 };
 
+/** Sends a message back on the connection on which another has arrived. Releases up to 0.11.0 ignore such a message. */
+export type SendBack = (message: Message, group?: GroupId) => void;
+
 export type TransportInit = {
   readonly host: Pick<Host, "net" | "clock" | "timers" | "mark" | "random">;
   /** The id of the Raft group. Messages with another id are dropped. */
@@ -35,9 +38,9 @@ export type TransportInit = {
   readonly addressOf: (id: NodeId) => Address | undefined;
   /**
    * Called for each received message. It is a synchronous handler, so it must not settle a promise that is being
-   * awaited.
+   * awaited. `sendBack` is given if the message has arrived on a connection that its sender has opened.
    */
-  readonly onMessage: (message: Message, group?: GroupId) => void;
+  readonly onMessage: (message: Message, group?: GroupId, sendBack?: SendBack) => void;
 };
 
 export function envelopeOf(cluster: number, message: Message, group: GroupId | undefined): Envelope {
@@ -45,8 +48,8 @@ export function envelopeOf(cluster: number, message: Message, group: GroupId | u
 }
 
 /** Passes a received message to `onMessage`, unless it belongs to another cluster. */
-export function receive({ host, cluster, onMessage }: TransportInit, envelope: Envelope): void {
-  if (envelope.cluster === cluster) onMessage(envelope.message, envelope.group);
+export function receive({ host, cluster, onMessage }: TransportInit, envelope: Envelope, sendBack?: SendBack): void {
+  if (envelope.cluster === cluster) onMessage(envelope.message, envelope.group, sendBack);
   else host.mark("raft.foreign-message");
 }
 

@@ -6,7 +6,7 @@
  * ends below that index. A leader knows the index of each follower, and repeats it in every heartbeat. It also reports
  * its own to the followers. A member that starts asks its peers what they remember of it.
  */
-import type { Host } from "../../../sim/host.ts";
+import type { Host, Timer } from "../../../sim/host.ts";
 import type { Message, NodeId } from "../message.ts";
 import type { RaftNode } from "../node.ts";
 import type { Machine } from "./machine.ts";
@@ -15,6 +15,7 @@ import type { Port, StoredNote } from "./port.ts";
 
 type Owner = {
   readonly node: RaftNode | null;
+  readonly problem: string | null;
   readonly machine: Pick<Machine<unknown, unknown>, "roster">;
   readonly group: { readonly port: Pick<Port, "sendNote">; nameOf(id: NodeId): string | undefined };
   /** Called from a synchronous handler if this member has lost entries. It must stop the node at once. */
@@ -29,9 +30,11 @@ export class Acknowledgements {
   readonly #indexes: Map<NodeId, number> = new Map();
   /**
    * The peers that have reported what they remember of this member, and the end of the time in which it waits for the
-   * others. Null once the member has caught up with a leader, and for a new disk.
+   * others. That time begins with the first question, because reading the log may take longer than the wait. Null once
+   * the member has caught up with a leader, and for a new disk.
    */
-  #inquiry: { readonly replies: Set<NodeId>; readonly untilUs: number } | null = null;
+  #inquiry: { readonly replies: Set<NodeId>; untilUs: number } | null = null;
+  #repetition: Timer | null = null;
   #reportedIndex = 0;
   #nextUs = 0;
 
@@ -43,8 +46,7 @@ export class Acknowledgements {
 
   /** Begins to ask the peers what they remember of this member. Call it when a used folder has been opened. */
   inquire(): void {
-    const untilUs = this.#host.clock.monotonicUs() + this.#settings.raft.electionTimeoutUsMin;
-    this.#inquiry = { replies: new Set(), untilUs };
+    this.#inquiry = { replies: new Set(), untilUs: Infinity };
   }
 
   onSent(message: Message): void {
@@ -83,8 +85,20 @@ export class Acknowledgements {
     const { heartbeatUs, electionTimeoutUsMin } = this.#settings.raft;
     this.#nextUs = nowUs + (inquiry === null ? electionTimeoutUsMin : heartbeatUs);
     if (inquiry === null) this.#reportedIndex = storedIndexOf(node);
+    else inquiry.untilUs = Math.min(inquiry.untilUs, nowUs + electionTimeoutUsMin);
     for (const seat of this.#owner.machine.roster.seats)
       if (!seat.isLeaving && inquiry?.replies.has(seat.id) !== true) this.#send(node, seat, inquiry !== null);
+    // A node without a leader has no input before its election timeout, and a question is dropped until its connection
+    // is open.
+    this.#repetition?.cancel();
+    if (this.#isAwaitingReplies(node))
+      this.#repetition = this.#host.timers.after(heartbeatUs, () => this.#askAgain(node));
+  }
+
+  #askAgain(node: RaftNode): void {
+    if (this.#owner.node !== node || this.#owner.problem !== null) return;
+    this.#nextUs = 0;
+    this.follow(node);
   }
 
   /** Returns true while a peer may be about to report a loss. The member grants no vote during that time. */

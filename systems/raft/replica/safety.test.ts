@@ -82,6 +82,65 @@ describe.each([false, true])("with canChange: %s", (canChange) => {
     }));
 });
 
+describe("over connections, while the peer that remembers is slow to reconnect", () => {
+  const group = {
+    members: THREE,
+    raft: { electionTimeoutUsMin: 90_000, electionTimeoutUsMax: 100_000, heartbeatUs: 20_000 },
+  };
+  const SEEDS = ["1", "2", "3"];
+
+  test.each([0, 0.3])("an older copy grants no vote, if its log takes %s s to read", async (seconds) => {
+    const start: typeof startReplica = (host, options) => {
+      const list = (path) => host.timers.sleep(seconds * 1_000_000).then(() => host.disk.list(path));
+      return startReplica({ ...host, disk: { ...host.disk, list } }, options);
+    };
+    const body = async (hosts: Hosts): Promise<void> => {
+      await hosts.start(THREE, {}, true, 1);
+      await lead(hosts, "n1");
+      const putBack = await copyFolder(hosts, "n2");
+      cut(hosts, "n1", "n3");
+      await hosts.add("n1", 7);
+      await hosts.wait(0.1);
+      await putBack();
+      const { term } = hosts.counters.get("n3")!.status();
+      await bringBack(hosts, { start }, false);
+      expect([hosts.roleOf("n2"), hosts.counters.get("n3")!.status().term]).toEqual(["refused", term]);
+    };
+    for (const seed of SEEDS) await withHosts(group, body, seed);
+  });
+
+  test("a new disk with isClusterFirst stays out, if only one member remembers the earlier disk", async () => {
+    const body = async (hosts: Hosts): Promise<void> => {
+      // n3 knows the group, but never learns that n2 has taken part.
+      await hosts.start(["n1", "n3"], {}, true, 1);
+      await lead(hosts, "n1");
+      cut(hosts, "n1", "n3");
+      const heal = cut(hosts, "n2", "n3");
+      await hosts.start(["n2"], {}, true, 2);
+      expect(await hosts.add("n1", 7)).toBe(7);
+      hosts.control.kill("n2");
+      await hosts.wait(1);
+      hosts.loseDisk("n2");
+      heal();
+      await bringBack(hosts, {}, true);
+      expect(hosts.counters.get("n2")!.status().group).toBeNull();
+    };
+    for (const seed of SEEDS) await withHosts(group, body, seed);
+  });
+
+  function cut(hosts: Hosts, a: string, b: string): () => void {
+    return hosts.control.network.addRule({ from: [a, b], to: [a, b], props: { block: true }, fault: null });
+  }
+
+  /** Starts n2 once the pause between its peers' attempts to connect is long. A restart lets n3 connect at once. */
+  async function bringBack(hosts: Hosts, options: Options, isFirst: boolean): Promise<void> {
+    hosts.control.kill("n2");
+    await hosts.wait(2);
+    await hosts.start(["n2"], options, isFirst, 0.02);
+    await hosts.start(["n3"], {}, false, 3);
+  }
+});
+
 const STRICT: Options = {
   apply: (state, amount) => {
     if (amount < 0) throw new RangeError("The amount is negative.");
