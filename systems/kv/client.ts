@@ -26,7 +26,7 @@ export type KvClient = {
 
 /** Maximum size of an operation's key and values in their encoding. Larger entries would delay Raft's heartbeats. */
 const OPERATION_BYTES_MAX = 1_048_576;
-/** Maximum number of operations that a client has in flight, each with its own session and socket. Others wait. */
+/** Maximum number of operations that a client has in flight, each with its own session and sockets. Others wait. */
 const REQUESTERS_MAX = 64;
 const CLOSED = "the client is closed";
 

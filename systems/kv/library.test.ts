@@ -78,3 +78,27 @@ test("one client may have more calls open than it has connections", () =>
     });
     expect(outcomes).toEqual([keys.map(() => true), keys]);
   }));
+
+test("a client reuses its connections for stale reads, and while it looks for a leader", () =>
+  withStore(STORE, async (run, control) => {
+    const countConnections = (calls: (client) => Promise<unknown>) =>
+      run(async (host) => {
+        let count = 0;
+        const connect = (...given) => {
+          count += 1;
+          return host.net.connect(...given);
+        };
+        await calls(createKvClient({ ...host, net: { ...host.net, connect } }, STORE));
+        return count;
+      });
+    await countConnections((client) => client.invoke(put("first")));
+    const readOften = async (client) => {
+      for (let i = 0; i < 50; i++)
+        expect(await client.invoke({ ...GET, isStaleOk: true })).toMatchObject({ type: "ok" });
+    };
+    expect(await countConnections(readOften)).toBe(3);
+    control.network.addRule({ from: STORE.members, to: STORE.members, props: { block: true }, fault: null });
+    await control.run(control.nowUs + 3 * SECOND);
+    // The call lasts five attempt timeouts, and makes about 200 attempts.
+    expect(await countConnections((client) => client.invoke(put("second")))).toBeLessThanOrEqual(1 + 5 * 3);
+  }));

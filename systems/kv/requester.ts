@@ -1,6 +1,6 @@
 /**
- * Performs the operations of a KV client, one at a time. It finds the leader, retries, and reports each operation as
- * `ok`, `fail` or `info` (unknown).
+ * Performs the operations of a KV client, one at a time. A requester finds the leader, retries, and reports each
+ * operation as `ok`, `fail` or `info` (unknown).
  *
  * A write keeps its session and sequence number across attempts, so it takes effect at most once. It is `fail` only if
  * no attempt was sent, because the network may duplicate even a refused attempt and deliver it to a leader later. A
@@ -13,7 +13,7 @@ import type { KvSettings } from "./options.ts";
 import type { KvMessage, KvReply, KvRequest } from "./protocol.ts";
 import { type Channel, dialStreams, sendDatagrams } from "./transport.ts";
 
-/** The position in `members` of the server to try next, which is the presumed leader. A client's requesters share it. */
+/** The position in `members` of the presumed leader, which is tried next. A client's requesters share one target. */
 export type Target = { position: number };
 
 /** The end of an attempt: a reply, no reply in time, or a failed connection. */
@@ -30,10 +30,15 @@ export class Requester {
   readonly #settings: KvSettings;
   readonly #target: Target;
   readonly #channel: Channel;
-  /** It starts at a random number, because a reply to an earlier user of the same port may still arrive. */
+  /**
+   * The number of the next request. The first number is random, because a reply to an earlier user of the same port may
+   * still arrive.
+   */
   #nextRequest: number;
   #waiting: Waiting | null = null;
   #deadlineUs = 0;
+  /** The time from which a server's refusal closes this requester's connections. */
+  #reconnectUs = 0;
   #isClosed = false;
   /** The id of the session, or 0 if there is none yet or the session has expired. */
   #session = 0;
@@ -107,20 +112,21 @@ export class Requester {
   }
 
   /**
-   * Sends one attempt to the presumed leader, and resolves with the reply or null. It then chooses the server for the
-   * next attempt: the leader that the reply names, or else the next server, unless this one has taken the request. It
-   * backs off after a refusal that names no other leader.
+   * Sends one attempt to the presumed leader, and resolves with the reply or null. The next attempt goes to the leader
+   * that the reply names. Otherwise it goes to the next server, unless the same server has taken the request. The
+   * requester backs off after a refusal that names no other leader.
    */
   async #attempt(request: KvRequest): Promise<KvReply | null> {
     const target = this.#target;
     const { position } = target;
     const count = this.#settings.members.length;
     const answer = await this.#send(request, position);
+    this.#reviewConnections(answer, position);
     const reply = typeof answer === "string" ? null : answer;
     const named = (reply?.leader ?? 0) - 1;
     if (named >= 0 && named < count && named !== position) target.position = named;
     else if (reply?.status !== "ok") {
-      // Another requester may have moved on already.
+      // Another requester may have changed the target already.
       if (reply?.status !== "retry" && target.position === position) target.position = (position + 1) % count;
       if (answer !== "silence") await this.#pause();
     }
@@ -128,10 +134,28 @@ export class Requester {
   }
 
   async #attemptAtAny(request: KvRequest): Promise<KvReply | null> {
-    const answer = await this.#send(request, this.#host.random.below(this.#settings.members.length));
+    const position = this.#host.random.below(this.#settings.members.length);
+    const answer = await this.#send(request, position);
+    this.#reviewConnections(answer, position);
     if (typeof answer !== "string" && answer.status === "ok") return answer;
     if (answer !== "silence") await this.#pause();
     return null;
+  }
+
+  /**
+   * Closes the connections if new ones may do better. A silent connection may be broken. A proxy chooses its backend
+   * once per connection, so only a new connection reaches a new leader behind it. Only a proxy can explain a refusal
+   * that names the addressed server as the leader. Other refusals close the connections once per attempt timeout.
+   */
+  #reviewConnections(answer: Answer, position: number): void {
+    const { members, attemptTimeoutUs } = this.#settings;
+    if (answer === "disconnected") return;
+    // The next attempt at a sole server waits for the same connection, which may be slow with a large request.
+    if (answer === "silence" ? members.length === 1 : answer.status !== "not-leader") return;
+    const nowUs = this.#host.clock.monotonicUs();
+    if (answer !== "silence" && answer.leader !== position + 1 && nowUs < this.#reconnectUs) return;
+    this.#reconnectUs = nowUs + attemptTimeoutUs;
+    this.#channel.disconnect?.();
   }
 
   #send(request: KvRequest, position: number): Promise<Answer> {

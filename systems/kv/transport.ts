@@ -17,8 +17,13 @@ export type Reply = (...messages: readonly KvMessage[]) => void;
 export type RequestHandler = (message: KvMessage, from: Address, reply: Reply) => void;
 
 /** A client's end of the transport. */
-export type Channel = { send(to: Address, message: KvMessage): void; close(): void };
-/** Called with each message from a server, and with null if the connection to that server has failed. */
+export type Channel = {
+  send(to: Address, message: KvMessage): void;
+  /** Closes the channel's connections, if it has any. The next message opens a new one. */
+  disconnect?(): void;
+  close(): void;
+};
+/** Called with each message from a server, and with null if the connection of the last request has failed. */
 export type ReplyHandler = (message: KvMessage | null) => void;
 
 const HELLO = sealedCodec(struct<Address>({ host: TEXT32, port: U16 }), () => "kv-hello");
@@ -57,24 +62,24 @@ export function sendDatagrams(host: Host, onReply: ReplyHandler): Channel {
 /**
  * A client's TCP connection. `link` is null while it is being opened, and `waiting` then holds only the latest request.
  */
-type Dial = { readonly to: Address; waiting: Uint8Array; link: Link | null; close: () => void };
+type Dial = { waiting: Uint8Array; link: Link | null; close: () => void };
 
-/** Returns a channel that keeps one TCP connection at a time. */
+/** Returns a channel that keeps one TCP connection to each server that it has sent to. */
 export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
-  let current: Dial | null = null;
+  const dials = new Map<string, Dial>();
+  let lastHost = "";
   const close = (): void => {
-    const dial = current;
-    current = null;
-    dial?.close();
+    const open = [...dials.values()];
+    dials.clear();
+    for (const dial of open) dial.close();
   };
   const connect = (to: Address, waiting: Uint8Array): void => {
-    close();
-    const dial: Dial = { to, waiting, link: null, close: () => {} };
-    current = dial;
+    const dial: Dial = { waiting, link: null, close: () => {} };
+    dials.set(to.host, dial);
     const onLost = (): void => {
-      if (current !== dial) return;
-      current = null;
-      onReply(null);
+      if (dials.get(to.host) !== dial) return;
+      dials.delete(to.host);
+      if (to.host === lastHost) onReply(null);
     };
     const onOpen = (connection: Connection): ConnectionHandlers => {
       dial.close = () => connection.close();
@@ -93,12 +98,13 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
   return {
     send: (to, message) => {
       const payload = kvCodec.encode(message);
-      // Reconnect whenever the client tries another server. A proxy chooses its backend once per connection, so only a
-      // new connection can reach a new leader.
-      if (current === null || current.to.host !== to.host) connect(to, payload);
-      else if (current.link === null) current.waiting = payload;
-      else current.link.send([payload]);
+      const dial = dials.get(to.host);
+      lastHost = to.host;
+      if (dial === undefined) connect(to, payload);
+      else if (dial.link === null) dial.waiting = payload;
+      else dial.link.send([payload]);
     },
+    disconnect: close,
     close,
   };
 }
