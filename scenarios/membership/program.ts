@@ -2,15 +2,15 @@
  * The program of a membership node in scenarios. It serves clients, exercises the rest of membership's API, and reports
  * the results to the monitors.
  */
-import type { KeyClock, Layer } from "../../checkers/membership/protocol/boundary.ts";
+import type { Layer } from "../../checkers/membership/protocol/boundary.ts";
 import type { Host, Program } from "../../sim/host.ts";
-import { plainClock, readEntry } from "../../systems/membership/kv/entry.ts";
+import { plainClock } from "../../systems/membership/kv/entry.ts";
 import type { Membership, MembershipKv } from "../../systems/membership/membership.ts";
 import { startMembership } from "../../systems/membership/node.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { serveMembership } from "../../systems/membership/service.ts";
 import { mirror } from "./mirror.ts";
-import { type Report, reporter, tapped } from "./tap.ts";
+import { keyClockOf, type Report, reporter, tapped } from "./tap.ts";
 
 export const SERVICE_PORT = 7200;
 export const MEMBERSHIP_TOPIC = "news";
@@ -59,11 +59,6 @@ export function observedNode(options: MembershipOptions, isSubscriber: boolean):
     mirror(host, membership);
     serveMembership(host, membership, SERVICE_PORT);
   };
-}
-
-function keyClockOf(bytes: Uint8Array): KeyClock {
-  const entry = readEntry(bytes);
-  return { key: entry.key, clock: plainClock(entry) };
 }
 
 function queryRoutes({ self, gm, routes }: Membership, report: Report): void {

@@ -1,5 +1,11 @@
 /** Reports a node's datagrams as they cross its sockets, so that monitors see its inputs and not only its decisions. */
-import type { BoundaryEvents, BoundaryRecord, Layer, Wires } from "../../checkers/membership/protocol/boundary.ts";
+import type {
+  BoundaryEvents,
+  BoundaryRecord,
+  KeyClock,
+  Layer,
+  Wires,
+} from "../../checkers/membership/protocol/boundary.ts";
 import type { DatagramOptions, DatagramSocket, Host } from "../../sim/host.ts";
 import { plainClock, readEntry } from "../../systems/membership/kv/entry.ts";
 import type { EntropyMessage } from "../../systems/membership/kv/message.ts";
@@ -61,9 +67,13 @@ export function tapped(host: Host, layers: ReadonlyMap<number, Layer>): Host {
 }
 
 function plainEntropy(message: EntropyMessage): Wires["entropy"] {
-  if (message.type === "answer") return message;
   if (message.type === "page")
     return { ...message, keys: message.keys.map((one) => ({ key: one.key, clock: plainClock(one) })) };
-  const entry = readEntry(message.bytes);
-  return { type: "entry", key: entry.key, clock: plainClock(entry) };
+  if (message.type === "entry") return { type: "entry", ...keyClockOf(message.bytes) };
+  return message.type === "entries" ? { type: "entries", entries: message.entries.map(keyClockOf) } : message;
+}
+
+export function keyClockOf(bytes: Uint8Array): KeyClock {
+  const entry = readEntry(bytes);
+  return { key: entry.key, clock: plainClock(entry) };
 }

@@ -55,6 +55,7 @@ export async function startMembership(host: Host, options: MembershipOptions): P
   return await withFolders(host, checked.folders, () => startStoppable(host, checked.options, checked.folders));
 }
 
+/** Starts the layers on a nested host, so that `stop` can end their timers and sockets while `parent` keeps running. */
 async function startStoppable(
   parent: Host,
   options: MembershipOptions,
@@ -63,8 +64,8 @@ async function startStoppable(
   const claims = claimsOn(parent.disk);
   const running = claimOf(parent, `membership in ${options.overlay.folder}`);
   const earlier = claimOf(parent, `membership of ${parent.name} on ${options.overlay.port}`);
-  // The layers number their updates and messages from 1 within a boot, so each further start needs another identity.
-  // They only compare identities for equality, so a random one serves.
+  // The layers number their updates and messages from 1 within a boot, so a second start in the same boot needs another
+  // boot id. The layers compare boot ids only for equality, so a random id is enough.
   const id = claims.has(earlier)
     ? (parent.random.uint32() + 1) * 0x10_0000 + parent.random.below(0x10_0000)
     : bootIdOf(parent);
@@ -76,7 +77,7 @@ async function startStoppable(
   claims.add(earlier).add(running);
   const shutDown = async (): Promise<void> => {
     await close();
-    // Let the completed writes send their values to the other nodes.
+    // This pause lets the completed writes send their values to the other nodes.
     await host.timers.sleep(0);
     await end();
     for (const folder of folders) releaseFolder(parent, folder);
@@ -86,7 +87,7 @@ async function startStoppable(
   return { ...layers, stop: () => (stopped ??= untilHostEnds(parent, shutDown, () => undefined)) };
 }
 
-/** Starts the layers. `close` refuses further changes, and resolves when those in progress have completed. */
+/** Starts the layers. `close` refuses further changes, and resolves when the changes in progress have completed. */
 async function startLayers(
   host: Host,
   options: MembershipOptions,

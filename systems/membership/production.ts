@@ -39,6 +39,9 @@ export function productionOptions(contacts: readonly string[]): MembershipOption
       pendingMax: 1_024,
       entropyStartUs: 250 * MS,
       entropyEveryUs: 5 * SECOND,
+      pageKeysMax: 256,
+      pageUsMin: MS,
+      pageUsMax: 3 * MS,
       pageConfirmUs: 5 * MS,
     },
   });

@@ -20,6 +20,7 @@ import { benchGuests } from "./guests.ts";
 import { benchMaelstrom } from "./maelstrom.ts";
 import { headlines, machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
+import { benchMapRepair } from "./membership/map.ts";
 import { benchDependencies } from "./dependencies.ts";
 import { benchMysql } from "./mysql.ts";
 import { benchOrganizer } from "./organizer.ts";
@@ -65,6 +66,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["world", benchWorld],
   ["campaign", () => benchCampaign(values.against)],
   ["membership", benchMembership],
+  ["membership-map", benchMapRepair],
   ["raft-writes", () => benchRaftWrites(values.against)],
   ["raft-large", benchRaftLarge],
   ["checkers", benchAllCheckers],

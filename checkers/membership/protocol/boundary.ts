@@ -53,7 +53,9 @@ export type KeyClock = { readonly key: string; readonly clock: KvClock };
 export type EntropyWire =
   | ({ readonly type: "page"; readonly keys: readonly KeyClock[] } & Numbers<"boot" | "walk" | "page">)
   | ({ readonly type: "answer"; readonly wanted: Names } & Numbers<"boot" | "walk" | "page">)
-  | ({ readonly type: "entry" } & KeyClock);
+  | ({ readonly type: "entry" } & KeyClock)
+  | { readonly type: "entries"; readonly entries: readonly KeyClock[] }
+  | ({ readonly type: "ranges" | "differences" } & Numbers<"boot" | "walk" | "step">);
 
 export type Update =
   | { readonly kind: "add" | "remove"; readonly field: string; readonly members: Names }

@@ -92,6 +92,7 @@ function storageRules(node: NodeModel, { pendingMax }: MapLimits): () => boolean
   node.on("delivered", ({ entry }) => entry !== undefined && offer(entry));
   node.onReceived("entropy", (message) => {
     if (message.type === "entry") offer(message);
+    else if (message.type === "entries") for (const entry of message.entries) offer(entry);
   });
 
   node.on("taken", ({ key, clock }) => {

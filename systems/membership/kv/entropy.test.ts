@@ -4,9 +4,11 @@ import { type Simulation, simulate } from "../../../tests/membership/simulation.
 import { Clock } from "../../crdt/causal/clock.ts";
 import type { ReachChange, Routes } from "../membership.ts";
 import { Entropy } from "./entropy.ts";
+import { makeEntry, readEntry } from "./entry.ts";
 import { type EntropyMessage, entropyCodec } from "./message.ts";
 import { KV_DEFAULTS } from "./options.ts";
 import { EntryTable } from "./table.ts";
+import { kvMap } from "./value.ts";
 
 type Page = Extract<EntropyMessage, { readonly type: "page" }>;
 
@@ -41,7 +43,7 @@ async function pagesOf(
       const table = new EntryTable();
       table.put({ key: "k", clock: new Clock(), bytes: new Uint8Array() });
       const routes = { onReach, reachable: () => true } as unknown as Routes;
-      new Entropy({ host, options: OPTIONS, overlay, routes, table, take: () => {} });
+      new Entropy({ host, options: OPTIONS, overlay, routes, table, take: () => {}, isBusy: () => false });
     },
     script,
   );
@@ -71,4 +73,34 @@ it("a boot does not reuse the walk numbers of the one before", async () => {
   });
   expect(new Set(pages.map(({ boot }) => boot)).size).toBe(2);
   expect(new Set(pages.map(({ walk }) => walk)).size).toBe(pages.length);
+});
+
+it("a neighbour that ignores ranges, as version 0.11.0 does, gets every key, newest first, and single values", async () => {
+  const names = Array.from({ length: 100 }, (_, i) => `k${i}`);
+  const received: string[] = [];
+  await simulate(
+    { nodes: 2 },
+    (host, overlay) => {
+      if (host.name === "n1") {
+        const table = new EntryTable();
+        for (const key of names) table.put(makeEntry(key, Clock.of([{ actor: "n1#1", counter: 1 }]), kvMap.create()));
+        const routes = { onReach: () => {} } as unknown as Routes;
+        new Entropy({ host, options: OPTIONS, overlay, routes, table, take: () => {}, isBusy: () => false });
+        return;
+      }
+      const socket = host.net.open<EntropyMessage>({
+        port: OPTIONS.port,
+        codec: entropyCodec,
+        onMessage: (message, from) => {
+          if (message.type === "entry") received.push(readEntry(message.bytes).key);
+          if (message.type !== "page") return;
+          const wanted = message.keys.map(({ key }) => key).filter((key) => !received.includes(key));
+          socket.send(from, { type: "answer", boot: 1, walk: message.walk, page: message.page, wanted });
+        },
+      });
+    },
+    ({ run }) => run(3_000_000),
+  );
+  expect(received.toSorted()).toEqual(names.toSorted());
+  expect(received.slice(0, 16).sort()).toEqual(names.slice(-16));
 });

@@ -1,9 +1,13 @@
 /**
  * Anti-entropy of the replicated map between neighbours, which delivers the changes that multicast missed.
  *
- * In a "walk", a node sends a neighbour the keys that changed since their last complete walk, page by page, with their
- * clocks. The neighbour requests the values that it lacks, and a page is done when it requests nothing. After a
- * complete walk, the number of the last change is kept as a watermark: the neighbour has every change up to it.
+ * In a "walk", a node sends a neighbour the keys that changed since their last complete walk, newest first and page by
+ * page, with their clocks. The neighbour requests the values that it lacks, and a page is done when it requests
+ * nothing. After a complete walk, the number of the last change is kept as a watermark: the neighbour has every change
+ * up to it.
+ *
+ * Alongside its first pages, a long walk compares hashes of ranges of keys. It then skips the ranges that are equal, and
+ * uses larger pages for the rest. No page waits for the comparison, so a walk also ends if the neighbour ignores it.
  *
  * A watermark is valid for one boot of the neighbour, which may restart under its old name with an empty disk. After a
  * reboot, the walk covers all keys. (lashup commit 88364d5 drops a watermark only after its node has been unreachable
@@ -15,22 +19,34 @@ import type { DatagramSocket, Host, Timer } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Routes } from "../membership.ts";
 import type { Overlay } from "../overlay/overlay.ts";
-import { plainClock } from "./entry.ts";
+import { type KvEntry, plainClock } from "./entry.ts";
 import { type EntropyMessage, entropyCodec, type KeyClock } from "./message.ts";
 import type { KvOptions } from "./options.ts";
+import { burstOf, takePage } from "./pages.ts";
+import { Comparison } from "./range-hashes.ts";
 import type { EntryTable } from "./table.ts";
+
+/** Maximum number of keys in a page until ranges have been compared. A walk that fits one such page compares none. */
+const FIRST_PAGE_KEYS_MAX = 16;
 
 type Walk = {
   readonly number: number;
   /** The number of the table's last change when this anti-entropy exchange began. */
   readonly through: number;
-  readonly keys: readonly string[];
+  /** The entries that remain to be offered, as they were when the exchange began, oldest first. */
+  remaining: KvEntry[];
+  /** The keys of the current page, or null between two pages. */
+  keys: readonly KeyClock[] | null;
+  readonly comparison: Comparison | null;
   /**
    * The neighbour's boot number that this exchange assumes, from the watermark or the neighbour's first response. Null
    * if neither exists yet.
    */
   boot: number | null;
   page: number;
+  /** The fewest values that the neighbour has requested from the current page. */
+  wantedMin: number;
+  /** How often the current page was sent since `wantedMin` last fell. */
   tries: number;
 };
 
@@ -53,6 +69,8 @@ export type EntropyParts = {
   readonly table: EntryTable;
   /** Called with each encoded entry that a neighbour sends. */
   readonly take: (bytes: Uint8Array, from: string) => void;
+  /** True while so many entries from neighbours wait for the disk that no more should be requested. */
+  readonly isBusy: () => boolean;
 };
 
 export class Entropy {
@@ -178,10 +196,27 @@ export class Entropy {
     // Copy the watermark's boot into the exchange. The peer may reboot before it responds, and one of its own pages may
     // have deleted the watermark by then.
     const { boot = null, through = 0 } = this.#watermarks.get(peer) ?? {};
-    const keys = table.changedAfter(through);
-    neighbour.walk = { number: this.#walks, through: table.lastChange, keys, boot, page: 0, tries: 0 };
+    const remaining = table.changedAfter(through);
+    const isLong = remaining.length > this.#pageKeysMax(null);
+    neighbour.walk = {
+      number: this.#walks,
+      through: table.lastChange,
+      remaining,
+      // The first page of a long walk is empty, so that equal maps exchange no keys.
+      keys: isLong ? [] : null,
+      comparison: isLong ? new Comparison(table.hashes) : null,
+      boot,
+      page: 0,
+      wantedMin: Number.POSITIVE_INFINITY,
+      tries: 0,
+    };
     neighbour.hasNews = false;
     this.#sendPage(peer, neighbour, neighbour.walk);
+  }
+
+  #pageKeysMax(comparison: Comparison | null): number {
+    const { pageKeysMax } = this.#parts.options;
+    return comparison?.isDone === true ? pageKeysMax : Math.min(pageKeysMax, FIRST_PAGE_KEYS_MAX);
   }
 
   /**
@@ -189,18 +224,22 @@ export class Entropy {
    * number.
    */
   #sendPage(peer: string, neighbour: Neighbour, walk: Walk): void {
-    const { options, table } = this.#parts;
+    const { options } = this.#parts;
     if (walk.tries >= options.pageTriesMax) {
       this.#finish(peer, neighbour);
       return;
     }
     walk.tries += 1;
-    const start = walk.page * options.pageKeysMax;
-    const keys = walk.keys.slice(start, start + options.pageKeysMax).map((key) => {
-      return { key, clock: table.get(key)!.clock }; // entries are never removed
-    });
-    this.#send(peer, { type: "page", boot: this.#boot, walk: walk.number, page: walk.page, keys });
+    this.#sendRanges(peer, walk);
+    walk.keys ??= takePage(walk.remaining, this.#pageKeysMax(walk.comparison));
+    this.#send(peer, { type: "page", boot: this.#boot, walk: walk.number, page: walk.page, keys: walk.keys });
     this.#schedule(peer, neighbour, options.pageAgainUs);
+  }
+
+  #sendRanges(peer: string, { number, comparison }: Walk): void {
+    if (comparison === null || comparison.isDone) return;
+    const { step } = comparison;
+    this.#send(peer, { type: "ranges", boot: this.#boot, walk: number, step, hashes: comparison.question() });
   }
 
   #finish(peer: string, neighbour: Neighbour): void {
@@ -213,9 +252,11 @@ export class Entropy {
 
   #receive(message: EntropyMessage, from: string): void {
     if (message.type === "entry") this.#parts.take(message.bytes, from);
+    else if (message.type === "entries") for (const bytes of message.entries) this.#parts.take(bytes, from);
     else if (message.type === "page") this.#receivePage(message, from);
-    else if (message.walk !== this.#receipt?.walk) this.#receiveAnswer(message, from);
-    else if (message.wanted.length > 0) this.#sendEntries(from, message.wanted);
+    else if (message.type === "ranges") this.#receiveRanges(message, from);
+    else if (message.type === "differences" || message.walk !== this.#receipt?.walk) this.#receiveReply(message, from);
+    else if (message.wanted.length > 0) this.#sendEntries(from, message.wanted, false);
     else {
       this.#receipt.isConfirmed = true;
       this.#parts.host.observe("membership.confirmed", () => ({ call: "withdraw", peer: from }));
@@ -226,12 +267,19 @@ export class Entropy {
     const { table } = this.#parts;
     const { walk, page } = message;
     const lacks = message.keys.filter(({ key, clock }) => table.get(key)?.clock.covers(clock) !== true);
-    this.#send(from, { type: "answer", boot: this.#boot, walk, page, wanted: lacks.map(({ key }) => key) });
+    // A busy node does not respond, so the neighbour repeats the page later.
+    if (lacks.length === 0 || !this.#parts.isBusy())
+      this.#send(from, { type: "answer", boot: this.#boot, walk, page, wanted: lacks.map(({ key }) => key) });
     const neighbour = this.#neighbours.get(from);
     if (this.#hasBooted(from, message.boot) && neighbour !== undefined) this.#walkSoon(from, neighbour);
   }
 
-  #receiveAnswer(message: EntropyMessage & { readonly type: "answer" }, from: string): void {
+  #receiveRanges({ walk, step, hashes }: EntropyMessage & { readonly type: "ranges" }, from: string): void {
+    const ranges = this.#parts.table.hashes.differing(hashes);
+    this.#send(from, { type: "differences", boot: this.#boot, walk, step, ranges });
+  }
+
+  #receiveReply(message: EntropyMessage & { readonly type: "answer" | "differences" }, from: string): void {
     const neighbour = this.#neighbours.get(from);
     const walk = neighbour?.walk;
     if (neighbour === undefined || walk === null || walk === undefined || walk.number !== message.walk) return;
@@ -240,20 +288,37 @@ export class Entropy {
       return;
     }
     walk.boot = message.boot;
-    if (message.page !== walk.page) return;
-    if (message.wanted.length > 0) this.#sendEntries(from, message.wanted);
-    else this.#turnPage(from, neighbour, walk);
-    const { pageConfirmUs, pageKeysMax } = this.#parts.options;
-    const isLastPage = (walk.page + 1) * pageKeysMax >= walk.keys.length;
-    if (pageConfirmUs !== undefined && message.wanted.length > 0 && walk.tries === 1 && !isLastPage)
-      this.#schedule(from, neighbour, pageConfirmUs);
+    if (message.type === "differences") {
+      const { comparison } = walk;
+      if (message.step !== comparison?.step) return;
+      comparison.advance(message.ranges);
+      if (comparison.isDone) walk.remaining = comparison.select(walk.remaining);
+      else this.#sendRanges(from, walk);
+    } else if (message.page === walk.page) {
+      if (message.wanted.length > 0) this.#serve(from, neighbour, walk, message.wanted);
+      else this.#turnPage(from, neighbour, walk);
+    }
+  }
+
+  /** Sends requested values. If the neighbour makes progress and more is to come, it gets the page again soon. */
+  #serve(peer: string, neighbour: Neighbour, walk: Walk, wanted: readonly string[]): void {
+    // A neighbour that has responded to "ranges" also knows "entries".
+    const sent = this.#sendEntries(peer, wanted, (walk.comparison?.step ?? 0) > 0);
+    if (wanted.length >= walk.wantedMin) return;
+    if (walk.wantedMin !== Number.POSITIVE_INFINITY) walk.tries = 0;
+    walk.wantedMin = wanted.length;
+    const { pageConfirmUs, pageUsMax } = this.#parts.options;
+    if (sent < wanted.length) this.#schedule(peer, neighbour, pageConfirmUs ?? pageUsMax);
+    else if (pageConfirmUs !== undefined && walk.remaining.length > 0) this.#schedule(peer, neighbour, pageConfirmUs);
   }
 
   #turnPage(peer: string, neighbour: Neighbour, walk: Walk): void {
     const { options, host } = this.#parts;
     walk.page += 1;
     walk.tries = 0;
-    if (walk.page * options.pageKeysMax < walk.keys.length) {
+    walk.keys = null;
+    walk.wantedMin = Number.POSITIVE_INFINITY;
+    if (walk.remaining.length > 0) {
       this.#schedule(peer, neighbour, host.random.between(options.pageUsMin, options.pageUsMax));
       return;
     }
@@ -272,11 +337,17 @@ export class Entropy {
     });
   }
 
-  #sendEntries(peer: string, keys: readonly string[]): void {
-    for (const key of keys) {
-      const entry = this.#parts.table.get(key);
-      if (entry !== undefined) this.#send(peer, { type: "entry", boot: this.#boot, bytes: entry.bytes });
+  /** Sends the current values of as many of the keys as one burst allows, and returns their number. */
+  #sendEntries(peer: string, keys: readonly string[], isPacked: boolean): number {
+    const requested = keys.flatMap((key) => this.#parts.table.get(key) ?? []);
+    const boot = this.#boot;
+    let sent = 0;
+    for (const entries of burstOf(requested, isPacked)) {
+      sent += entries.length;
+      if (entries.length === 1) this.#send(peer, { type: "entry", boot, bytes: entries[0]! });
+      else this.#send(peer, { type: "entries", boot, entries });
     }
+    return sent;
   }
 
   get #boot(): number {

@@ -7,6 +7,7 @@ import { GM_DEFAULTS } from "../gm/options.ts";
 import type { KvNotice, KvResult, KvUpdate, MembershipKv } from "../membership.ts";
 import { startMulticast } from "../multicast/multicast.ts";
 import { MULTICAST_DEFAULTS } from "../multicast/options.ts";
+import { productionOptions } from "../production.ts";
 import { ROUTE_DEFAULTS } from "../route/options.ts";
 import { startRoutes } from "../route/routes.ts";
 import { startKv } from "./kv.ts";
@@ -331,3 +332,51 @@ it("with pageConfirmUs, a neighbour fetches thirty pages without waiting for the
     await world.run(2_500_000);
     expect(world.kv("n2").keys()).toHaveLength(30);
   }));
+
+describe("a large map", () => {
+  const options = { nodes: 2, isMulticasting: false, isDeepChecking: false, kv: productionOptions([]).kv };
+  const fill = ({ on }: World, count: number, size: number): Promise<void> =>
+    on(
+      "n1",
+      async (kv) => {
+        for (let start = 0; start < count; start += 50)
+          await Promise.all(
+            Array.from({ length: 50 }, (_, i) => kv.requestOp(`k${start + i}`, null, [add("x".repeat(size))])),
+          );
+      },
+      12_000_000,
+    );
+
+  it("costs a restarted node few bytes, even if the key that it missed is not among the newest", () =>
+    simulateKv(options, async (world) => {
+      const { control, kv, ask, run } = world;
+      const bytes = () => control.hosts.reduce((sum, host) => sum + control.network.datagramBytesSent(host), 0);
+      await fill(world, 2_000, 10);
+      expect(kv("n2").keys()).toHaveLength(2_000);
+      control.kill("n2");
+      for (let i = 0; i < 40; i++) await ask("n1", `k${i}`, [add("missed")]);
+      const before = bytes();
+      control.boot("n2");
+      await run(1_500_000);
+      for (let i = 0; i < 40; i++) expect(members(kv("n2"), `k${i}`)).toContain("missed");
+      expect(bytes() - before).toBeLessThan(30_000);
+    }));
+
+  it.each([
+    [2_000, 10, 0],
+    [300, 5_000, 0],
+    [50, 70_000, 0],
+    [1_000, 10, 100_000],
+  ])("of %i values of %i bytes reaches an empty node, with a loss of %i per million", (count, size, lossPerMillion) =>
+    simulateKv(options, async (world) => {
+      const { control, kv, run } = world;
+      await fill(world, count, size);
+      control.network.setLink("n1", "n2", { lossPerMillion, duplicatePerMillion: lossPerMillion });
+      control.wipe("n2");
+      control.boot("n2");
+      await run(lossPerMillion === 0 ? 2_000_000 : 5_000_000);
+      expect(kv("n2").keys()).toHaveLength(count);
+      expect(control.world.properties.marks.get("kv.overflow")).toBeUndefined();
+    }),
+  );
+});

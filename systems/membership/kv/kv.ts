@@ -109,6 +109,8 @@ class KvStore implements MembershipKv, Receipts, Closable {
   readonly #readings: WeakMap<KvEntry, KvReading> = new WeakMap();
   /** The number of local and remote updates that are not yet durable. */
   #pending = 0;
+  /** How many of the pending updates came from anti-entropy. */
+  #pendingRepairs = 0;
   #lastWrite: Promise<void> | null = null;
   isClosed = false;
 
@@ -127,7 +129,9 @@ class KvStore implements MembershipKv, Receipts, Closable {
       read: (key) => this.read(key),
     });
     const take = (bytes: Uint8Array, from: string): void => this.#takeLater(bytes, from);
-    this.#entropy = new Entropy({ host, options, overlay, routes, table, take });
+    // Repairs leave room for the operations of this node's own callers.
+    const isBusy = (): boolean => this.#pendingRepairs >= options.pendingMax / 2;
+    this.#entropy = new Entropy({ host, options, overlay, routes, table, take, isBusy });
     multicast.subscribe(options.topic, ({ payload }) => this.#takeLater(payload, null));
     for (const entry of table.entries()) this.#observe(entry);
     const { name, boot } = host;
@@ -216,7 +220,11 @@ class KvStore implements MembershipKv, Receipts, Closable {
   #takeLater(bytes: Uint8Array, from: string | null): void {
     if (this.#isOverflowing()) return;
     this.#pending += 1;
-    this.#host.timers.after(0, () => this.#take(bytes, from));
+    if (from !== null) this.#pendingRepairs += 1;
+    this.#host.timers.after(0, async () => {
+      await this.#take(bytes, from);
+      if (from !== null) this.#pendingRepairs -= 1;
+    });
   }
 
   async #take(bytes: Uint8Array, from: string | null): Promise<void> {

@@ -27,16 +27,16 @@ export type KvOptions = {
   readonly pageUsMin: number;
   /** The longest pause between two pages of keys in anti-entropy. */
   readonly pageUsMax: number;
-  /** Maximum number of keys in one page of anti-entropy. */
+  /** Maximum number of keys in one page of anti-entropy. A page is also limited to 16 KiB. */
   readonly pageKeysMax: number;
   /** A page of anti-entropy is resent after this long if it got no reply, or if the peer requested values from it. */
   readonly pageAgainUs: number;
   /**
-   * The delay between sending requested values and first resending their page for confirmation, if more pages follow.
+   * The delay between sending requested values and resending their page for confirmation, if more values or pages follow.
    * Default: `pageAgainUs` applies.
    */
   readonly pageConfirmUs?: number;
-  /** Maximum number of times that a page is sent before the anti-entropy exchange is abandoned. */
+  /** Maximum number of times that a page is sent without progress, before anti-entropy abandons the exchange. */
   readonly pageTriesMax: number;
   /** After anti-entropy brings a new value, exchanges with the other neighbours start within this time. */
   readonly passOnUs: number;

@@ -3,47 +3,91 @@
  * to find what a neighbour has not been sent.
  */
 import type { KvEntry } from "./entry.ts";
+import { RangeHashes } from "./range-hashes.ts";
+
+/** A key's entry, in a list that is ordered by the number of each key's last change. */
+type Slot = { entry: KvEntry; change: number; older: Slot | null; newer: Slot | null };
+
+/** Up to this many new keys are inserted into the sorted keys one by one. For more, sorting again is faster. */
+const INSERTED_MAX = 64;
 
 export class EntryTable {
-  // The entries by key. Invariant: the map's insertion order is the order of their `change` numbers.
-  readonly #entries: Map<string, { readonly entry: KvEntry; readonly change: number }> = new Map();
-  #sortedKeys: readonly string[] = [];
-  #last = 0;
+  readonly #slots: Map<string, Slot> = new Map();
+  #newest: Slot | null = null;
+  #sortedKeys: string[] = [];
+  /** The keys that are not yet in `#sortedKeys`. Keys are never removed. */
+  #newKeys: string[] = [];
+  #hashes: RangeHashes | null = null;
 
   /** The sequence number of the last change, or 0 if there was none. Numbering restarts at each boot. */
   get lastChange(): number {
-    return this.#last;
+    return this.#newest?.change ?? 0;
+  }
+
+  /** The hashes of the entries' ranges. They are built on first use, which a small map never reaches. */
+  get hashes(): RangeHashes {
+    if (this.#hashes === null) {
+      this.#hashes = new RangeHashes();
+      for (const { entry } of this.#slots.values()) this.#hashes.toggle(entry);
+    }
+    return this.#hashes;
   }
 
   get(key: string): KvEntry | undefined {
-    return this.#entries.get(key)?.entry;
+    return this.#slots.get(key)?.entry;
   }
 
   put(entry: KvEntry): void {
-    this.#last += 1;
-    this.#entries.delete(entry.key);
-    this.#entries.set(entry.key, { entry, change: this.#last });
+    const slot: Slot = { entry, change: this.lastChange + 1, older: this.#newest, newer: null };
+    if (this.#newest !== null) this.#newest.newer = slot;
+    this.#newest = slot;
+    const replaced = this.#slots.get(entry.key);
+    this.#slots.set(entry.key, slot);
+    this.#hashes?.toggle(entry);
+    if (replaced === undefined) {
+      this.#newKeys.push(entry.key);
+      return;
+    }
+    this.#hashes?.toggle(replaced.entry);
+    replaced.newer!.older = replaced.older; // the new slot, at least, is newer
+    if (replaced.older !== null) replaced.older.newer = replaced.newer;
   }
 
-  /** Returns the keys whose last change has a number above `change`, oldest first. */
-  changedAfter(change: number): string[] {
-    return [...this.#entries.values()].filter((one) => one.change > change).map(({ entry }) => entry.key);
+  /** Returns the entries whose last change has a number above `change`, oldest first. */
+  changedAfter(change: number): KvEntry[] {
+    const entries: KvEntry[] = [];
+    for (let slot = this.#newest; slot !== null && slot.change > change; slot = slot.older) entries.push(slot.entry);
+    return entries.reverse();
   }
 
   /** Returns the entries whose last change has a number of at most `change`. */
   unchangedSince(change: number): KvEntry[] {
-    return [...this.#entries.values()].filter((one) => one.change <= change).map(({ entry }) => entry);
+    return this.entries().slice(0, this.#slots.size - this.changedAfter(change).length);
   }
 
   /** Returns the keys that start with `prefix`, sorted. */
   keys(prefix: string): string[] {
-    // Keys are never removed, so the cached list is stale only if it is shorter than the map.
-    if (this.#sortedKeys.length < this.#entries.size)
-      this.#sortedKeys = [...this.#entries.keys()].sort((a, b) => (a < b ? -1 : 1));
-    return this.#sortedKeys.filter((key) => key.startsWith(prefix));
+    if (this.#newKeys.length > INSERTED_MAX) this.#sortedKeys = this.#sortedKeys.concat(this.#newKeys).sort();
+    else for (const key of this.#newKeys) this.#sortedKeys.splice(this.#countBelow(key), 0, key);
+    this.#newKeys = [];
+    const start = this.#countBelow(prefix);
+    let end = start;
+    while (this.#sortedKeys[end]?.startsWith(prefix) === true) end += 1;
+    return this.#sortedKeys.slice(start, end);
   }
 
+  /** Returns all entries, oldest first. */
   entries(): KvEntry[] {
-    return [...this.#entries.values()].map(({ entry }) => entry);
+    return this.changedAfter(0);
+  }
+
+  #countBelow(key: string): number {
+    let [low, high] = [0, this.#sortedKeys.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#sortedKeys[middle]! < key) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 }

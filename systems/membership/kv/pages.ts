@@ -1,0 +1,47 @@
+/** Limits the bytes that anti-entropy sends at once, so that a neighbour's socket buffer does not overflow. */
+import { WHOLE_BYTES_MAX } from "../../kit/large-datagrams.ts";
+import { sizeOfText } from "../../kit/sizes.ts";
+import type { KvEntry } from "./entry.ts";
+import type { KeyClock } from "./message.ts";
+
+/** Maximum size of a page of keys, and of a datagram with several values. A single key or value may exceed it. */
+export const DATAGRAM_BYTES_MAX = 16_384;
+/** A response to one request for values ends with the value that reaches this size. */
+export const BURST_BYTES = 65_536;
+/** A value that travels in acknowledged pieces cannot overflow a buffer, but the socket queues only 16 such values. */
+const PIECED_VALUE_BYTES = BURST_BYTES / 16;
+/** The longest encoding of a counter. */
+const COUNTER_BYTES_MAX = 8;
+
+/** Removes the keys of the next page from the end of `entries`, and returns them in that order. */
+export function takePage(entries: KvEntry[], keysMax: number): KeyClock[] {
+  const page: KeyClock[] = [];
+  let bytes = 0;
+  while (entries.length > 0 && page.length < keysMax) {
+    const { key, clock } = entries.at(-1)!;
+    bytes += sizeOfText(key) + 1;
+    // An actor's name is written once in a page, so this is an upper bound.
+    for (const { actor } of clock.entries) bytes += 2 + sizeOfText(actor) + COUNTER_BYTES_MAX;
+    if (bytes > DATAGRAM_BYTES_MAX && page.length > 0) break;
+    page.push({ key, clock });
+    entries.pop();
+  }
+  return page;
+}
+
+/** Returns the encodings of the first entries that make up a burst, in one list for each datagram. */
+export function burstOf(entries: readonly KvEntry[], isPacked: boolean): Uint8Array[][] {
+  const datagrams: Uint8Array[][] = [];
+  let [burstBytes, freeBytes] = [0, 0];
+  for (const { bytes } of entries) {
+    if (burstBytes >= BURST_BYTES) break;
+    burstBytes += bytes.length > WHOLE_BYTES_MAX ? PIECED_VALUE_BYTES : bytes.length;
+    if (!isPacked || bytes.length > freeBytes) {
+      datagrams.push([]);
+      freeBytes = DATAGRAM_BYTES_MAX;
+    }
+    datagrams.at(-1)!.push(bytes);
+    freeBytes -= bytes.length;
+  }
+  return datagrams;
+}
