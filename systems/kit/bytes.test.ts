@@ -15,6 +15,7 @@ it("reads back any text, short or long, ASCII or not", () => {
     fc.string({ maxLength: 80 }),
     fc.string({ unit: codePoint, maxLength: 80 }),
     fc.constantFrom("\ud800", "a\udc00b", "\ud83dé"), // halves of surrogate pairs
+    fc.constantFrom("\ufeff", "é", "😀", "\ud800", "\udc00").map((part) => `${part}${"x".repeat(300)}${part}`),
     fc.nat(5_000).map((length) => "seedbed ".repeat(length).slice(0, length)),
   );
   fc.assert(

@@ -8,6 +8,14 @@ it("the checksum is CRC-32 of IEEE 802.3, in one piece or in two", () => {
   expect(crc32(digits.subarray(4), crc32(digits.subarray(0, 4)))).toBe(0xcbf43926);
 });
 
+it("long bytes have the checksum of their short pieces", () => {
+  const bytes = Uint8Array.from({ length: 3_000 }, (_, i) => i * i + (i >> 8));
+  let expected = 0;
+  for (let at = 0; at < bytes.length; at += 100) expected = crc32(bytes.subarray(at, at + 100), expected);
+  expect(crc32(bytes)).toBe(expected);
+  expect(crc32(bytes.subarray(7), crc32(bytes.subarray(0, 7)) | 0)).toBe(expected);
+});
+
 it("refuses sealed bytes of which any bit was changed, or that are cut", () => {
   const sealed = sealChecksum(Uint8Array.of(0, 0, 0, 0, 1, 2, 3));
   expect(openChecksum(sealed).remaining).toBe(3);

@@ -4,10 +4,13 @@
  */
 import { ByteReader, setU32 } from "./bytes.ts";
 import { DecodeError } from "./decode-error.ts";
+import { nativeCrc32 } from "./native.ts";
 
 export const CHECKSUM_BYTES = 4;
 /** The CRC-32 polynomial, in reflected (least significant bit first) form. */
 const POLYNOMIAL = 0xedb88320;
+/** Length from which Node's CRC-32 is faster than the loop, including the cost of the call. */
+const NATIVE_BYTES_MIN = 512;
 
 /** The CRC remainder of each byte value. Treat it as read-only: a typed array cannot be frozen. */
 const CRC_TABLE: Int32Array = Int32Array.from({ length: 256 }, (_, byte) => {
@@ -41,6 +44,8 @@ export function crc32(bytes: Uint8Array, before: number = 0): number {
  * of a short message.
  */
 export function crc32OfRange(bytes: Uint8Array, start: number, end: number, before: number = 0): number {
+  if (end - start >= NATIVE_BYTES_MIN && nativeCrc32 !== undefined)
+    return nativeCrc32(bytes.subarray(start, end), before >>> 0);
   let crc = ~before;
   let i = start;
   for (; i + 4 <= end; i += 4) {

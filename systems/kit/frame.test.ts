@@ -2,7 +2,9 @@
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { DecodeError } from "./decode-error.ts";
-import { frame, readFrames, STREAM_FRAME_BYTES_MAX, StreamFrames, streamFrame } from "./frame.ts";
+import { frame, readFrames, STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame, streamFrame } from "./frame.ts";
+import { seal } from "./sealed.ts";
+import { BLOB } from "./shape.ts";
 
 it("zeros behind a frame are a torn end, not frames without payload", () => {
   const whole = frame(Uint8Array.of(1, 2, 3));
@@ -33,17 +35,22 @@ it("frames come back whole and in order, however the stream is cut", () => {
   );
 });
 
+it("a sealed frame is the frame of the sealed value", () => {
+  const isEqual = (value: Uint8Array) => void expect(sealedFrame(BLOB, value)).toEqual(streamFrame(seal(BLOB, value)));
+  fc.assert(fc.property(fc.uint8Array({ maxLength: 1_000, size: "max" }), isEqual), { numRuns: 30 });
+});
+
 it("a length beyond the limit is refused before anything is kept for it", () => {
   const bytes = new Uint8Array(4);
   new DataView(bytes.buffer).setUint32(0, STREAM_FRAME_BYTES_MAX + 1);
   expect(() => new StreamFrames().push(bytes)).toThrow(DecodeError);
 });
 
-it("the parts of a large frame are joined once", () => {
+it("the parts of a large frame are copied once", () => {
   const [stream, reader] = [streamFrame(new Uint8Array(100_000)), new StreamFrames()];
   const set = vi.spyOn(Uint8Array.prototype, "set");
   for (let at = 0; at < stream.length; at += 1_000) reader.push(stream.subarray(at, at + 1_000));
   const copied = set.mock.calls.reduce((sum, [part]) => sum + part.length, 0);
   set.mockRestore();
-  expect(copied).toBe(stream.length);
+  expect(copied).toBe(100_000);
 });

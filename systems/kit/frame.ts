@@ -5,9 +5,10 @@
  * so that zeros, which a power loss may leave after an append, are not a valid frame. On a connection, frames have no
  * checksum: there are no torn writes, and every message has its own checksum.
  */
-import { concatenate, getU32, setU32 } from "./bytes.ts";
-import { crc32, crc32OfRange } from "./checksum.ts";
+import { ByteWriter, getU32, setU32 } from "./bytes.ts";
+import { CHECKSUM_BYTES, crc32, crc32OfRange } from "./checksum.ts";
 import { DecodeError } from "./decode-error.ts";
+import type { Shape } from "./shape.ts";
 
 const LENGTH_BYTES = 4;
 export const FRAME_HEADER = 8;
@@ -55,15 +56,26 @@ export function streamFrame(payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Splits the bytes received on a connection into the payloads of their frames. */
+/** Returns the same bytes as `streamFrame` of the result of `seal` (sealed.ts), but writes them only once. */
+export function sealedFrame<T>(shape: Shape<T>, value: T): Uint8Array {
+  const start = LENGTH_BYTES + CHECKSUM_BYTES;
+  const writer = new ByteWriter(start + shape.size(value));
+  writer.skip(start);
+  shape.write(writer, value);
+  const bytes = writer.finish();
+  setU32(bytes, 0, bytes.length - LENGTH_BYTES);
+  setU32(bytes, LENGTH_BYTES, crc32OfRange(bytes, start, bytes.length));
+  return bytes;
+}
+
+/** Splits the bytes received on a connection into the payloads of their frames. It copies each byte once. */
 export class StreamFrames {
   readonly #bytesMax: number;
-  /**
-   * The received parts of an incomplete frame. To avoid repeated copies, they are joined only until the frame's length
-   * is known, and again when the frame is complete.
-   */
-  #pending: Uint8Array[] = [];
-  #missingBytes = 0;
+  /** The length of the current frame, as far as its first `#lengthBytes` bytes give it. */
+  #length = 0;
+  #lengthBytes = 0;
+  /** The received part of the current frame's payload, or null if none has arrived. */
+  #partial: ByteWriter | null = null;
 
   constructor(bytesMax: number = STREAM_FRAME_BYTES_MAX) {
     this.#bytesMax = bytesMax;
@@ -74,24 +86,28 @@ export class StreamFrames {
    * exceeds the length limit.
    */
   push(bytes: Uint8Array): readonly Uint8Array[] {
-    if (bytes.length < this.#missingBytes) {
-      this.#missingBytes -= bytes.length;
-      this.#pending.push(new Uint8Array(bytes));
-      return [];
-    }
-    const all = this.#pending.length === 0 ? bytes : concatenate([...this.#pending.splice(0), bytes]);
     const payloads: Uint8Array[] = [];
-    let at = 0;
-    while (all.length - at >= LENGTH_BYTES) {
-      const length = getU32(all, at);
-      if (length > this.#bytesMax) throw new DecodeError(at, `a frame of ${length} bytes is too long.`);
-      if (all.length - at - LENGTH_BYTES < length) break;
-      payloads.push(all.slice(at + LENGTH_BYTES, at + LENGTH_BYTES + length));
-      at += LENGTH_BYTES + length;
+    for (let at = 0; ; ) {
+      for (; this.#lengthBytes < LENGTH_BYTES; this.#lengthBytes++) {
+        if (at === bytes.length) return payloads;
+        this.#length = this.#length * 256 + bytes[at++]!;
+      }
+      const length = this.#length;
+      if (length > this.#bytesMax)
+        throw new DecodeError(Math.max(0, at - LENGTH_BYTES), `a frame of ${length} bytes is too long.`);
+      const end = at + length - (this.#partial?.length ?? 0);
+      if (end > bytes.length) {
+        // The length may be corrupt, so a longer payload gets its memory only as it arrives.
+        this.#partial ??= new ByteWriter(Math.min(length, STREAM_FRAME_BYTES_MAX));
+        this.#partial.raw(bytes.subarray(at));
+        return payloads;
+      }
+      this.#partial?.raw(bytes.subarray(at, end));
+      payloads.push(this.#partial?.finish() ?? bytes.slice(at, end));
+      this.#partial = null;
+      this.#length = 0;
+      this.#lengthBytes = 0;
+      at = end;
     }
-    const left = all.length - at;
-    if (left > 0) this.#pending.push(new Uint8Array(all.subarray(at)));
-    this.#missingBytes = left < LENGTH_BYTES ? 0 : LENGTH_BYTES + getU32(all, at) - left;
-    return payloads;
   }
 }

@@ -5,14 +5,16 @@
  * round trip. Decoding accepts no other form, so equal strings have equal bytes.
  */
 import { DecodeError } from "./decode-error.ts";
+import { nativeUtf8Length } from "./native.ts";
 
 /** Length up to which a JavaScript loop handles a string faster than a call of native code, such as TextDecoder. */
 const SHORT_TEXT = 32;
-const ASCII_DECODER = new TextDecoder();
-/** Minimum length from which TextEncoder writes ASCII faster than a loop. */
+const DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+/** Minimum length from which TextEncoder is faster than a loop. */
 const LONG_TEXT = 200;
-const ASCII = /^[^\u0080-\uffff]*$/;
-const ASCII_ENCODER = new TextEncoder();
+const ENCODER = new TextEncoder();
+/** TextEncoder would replace these. With the flag `u`, a surrogate pair is one code point outside this range. */
+const LONE_SURROGATE = /[\ud800-\udfff]/u;
 const SURROGATE = /[\ud800-\udfff]/;
 
 /** Compares strings by code point, which is the order of their UTF-8 bytes. Encodings and tie-breaks use this order. */
@@ -40,7 +42,7 @@ function codePointRank(unit: number): number {
 
 /** Returns the length of a string in UTF-8, which is the number of bytes that `writeText` needs. */
 export function utf8Length(value: string): number {
-  if (value.length > SHORT_TEXT && ASCII.test(value)) return value.length;
+  if (value.length > SHORT_TEXT && nativeUtf8Length !== undefined) return nativeUtf8Length(value);
   let size = 0;
   for (let i = 0; i < value.length; i++) {
     const unit = value.charCodeAt(i);
@@ -56,8 +58,8 @@ export function utf8Length(value: string): number {
 
 /** Writes a string as UTF-8 at `offset`, and returns the offset after it. `bytes` must be large enough. */
 export function writeText(bytes: Uint8Array, offset: number, value: string): number {
-  if (value.length >= LONG_TEXT && ASCII.test(value))
-    return offset + ASCII_ENCODER.encodeInto(value, bytes.subarray(offset)).written;
+  if (value.length >= LONG_TEXT && !LONE_SURROGATE.test(value))
+    return offset + ENCODER.encodeInto(value, bytes.subarray(offset)).written;
   let at = offset;
   for (let i = 0; i < value.length; i++) {
     const unit = value.charCodeAt(i);
@@ -94,8 +96,8 @@ function writeCodePoint(bytes: Uint8Array, offset: number, point: number): numbe
  * `what` to name the text.
  */
 export function readText(bytes: Uint8Array, start: number, end: number, what: string): string {
-  const ascii = readAscii(bytes, start, end);
-  if (ascii !== null) return ascii;
+  const text = end - start > SHORT_TEXT ? readWellFormed(bytes, start, end) : readAscii(bytes, start, end);
+  if (text !== null) return text;
   const parts: string[] = [];
   let units: number[] = [];
   let isAfterHigh = false;
@@ -118,10 +120,19 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
   return parts.length === 1 ? parts[0]! : parts.join("");
 }
 
+/** Decodes `bytes[start, end)` with native code. Returns null if the text is invalid or has a lone surrogate. */
+function readWellFormed(bytes: Uint8Array, start: number, end: number): string | null {
+  try {
+    return DECODER.decode(bytes.subarray(start, end));
+  } catch {
+    return null;
+  }
+}
+
 /** Decodes `bytes[start, end)` as ASCII. Returns null if any byte is not ASCII. */
 export function readAscii(bytes: Uint8Array, start: number, end: number): string | null {
   if (!isAscii(bytes, start, end)) return null;
-  if (end - start > SHORT_TEXT) return ASCII_DECODER.decode(bytes.subarray(start, end));
+  if (end - start > SHORT_TEXT) return DECODER.decode(bytes.subarray(start, end));
   let text = "";
   let i = start;
   for (; i + 4 <= end; i += 4) text += String.fromCharCode(bytes[i]!, bytes[i + 1]!, bytes[i + 2]!, bytes[i + 3]!);

@@ -139,7 +139,7 @@ function variantOf(message: KvMessage): keyof typeof VARIANTS {
   return message.kind === "write" ? message.write.f : message.kind;
 }
 
-export const kvCodec: Codec<KvMessage> = sealedCodec(
-  withVersion(VERSION, choice<KvMessage>(variantOf, VARIANTS)),
-  (message) => TYPE_NAMES.get(variantOf(message))!,
-);
+/** The encoding of a message after its checksum. */
+export const KV_MESSAGE: Shape<KvMessage> = withVersion(VERSION, choice<KvMessage>(variantOf, VARIANTS));
+
+export const kvCodec: Codec<KvMessage> = sealedCodec(KV_MESSAGE, (message) => TYPE_NAMES.get(variantOf(message))!);

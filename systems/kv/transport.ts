@@ -7,10 +7,10 @@
 import { type Address, type Connection, type ConnectionHandlers, type Host, NetError } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { TEXT32, U16 } from "../kit/fixed-shapes.ts";
-import { StreamFrames, streamFrame } from "../kit/frame.ts";
-import { sealedCodec } from "../kit/sealed.ts";
+import { StreamFrames, sealedFrame } from "../kit/frame.ts";
+import { unseal } from "../kit/sealed.ts";
 import { struct } from "../kit/shape.ts";
-import { type KvMessage, kvCodec } from "./protocol.ts";
+import { KV_MESSAGE, type KvMessage, kvCodec } from "./protocol.ts";
 
 /** Sends messages to the sender of a request. It sends all of them or none. */
 export type Reply = (...messages: readonly KvMessage[]) => void;
@@ -26,7 +26,7 @@ export type Channel = {
 /** Called with each message from a server, and with null if the connection of the last request has failed. */
 export type ReplyHandler = (message: KvMessage | null) => void;
 
-const HELLO = sealedCodec(struct<Address>({ host: TEXT32, port: U16 }), () => "kv-hello");
+const HELLO = struct<Address>({ host: TEXT32, port: U16 });
 const CONNECT_TIMEOUT_US = 500_000;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 3 };
 
@@ -45,9 +45,9 @@ export function acceptStreams(host: Host, port: number, onRequest: RequestHandle
   host.net.listen(port, (connection) => {
     let client: Address | null = null;
     connection.setKeepAlive(KEEP_ALIVE);
-    const reply: Reply = (...messages) => link.send(messages.map((message) => kvCodec.encode(message)));
+    const reply: Reply = (...messages) => link.send(messages.map((message) => sealedFrame(KV_MESSAGE, message)));
     const onFrame = (payload: Uint8Array): void => {
-      if (client === null) client = HELLO.decode(payload);
+      if (client === null) client = unseal(HELLO, payload);
       else onRequest(kvCodec.decode(payload), client, reply);
     };
     const link: Link = openLink(connection, onFrame, () => {});
@@ -84,7 +84,7 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
     const onOpen = (connection: Connection): ConnectionHandlers => {
       dial.close = () => connection.close();
       dial.link = openLink(connection, (payload) => onReply(kvCodec.decode(payload)), onLost);
-      dial.link.send([HELLO.encode({ host: host.name, port: connection.local.port }), dial.waiting]);
+      dial.link.send([sealedFrame(HELLO, { host: host.name, port: connection.local.port }), dial.waiting]);
       return dial.link.handlers;
     };
     const onStart = (cancel: () => void): void => {
@@ -97,19 +97,19 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
   };
   return {
     send: (to, message) => {
-      const payload = kvCodec.encode(message);
+      const frame = sealedFrame(KV_MESSAGE, message);
       const dial = dials.get(to.host);
       lastHost = to.host;
-      if (dial === undefined) connect(to, payload);
-      else if (dial.link === null) dial.waiting = payload;
-      else dial.link.send([payload]);
+      if (dial === undefined) connect(to, frame);
+      else if (dial.link === null) dial.waiting = frame;
+      else dial.link.send([frame]);
     },
     disconnect: close,
     close,
   };
 }
 
-type Link = { readonly handlers: ConnectionHandlers; send(payloads: readonly Uint8Array[]): void };
+type Link = { readonly handlers: ConnectionHandlers; send(frames: readonly Uint8Array[]): void };
 
 function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void, onClose: () => void): Link {
   const frames = new StreamFrames();
@@ -128,8 +128,8 @@ function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void
   };
   return {
     handlers: { onData, onDrain, onEnd: () => connection.end(), onClose },
-    send: (payloads) => {
-      if (isWritable) for (const payload of payloads) isWritable = connection.write(streamFrame(payload));
+    send: (outgoing) => {
+      if (isWritable) for (const frame of outgoing) isWritable = connection.write(frame);
     },
   };
 }

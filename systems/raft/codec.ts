@@ -95,8 +95,11 @@ const ENVELOPE = checked(FIELDS, ({ message }, reader) => {
   }
 });
 
+/** The encoding of a message after its checksum. */
+export const RAFT_MESSAGE: Shape<Envelope> = withVersion(VERSION, ENVELOPE);
+
 export const raftCodec: Codec<Envelope> = {
-  ...sealedCodec(withVersion(VERSION, ENVELOPE), ({ message }) => message.kind),
+  ...sealedCodec(RAFT_MESSAGE, ({ message }) => message.kind),
   // Use a constant for the header's size, because the simulator calls this for every message.
   sizeOf: ({ message, group }) => ENVELOPE_BYTES + MESSAGE.size(message) + (group ? GROUP_BYTES : 0),
 };

@@ -13,8 +13,8 @@
  */
 import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { STREAM_FRAME_BYTES_MAX, StreamFrames, streamFrame } from "../kit/frame.ts";
-import { raftCodec } from "./codec.ts";
+import { STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame } from "../kit/frame.ts";
+import { RAFT_MESSAGE, raftCodec } from "./codec.ts";
 import type { Envelope, Message, NodeId } from "./message.ts";
 import { envelopeOf, receive, type SendBack, type Transport, type TransportInit } from "./transport.ts";
 
@@ -78,7 +78,7 @@ export function connectionTransport(init: TransportInit): Transport {
 }
 
 function frameOf(envelope: Envelope): Uint8Array {
-  return streamFrame(raftCodec.encode(envelope));
+  return sealedFrame(RAFT_MESSAGE, envelope);
 }
 
 function receiveFrames(
