@@ -475,6 +475,19 @@ export class RaftCore {
    * has too many uncommitted bytes.
    */
   propose(data: Uint8Array, nowUs: number): number {
+    const index = this.append(data, nowUs);
+    if (index !== 0) this.replicate(nowUs);
+    return index;
+  }
+
+  /** Sends the followers the entries that they lack, if this node leads. */
+  replicate(nowUs: number): void {
+    this.#nowUs = nowUs;
+    this.#leadership?.replicate(nowUs);
+  }
+
+  /** Works like `propose`, but sends nothing. One call of `replicate` can then send several commands together. */
+  append(data: Uint8Array, nowUs: number): number {
     this.#nowUs = nowUs;
     const leadership = this.#leadership;
     if (leadership === null || leadership.isTransferring) return 0;
@@ -486,7 +499,6 @@ export class RaftCore {
     }
     this.#appendToLog(entry);
     this.#onStep("propose", index);
-    leadership.replicate(nowUs);
     return index;
   }
 

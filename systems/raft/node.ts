@@ -150,8 +150,8 @@ export class RaftNode {
   /** True while the node processes the core's outputs, which calls the state machine and the callbacks of reads. */
   #isProcessing = false;
   /**
-   * True if an event is scheduled to process the core's outputs, because a callback such as `apply` has called this
-   * node.
+   * True if an event is scheduled to process the core's outputs, because requests are batched, or a callback such as
+   * `apply` has called this node.
    */
   #isResumeDue = false;
   /** The id of the most recent leader that this node has known, or 0 before the first. */
@@ -390,9 +390,12 @@ export class RaftNode {
    */
   propose(command: Uint8Array): number {
     if (command.length > commandBytesMax(this.#options)) return 0;
+    const core = this.#core;
+    const nowUs = this.#host.clock.monotonicUs();
+    const isBatched = core.commit < core.log.lastIndex;
     let index = 0;
-    this.#runInput(() => {
-      index = this.#core.propose(command, this.#host.clock.monotonicUs());
+    this.#runRequest(isBatched, () => {
+      index = isBatched ? core.append(command, nowUs) : core.propose(command, nowUs);
       return { kind: "propose", bytes: command.length, index };
     });
     return index;
@@ -434,12 +437,13 @@ export class RaftNode {
    */
   read(done: (isConfirmed: boolean) => void): void {
     const nowUs = this.#host.clock.monotonicUs();
+    const isBatched = !this.#reads.isEmpty;
     const context = this.#reads.add(nowUs, done);
     if (context === 0) {
       done(false);
       return;
     }
-    this.#runInput(() => {
+    this.#runRequest(isBatched, () => {
       this.#step("ask-read", context);
       this.#core.readIndex(context, nowUs);
       return { kind: "read", context };
@@ -512,6 +516,19 @@ export class RaftNode {
     }
   }
 
+  /**
+   * Passes a command or a read to the core. A request is batched if an earlier one is pending: the outputs are then
+   * processed in a later event, so that all requests of one turn of the event loop share an append and a write.
+   */
+  #runRequest(isBatched: boolean, input: () => RaftInput): void {
+    if (!isBatched) this.#runInput(input);
+    else if (!this.#isStopped) {
+      const request = input();
+      if (this.#turns.hasSubscribers) this.#publishTurn(request);
+      this.#resumeLater();
+    }
+  }
+
   #onInputFailed(error: unknown): void {
     if (!(error instanceof RaftInvariantError)) throw error;
     this.#isStopped = true;
@@ -542,7 +559,10 @@ export class RaftNode {
     this.#isResumeDue = true;
     const resume = (): void => {
       this.#isResumeDue = false;
-      this.#resume();
+      this.#runInput(() => {
+        this.#core.replicate(this.#host.clock.monotonicUs());
+        return { kind: "wake" };
+      });
     };
     this.#host.timers.after(0, resume, { sync: true });
   }
