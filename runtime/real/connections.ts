@@ -1,13 +1,18 @@
 /** A Connection over one of Node's sockets. */
 import { readSync } from "node:fs";
 import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { isBorrowing } from "../../sim/borrowing.ts";
 import { type Address, type Connection, type ConnectionHandlers, NetError, type NetErrorCode } from "../../sim/host.ts";
 import { codeOf, messageOf } from "./errors.ts";
 import type { Life } from "./life.ts";
+import { descriptorOf, isShared, writeAtOnce } from "./shared-buffer.ts";
 
 const CODES: readonly NetErrorCode[] = ["ECONNREFUSED", "ECONNRESET", "ETIMEDOUT", "EPIPE", "ECONNABORTED"];
 /** `write` returns false (backpressure) once this many bytes are queued. */
 const HIGH_WATER_BYTES = 1 << 20;
+/** From this size on, a write gains more from saving its copy than from sharing a system call. */
+const LARGE_BYTES = 1 << 14;
 /** How long a closed connection may take to send what is queued. */
 const LINGER_MS = 30_000;
 
@@ -47,8 +52,11 @@ export class RealConnection implements Connection {
 
   attach(handlers: ConnectionHandlers): void {
     const socket = this.#socket;
-    const onData = (bytes: Buffer): void | Promise<void> =>
-      this.#error?.code === "ECONNABORTED" ? undefined : handlers.onData(plainBytes(bytes));
+    const onData = (bytes: Buffer): void | Promise<void> => {
+      if (this.#error?.code === "ECONNABORTED") return;
+      const mustCopy = isShared(bytes) && !isBorrowing(handlers.onData);
+      return handlers.onData(mustCopy ? new Uint8Array(bytes) : plainBytes(bytes));
+    };
     socket.on("data", (bytes: Buffer) => {
       if (this.#isClosed) this.reset();
       else this.#life.call(onData, bytes);
@@ -78,9 +86,12 @@ export class RealConnection implements Connection {
   write(bytes: Uint8Array): boolean {
     const socket = this.#socket;
     if (!socket.writable || !this.#life.isAlive) return false;
-    if (socket.writableCorked === 0) this.#cork();
-    // Copy the bytes, because the caller may reuse its array.
-    if (bytes.length > 0) socket.write(Buffer.from(bytes));
+    const rest = bytes.length >= LARGE_BYTES || isShared(bytes) ? writeAtOnce(socket, bytes) : bytes;
+    if (rest.length > 0) {
+      if (socket.writableCorked === 0) this.#cork();
+      // Copy the bytes, because the caller may reuse its array.
+      socket.write(Buffer.from(rest));
+    }
     if (socket.writableLength < HIGH_WATER_BYTES) return true;
     this.#wantsDrain = true;
     return false;
@@ -119,7 +130,8 @@ export class RealConnection implements Connection {
 
   pause(): void {
     this.#isPaused = true;
-    this.#socket.pause();
+    // Pause only the stream, which reads on until its buffer is full. `close` and a reset depend on that buffer.
+    Duplex.prototype.pause.call(this.#socket);
   }
 
   resume(): void {
@@ -169,7 +181,7 @@ export function abandon(socket: Socket): void {
  * together with data as an orderly end, which one more read detects.
  */
 function hiddenReset(socket: Socket): NetError | null {
-  const fd: number = Object(socket)._handle?.fd ?? -1;
+  const fd = descriptorOf(socket);
   try {
     if (fd >= 0) readSync(fd, new Uint8Array(1));
     return null;

@@ -1,7 +1,7 @@
 /** The Net interface on real TCP and UDP sockets. The bytes on the wire are the program's own, with nothing added. */
 import { assertBytes, checkedConnection, isPort } from "../../sim/arguments.ts";
 import type { RemoteInfo, Socket as UdpSocket } from "node:dgram";
-import { connect, isIP, type Server, type Socket } from "node:net";
+import { isIP, type Server, type Socket } from "node:net";
 import {
   type Address,
   type Connection,
@@ -21,6 +21,7 @@ import { REFUSAL } from "./keyed/packets.ts";
 import { keyWarnings, detectKeyMismatch, type WarnAbout } from "./keyed/warnings.ts";
 import { type Life, never } from "./life.ts";
 import type { Names, Place } from "./names.ts";
+import { acceptSharing, connectSharing } from "./shared-buffer.ts";
 
 type Accept = (connection: Connection) => ConnectionHandlers;
 
@@ -143,7 +144,8 @@ export class RealNet implements Net {
     if (!life.isAlive) return { address: { host: name, port }, close: () => {} };
     const bind = (ip: string, real: number): Binding<Server> => bindTcp(ip, real, options?.backlogMax);
     const { socket: server, address, release } = this.#take(port, this.#reservedTcp, bind);
-    const onConnection = (socket: Socket): void => {
+    const onConnection = (accepted: Socket): void => {
+      const socket = acceptSharing(accepted);
       this.#track(socket);
       // A connection that was reset while in the backlog has no remote address.
       if (socket.remoteAddress === undefined) socket.destroy();
@@ -183,7 +185,7 @@ export class RealNet implements Net {
       // Bind the source address explicitly. Linux would send from 127.0.0.1, whichever loopback address this host has.
       const isLocal = own.address.startsWith("127.") && peer.ip?.startsWith("127.") === true;
       const from = isLocal && own.address !== "127.0.0.1" ? { localAddress: own.address } : {};
-      const socket = connect({ host: peer.address, port, allowHalfOpen: true, noDelay: true, ...from });
+      const socket = connectSharing({ host: peer.address, port, allowHalfOpen: true, noDelay: true, ...from });
       this.#track(socket);
       const timeOut = (): void => void socket.destroy(new NetError("ETIMEDOUT", `${to.host} does not answer`));
       const timer = setTimeout(timeOut, Math.min((options?.timeoutUs ?? CONNECT_TIMEOUT_US) / 1_000, 0x7fff_ffff));

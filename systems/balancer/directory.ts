@@ -5,7 +5,6 @@
 import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Address, Host } from "../../sim/host.ts";
 import { claimsOn, demand, demandLike, mismatch } from "../kit/demands.ts";
-import { addressText } from "../kit/single-port.ts";
 import { compareText } from "../kit/text.ts";
 import { hasLeft } from "../membership/gm/record.ts";
 import { checkLimit, CONFIRM_US, retryUntilDecided } from "../membership/retry.ts";
@@ -13,25 +12,18 @@ import type { Receipts } from "../membership/kv/kv.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Forgetting } from "../membership/member-list.ts";
 import { backendsIn, keyOfVip, VIP_PREFIX } from "./entries.ts";
+import { Listing, nodeOf, type PublishedBackend, type Standing } from "./listing.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
 import { Publisher } from "./publisher.ts";
 import { Sweeper } from "./sweeper.ts";
 import type { Task } from "./tasks.ts";
 import { usableOnly } from "./usable.ts";
-import { backendText, parseBackend, readBackend, readVipLabel } from "./vip.ts";
+import { backendText, readBackend, readVipLabel } from "./vip.ts";
+
+export type { PublishedBackend };
 
 /** A backend that a node offers for a service. The weight is an integer from 0 to 65,535. */
 export type Registration = Address & { readonly service: string; readonly weight: number };
-
-/** A backend as the directory lists it. It can be passed to the proxy. */
-export type PublishedBackend = Address & {
-  /** The weight with which the backend was registered. */
-  readonly weight: number;
-  /** The name of the node that published the backend. */
-  readonly node: string;
-  /** Whether the node that published the backend is reachable from this node. */
-  readonly isReachable: boolean;
-};
 
 /** The argument of `startDirectory`. */
 export type DirectoryParts = {
@@ -136,17 +128,15 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   const options = { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs };
   const publisher = new Publisher(agent, kv, { poll }, options);
   host.spawn("balancer.publisher", () => publisher.run());
+  const listings = new WeakMap<readonly string[], Listing>();
+  const standingOf = (node: string): Standing => {
+    if (sweeper.isGone(node)) return "gone";
+    return routes.reachable(node) ? "reachable" : "unreachable";
+  };
   const backendsOf = (service: string): PublishedBackend[] => {
-    const found = new Map<string, PublishedBackend>();
-    for (const text of backendsIn(kv.read(KEY_START + service + KEY_END).value)) {
-      const { agent, address, port, weight } = parseBackend(text);
-      const node = nodeOf(agent);
-      if (sweeper.isGone(node)) continue;
-      const backend = { host: address, port, weight, node, isReachable: routes.reachable(node) };
-      const known = found.get(addressText(backend));
-      if (known === undefined || supersedes(backend, known)) found.set(addressText(backend), backend);
-    }
-    return [...found.values()];
+    const entries = backendsIn(kv.read(KEY_START + service + KEY_END).value);
+    if (!listings.has(entries)) listings.set(entries, new Listing(entries));
+    return listings.get(entries)!.backends(standingOf);
   };
   const services = (): string[] =>
     kv
@@ -195,16 +185,4 @@ function flawOf({ service, host, port, weight = 1 }: Registration): string | nul
 function taskOf({ service, host, port, weight = 1 }: Registration): Task {
   const ports = [{ protocol: "tcp", port, labels: [`/${service}:1`], weight }] as const;
   return { id: service, framework: FRAMEWORK, state: "TASK_RUNNING", address: host, ports };
-}
-
-function nodeOf(agent: string): string {
-  try {
-    return decodeURIComponent(agent);
-  } catch {
-    return agent;
-  }
-}
-
-function supersedes(backend: PublishedBackend, known: PublishedBackend): boolean {
-  return backend.isReachable === known.isReachable ? backend.weight < known.weight : backend.isReachable;
 }

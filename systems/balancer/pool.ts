@@ -2,7 +2,7 @@
 import type { Address, Host } from "../../sim/host.ts";
 import { addressText } from "../kit/single-port.ts";
 import { admits, type Breaker, isTripped, onChosen, onFailure, onSuccess, CLOSED } from "./breaker.ts";
-import { type Candidates, choose } from "./choice.ts";
+import { type CandidateClass, type Candidates, choose } from "./choice.ts";
 import { costQ8At, type Ewma, observeLatency, scoreOf } from "./ewma.ts";
 import { BALANCER_DEFAULTS } from "./options.ts";
 import type { ProxyOptions } from "./proxy-options.ts";
@@ -35,6 +35,9 @@ export type Lease = {
 /** The statistics of one backend. `credit` is its balance of turns in weighted round-robin. */
 type BackendStats = { ewma: Ewma; breaker: Breaker; connections: number; credit: number };
 
+/** A backend with a positive weight, which may therefore be chosen. */
+type Candidate = Address & { readonly weight: number; readonly isReachable: boolean; readonly stats: BackendStats };
+
 /**
  * The minimum latency cost, in 256ths of a microsecond. Connect times below 5 ms count as equal, or their noise would
  * outweigh weights and load.
@@ -55,6 +58,9 @@ export class Pool {
   readonly #host: Host;
   readonly #options: ProxyOptions;
   readonly #statsByBackend: Map<string, BackendStats> = new Map();
+  /** The list of the last call of `lease`, from which `#candidates` was prepared. */
+  #listed: readonly ProxyBackend[] = [];
+  #candidates: readonly Candidate[] = [];
 
   constructor(host: Host, options: ProxyOptions) {
     this.#host = host;
@@ -68,63 +74,76 @@ export class Pool {
 
   /**
    * Chooses a backend that has a positive weight and is not in `tried`, and counts a connection to it. Returns null if
-   * there is none.
+   * there is none. The list is prepared again only if it is another array than in the last call.
    */
   lease(backends: readonly ProxyBackend[], tried: readonly Address[]): Lease | null {
-    this.#forgetAllBut(backends);
-    const isTried = ({ host, port }: Address): boolean => tried.some((one) => one.host === host && one.port === port);
-    const candidates = backends.filter((backend) => weightOf(backend) > 0 && !isTried(backend));
+    if (backends !== this.#listed) this.#prepare(backends);
+    const isUntried = ({ host, port }: Address): boolean =>
+      !tried.some((one) => one.host === host && one.port === port);
+    const candidates = tried.length === 0 ? this.#candidates : this.#candidates.filter(isUntried);
     const nowUs = this.#host.clock.monotonicUs();
+    if (candidates.some(({ weight }) => weight !== candidates[0]!.weight))
+      return this.#begin(this.#nextByWeight(candidates, nowUs), nowUs);
     const view: Candidates = {
       count: candidates.length,
-      classOf: (index) => {
-        if (!admits(this.#statsOf(candidates[index]!).breaker, nowUs, this.#options)) return 2;
-        return candidates[index]!.isReachable === false ? 1 : 0;
-      },
-      scoreOf: (index) => {
-        const stats = this.#statsOf(candidates[index]!);
-        return scoreOf(this.#costOf(stats, nowUs), stats.connections);
-      },
-      weightOf: (index) => weightOf(candidates[index]!),
+      classOf: (index) => this.#classOf(candidates[index]!, nowUs),
+      scoreOf: (index) => this.#scoreOf(candidates[index]!, nowUs),
+      weightOf: (index) => candidates[index]!.weight,
     };
-    if (candidates.some((backend) => weightOf(backend) !== view.weightOf(0)))
-      return this.#begin(this.#nextByWeight(candidates, view, nowUs), nowUs);
     const choice = choose(view, (bound) => this.#host.random.below(bound), BALANCER_DEFAULTS);
     return choice === null ? null : this.#begin(candidates[choice.index]!, nowUs);
+  }
+
+  #prepare(backends: readonly ProxyBackend[]): void {
+    this.#forgetAllBut(backends);
+    this.#listed = backends;
+    this.#candidates = backends
+      .filter((backend) => weightOf(backend) > 0)
+      .map((backend) => {
+        const { host, port, isReachable } = backend;
+        const stats = this.#statsOf(backend);
+        this.#statsByBackend.set(addressText(backend), stats);
+        return { host, port, weight: weightOf(backend), isReachable: isReachable !== false, stats };
+      });
   }
 
   /**
    * Chooses a backend of the best class by smooth weighted round-robin. Taking the better of two random candidates
    * cannot follow unequal weights: a heavy backend is drawn too rarely, and a light one never wins while both are idle.
    */
-  #nextByWeight(candidates: readonly ProxyBackend[], view: Candidates, nowUs: number): ProxyBackend {
-    const bestClass = candidates.reduce((least, _, i) => Math.min(least, view.classOf(i)), 2);
-    const all = candidates.flatMap((backend, i) => {
-      const stats = this.#statsOf(backend);
-      const weight = weightOf(backend);
-      this.#statsByBackend.set(addressText(backend), stats);
-      return view.classOf(i) === bestClass ? [{ backend, stats, weight, score: view.scoreOf(i) / weight }] : [];
-    });
+  #nextByWeight(candidates: readonly Candidate[], nowUs: number): Candidate {
+    const bestClass = candidates.reduce((least, each) => Math.min(least, this.#classOf(each, nowUs)), 2);
+    const all = candidates.filter((each) => this.#classOf(each, nowUs) === bestClass);
     const weights = all.reduce((sum, { weight }) => sum + weight, 0);
     const open = all.reduce((sum, { stats }) => sum + stats.connections, 0);
     for (const { stats, weight } of all) stats.credit += weight / weights;
     const next = all.reduce((a, b) => (b.stats.credit > a.stats.credit ? b : a));
-    const best = all.reduce((a, b) => (b.score < a.score ? b : a));
+    const loadOf = (each: Candidate): number => this.#scoreOf(each, nowUs) / each.weight;
+    const best = all.reduce((a, b) => (loadOf(b) < loadOf(a) ? b : a));
     next.stats.credit -= 1;
     const isSlow = this.#costOf(next.stats, nowUs) > SLOWNESS_MAX * this.#costOf(best.stats, nowUs);
     const isBusy = next.stats.connections >= (open * next.weight) / weights + EXCESS_MAX;
-    return (isSlow || isBusy ? best : next).backend;
+    return isSlow || isBusy ? best : next;
+  }
+
+  #classOf({ stats, isReachable }: Candidate, nowUs: number): CandidateClass {
+    if (!admits(stats.breaker, nowUs, this.#options)) return 2;
+    return isReachable ? 0 : 1;
+  }
+
+  #scoreOf({ stats }: Candidate, nowUs: number): number {
+    return scoreOf(this.#costOf(stats, nowUs), stats.connections);
   }
 
   #costOf({ ewma }: BackendStats, nowUs: number): number {
+    // A cost only decays, so the decay need not be computed for one that is already at the minimum.
+    if (ewma.costQ8 <= COST_Q8_MIN) return COST_Q8_MIN;
     return Math.max(COST_Q8_MIN, costQ8At(ewma, nowUs, this.#options.decayUs));
   }
 
-  #begin({ host, port }: Address, sinceUs: number): Lease {
+  #begin({ host, port, stats }: Candidate, sinceUs: number): Lease {
     const { clock } = this.#host;
     const backend = { host, port };
-    const stats = this.#statsOf(backend);
-    this.#statsByBackend.set(addressText(backend), stats);
     stats.connections += 1;
     stats.breaker = onChosen(stats.breaker, sinceUs, this.#options);
     let isConnecting = true;

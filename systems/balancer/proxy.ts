@@ -7,6 +7,7 @@ import { demandLike, mismatch } from "../kit/demands.ts";
 import { type BackendStatus, Pool, type ProxyBackend, weightOf } from "./pool.ts";
 import { PROXY_DEFAULTS, type ProxyOptions, proxyOptions } from "./proxy-options.ts";
 import { Relay, type RelayParts } from "./relay.ts";
+import { steadyList } from "./steady-list.ts";
 import { usableOnly } from "./usable.ts";
 
 /** The argument of `startProxy`. */
@@ -62,12 +63,13 @@ export function startProxy(host: Host, { port, backends, options: overrides = {}
   refuseUnknown("startProxy", rest, { names: "port backends options" });
   refuseUnknown("The proxy", options, { defaults: PROXY_DEFAULTS });
   const pool = new Pool(host, options);
+  const current = steadyList(backends);
   const relays = new Set<Relay>();
   const onEmpty: (() => void)[] = [];
   const parts: RelayParts = {
     host,
     options,
-    lease: (tried) => pool.lease(usable(backends), tried),
+    lease: (tried) => pool.lease(usable(current), tried),
     onDone: (relay) => {
       relays.delete(relay);
       if (relays.size === 0) for (const done of onEmpty.splice(0)) done();

@@ -5,6 +5,7 @@
  * from the client until a backend is connected. The end of a stream is passed on as an end, and every failure as a
  * reset, so that a truncated stream cannot pass for a complete one.
  */
+import { borrowing } from "../../sim/borrowing.ts";
 import {
   type Address,
   type Connection,
@@ -110,12 +111,12 @@ export class Relay {
    */
   #handlers(own: Connection, other: () => Connection | null): ConnectionHandlers {
     return {
-      onData: (bytes) => {
+      onData: borrowing((bytes) => {
         this.#onActivityFrom(own);
         if (other()!.write(bytes)) return;
         this.#parts.host.mark("proxy.back-pressure");
         own.pause();
-      },
+      }),
       onDrain: () => {
         this.#touch();
         other()!.resume();

@@ -1,0 +1,69 @@
+/** The backends that one value of the replicated map lists for a service. They are parsed once for each value. */
+import type { Address } from "../../sim/host.ts";
+import { addressText } from "../kit/single-port.ts";
+import { parseBackend } from "./vip.ts";
+
+/** A backend as the directory lists it. It can be passed to the proxy. */
+export type PublishedBackend = Address & {
+  /** The weight with which the backend was registered. */
+  readonly weight: number;
+  /** The name of the node that published the backend. */
+  readonly node: string;
+  /** Whether the node that published the backend is reachable from this node. */
+  readonly isReachable: boolean;
+};
+
+/** How this node sees a node that has published backends. Those of a node that is gone are not listed. */
+export type Standing = "reachable" | "unreachable" | "gone";
+
+export class Listing {
+  readonly #published: readonly Omit<PublishedBackend, "isReachable">[];
+  /** The standing of each publishing node when `#backends` was built, or null before that. */
+  readonly #standings: Map<string, Standing | null>;
+  #backends: readonly PublishedBackend[] = [];
+
+  constructor(entries: readonly string[]) {
+    this.#published = entries
+      .map(parseBackend)
+      .map(({ agent, address, port, weight }) => ({ host: address, port, weight, node: nodeOf(agent) }));
+    this.#standings = new Map(this.#published.map(({ node }) => [node, null]));
+  }
+
+  /** Returns a new array with each address once. Its entries are built again only if a node's standing has changed. */
+  backends(standingOf: (node: string) => Standing): PublishedBackend[] {
+    let hasChanged = false;
+    this.#standings.forEach((known, node) => {
+      const standing = standingOf(node);
+      if (standing === known) return;
+      this.#standings.set(node, standing);
+      hasChanged = true;
+    });
+    if (hasChanged) this.#backends = this.#build();
+    return this.#backends.slice();
+  }
+
+  #build(): PublishedBackend[] {
+    const found = new Map<string, PublishedBackend>();
+    for (const published of this.#published) {
+      const standing = this.#standings.get(published.node);
+      if (standing === "gone") continue;
+      const backend = Object.freeze({ ...published, isReachable: standing === "reachable" });
+      const known = found.get(addressText(backend));
+      if (known === undefined || supersedes(backend, known)) found.set(addressText(backend), backend);
+    }
+    return [...found.values()];
+  }
+}
+
+/** Returns the name of the node that publishes under this escaped name. */
+export function nodeOf(agent: string): string {
+  try {
+    return decodeURIComponent(agent);
+  } catch {
+    return agent;
+  }
+}
+
+function supersedes(backend: PublishedBackend, known: PublishedBackend): boolean {
+  return backend.isReachable === known.isReachable ? backend.weight < known.weight : backend.isReachable;
+}
