@@ -118,12 +118,14 @@ export class Pool {
     const open = all.reduce((sum, { stats }) => sum + stats.connections, 0);
     for (const { stats, weight } of all) stats.credit += weight / weights;
     const next = all.reduce((a, b) => (b.stats.credit > a.stats.credit ? b : a));
-    const loadOf = (each: Candidate): number => this.#scoreOf(each, nowUs) / each.weight;
-    const best = all.reduce((a, b) => (loadOf(b) < loadOf(a) ? b : a));
     next.stats.credit -= 1;
-    const isSlow = this.#costOf(next.stats, nowUs) > SLOWNESS_MAX * this.#costOf(best.stats, nowUs);
+    const cost = this.#costOf(next.stats, nowUs);
     const isBusy = next.stats.connections >= (open * next.weight) / weights + EXCESS_MAX;
-    return isSlow || isBusy ? best : next;
+    // No backend costs less than the minimum, so this one cannot be slow.
+    if (!isBusy && cost <= SLOWNESS_MAX * COST_Q8_MIN) return next;
+    const loads = all.map((each) => this.#scoreOf(each, nowUs) / each.weight);
+    const best = all[loads.reduce((least, load, i) => (load < loads[least]! ? i : least), 0)]!;
+    return isBusy || cost > SLOWNESS_MAX * this.#costOf(best.stats, nowUs) ? best : next;
   }
 
   #classOf({ stats, isReachable }: Candidate, nowUs: number): CandidateClass {

@@ -21,6 +21,11 @@ export type Found = {
   valueAt?(position: number): Value;
 };
 
+/** Returns the value of one column of a row, which it decodes no further than it must. */
+export function columnOf(found: Found, position: number): Value {
+  return found.valueAt === undefined ? (found.row[position] ?? null) : found.valueAt(position);
+}
+
 /** An asynchronous stream of batches of items. No batch is empty. */
 export type Batches<Item> = AsyncIterable<readonly Item[]>;
 

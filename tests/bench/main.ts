@@ -4,6 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { UsageError } from "../../runtime/command/errors.ts";
+import { benchBalancer } from "./balancer.ts";
 import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
@@ -67,6 +68,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["campaign", () => benchCampaign(values.against)],
   ["membership", benchMembership],
   ["membership-map", benchMapRepair],
+  ["balancer", benchBalancer],
   ["raft-writes", () => benchRaftWrites(values.against)],
   ["raft-large", benchRaftLarge],
   ["checkers", benchAllCheckers],

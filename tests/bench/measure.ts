@@ -1,7 +1,7 @@
 /** Shared by the benchmarks: wall time of one piece of work, the median of several, and how figures are printed. */
 import * as fs from "node:fs";
 import * as os from "node:os";
-import { setImmediate } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 
 export function machineName(): string {
   return `${os.cpus()[0]?.model ?? "unknown processor"}, ${os.cpus().length} cores, Node ${process.versions.node}`;
@@ -79,4 +79,24 @@ export async function keptMb(): Promise<number> {
   for (let i = 0; i < 3; i++) await setImmediate().then(() => globalThis.gc!());
   const { heapUsed, external } = process.memoryUsage();
   return (heapUsed + external) / 1e6;
+}
+
+/**
+ * Lets servers take turns at `work`, for a warm-up and three rounds. Returns each one's median processor time in
+ * microseconds, divided by the units of work that `work` returns.
+ */
+export async function inTurns<S extends { readonly pid: number }>(
+  servers: readonly S[],
+  work: (server: S) => Promise<number>,
+): Promise<number[]> {
+  const costs: number[][] = servers.map(() => []);
+  for (let round = 0; round < 4; round++)
+    for (const [at, server] of servers.entries()) {
+      const beforeMs = treeMs(server.pid);
+      const units = await work(server);
+      // A child that served the work is still ending, and its time moves to the parent.
+      await sleep(50);
+      costs[at]!.push((1_000 * (treeMs(server.pid) - beforeMs)) / units);
+    }
+  return costs.map((each) => median(each.slice(1)));
 }

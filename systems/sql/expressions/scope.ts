@@ -6,7 +6,7 @@ import type { Node, RangeVar, SelectStmt, SubLink } from "libpg-query";
 import type { RelationName } from "../catalog/definition.ts";
 import type { Table } from "../catalog/table.ts";
 import { SqlError, UnsupportedError } from "../errors.ts";
-import type { Batches, Execution, Outline, ResultColumn, Row } from "../execution.ts";
+import { type Batches, columnOf, type Execution, type Outline, type ResultColumn, type Row } from "../execution.ts";
 import type { SqlType, Value } from "../types/index.ts";
 import type { AggregateCall, SetCall, SortKey, WindowCall } from "./call-types.ts";
 import { type Expression, expressionOf, type Frame, frameAbove } from "./expression.ts";
@@ -324,7 +324,7 @@ export function columnExpression(relation: Relation, index: number, column: Omit
     column: { relation, index },
     evaluate: ({ records }) => {
       const found = records[position];
-      return found?.valueAt === undefined ? (found?.row[index] ?? null) : found.valueAt(index);
+      return found === undefined ? null : columnOf(found, index);
     },
   });
 }

@@ -3,7 +3,7 @@ import type { Batches, Cursor, Execution, Row } from "../execution.ts";
 import { type Expression, evaluateAll, type Frame } from "../expressions/expression.ts";
 import type { Query } from "../expressions/scope.ts";
 import { reportRead } from "../row-access.ts";
-import { sizeOfValue } from "../types/index.ts";
+import { sizeOfValue, TYPES } from "../types/index.ts";
 
 const BATCH_SIZE = 256;
 /** Estimated memory in bytes for the objects that hold a buffered row, in addition to its values. */
@@ -163,4 +163,18 @@ export function keyOfRow(expressions: readonly Expression[], values: Row, start 
     key += value === null ? "\0" : `\x01${expressions[index]!.type.key(value)}`;
   }
   return key;
+}
+
+/** A key of a hash table in memory. */
+export type HashKey = string | number;
+
+/** Like `keyOfRow`, except that a single integer is its own key, which is several times as fast to look up. */
+export function hashKeyOf(expressions: readonly Expression[], values: Row): HashKey {
+  const type = expressions.length === 1 && values[0] !== null ? expressions[0]!.type : null;
+  const isInteger = type === TYPES.int4 || type === TYPES.int8 || type === TYPES.int2;
+  return isInteger && Number.isSafeInteger(Number(values[0])) ? Number(values[0]) : keyOfRow(expressions, values);
+}
+
+export function sizeOfKey(key: HashKey): number {
+  return typeof key === "string" ? key.length : 8;
 }

@@ -8,7 +8,16 @@ import { ascending } from "../expressions/calls.ts";
 import { type Expression, evaluateAll, type Frame, isSame } from "../expressions/expression.ts";
 import type { AggregateCall, Relation, Scope, SortKey } from "../expressions/scope.ts";
 import type { Value } from "../types/index.ts";
-import { batchesOf, keyOfRow, type Memory, sizeOfFrame, sizeOfRow } from "./batches.ts";
+import {
+  batchesOf,
+  type HashKey,
+  hashKeyOf,
+  keyOfRow,
+  type Memory,
+  sizeOfFrame,
+  sizeOfKey,
+  sizeOfRow,
+} from "./batches.ts";
 import { comparatorOf, sort } from "./sorting.ts";
 
 /**
@@ -102,9 +111,9 @@ export async function* grouped(
   empty: Frame,
   memory: Memory,
 ): Batches<Frame> {
-  const found = new Map<string, { frame: Frame; states: State[] }>();
-  const open = (key: string, frame: Frame) => {
-    memory.charge(sizeOfFrame(frame) + key.length + calls.length * sizeOfRow([]));
+  const found = new Map<HashKey, { frame: Frame; states: State[] }>();
+  const open = (key: HashKey, frame: Frame) => {
+    memory.charge(sizeOfFrame(frame) + sizeOfKey(key) + calls.length * sizeOfRow([]));
     const group = { frame, states: calls.map((call) => start(call, memory)) };
     found.set(key, group);
     return group;
@@ -112,7 +121,7 @@ export async function* grouped(
   const only = groups.length === 0 ? open("", empty) : null;
   const operands = calls.map(operandsOf);
   const groupOf = (frame: Frame, keys: Value[]) => {
-    const key = keyOfRow(groups, keys);
+    const key = hashKeyOf(groups, keys);
     return found.get(key) ?? open(key, frame);
   };
   const mayWait = [...groups, ...operands.flat(), ...calls.map(({ filter }) => filter)].some((one) => one?.isAsync);

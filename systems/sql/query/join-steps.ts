@@ -1,10 +1,10 @@
 /** Join steps: each joins one more relation to a stream of rows (frames), through a hash table or index lookups. */
-import type { Batches, Execution, Found, Outline, Row } from "../execution.ts";
+import { type Batches, columnOf, type Execution, type Found, type Outline, type Row } from "../execution.ts";
 import { type Expression, evaluateAll, type Frame, relationsUsed } from "../expressions/expression.ts";
 import type { Relation } from "../expressions/scope.ts";
 import { scanTable } from "../storage/scan.ts";
 import { comparisonsOf, type Path } from "./access.ts";
-import { batchesOf, filtered, keyOfRow, type Memory, passes, sizeOfRow } from "./batches.ts";
+import { batchesOf, filtered, type HashKey, hashKeyOf, type Memory, passes, sizeOfKey, sizeOfRow } from "./batches.ts";
 
 /**
  * Joins a frame with the matching rows of further relations. `atOnce` is a synchronous fast path with the same result,
@@ -17,20 +17,21 @@ type Extend = ((frame: Frame) => Batches<Frame>) & { readonly atOnce?: (frame: F
  */
 export type Step = (memory: Memory, wanted?: number) => Extend;
 type Join = Outline & { readonly step: Step };
-type Buckets = Map<string | null, Found[]>;
+type Buckets = Map<HashKey | null, Found[]>;
 
 const BATCH_SIZE = 256;
+/** An index lookup, and each row that it fetches, cost about as much as scanning this many rows into a hash table. */
+const ROWS_PER_FETCH = 16;
 /**
- * After this many index lookups, a lookup join also starts to scan the table to build a hash table. It scans
- * ROWS_PER_LOOKUP rows per further lookup, which cost about as much as the lookup.
+ * After this many lookups and fetched rows, a lookup join also starts to scan the table to build a hash table. From
+ * then on it spends as much on the scan as on its lookups, so it costs at most about twice the better of the two plans.
  */
-const LOOKUPS_BEFORE_HASH = 256;
-const ROWS_PER_LOOKUP = 8;
+const FETCHES_BEFORE_HASH = 512;
 /**
- * Maximum size of the hash table that a lookup join builds on the side. Beyond it, the table is discarded and the join
- * continues with index lookups.
+ * Maximum size of the hash table that a lookup join builds on the side, which is half of a statement's default memory
+ * limit. Beyond it, the table is discarded and the join continues with index lookups.
  */
-const OPTIONAL_HASH_BYTES_MAX = 32 << 20;
+const OPTIONAL_HASH_BYTES_MAX = 128 << 20;
 
 export function withRecord(frame: Frame, position: number, found: Found | undefined): Frame {
   const records = position === 0 && frame.records.length <= 1 ? [found] : frame.records.slice();
@@ -42,8 +43,8 @@ export async function* attach(frame: Frame, { position }: Relation, rows: Batche
   for await (const batch of rows) yield batch.map((found) => withRecord(frame, position, found));
 }
 
-function keyOf(sides: readonly Expression[], values: Row): string | null {
-  return values.includes(null) ? null : keyOfRow(sides, values);
+function keyOf(sides: readonly Expression[], values: Row): HashKey | null {
+  return values.includes(null) ? null : hashKeyOf(sides, values);
 }
 
 /**
@@ -73,12 +74,12 @@ function hashing(
   const isQuick = isPlain(conditions);
   return {
     inner,
-    /** Adds a row to the hash table, unless its key contains a null. Returns the bytes of memory that this uses. */
-    add(buckets: Buckets, found: Found, values: Row): number {
+    /** Adds a row to the hash table, unless its key contains a null. Returns the bytes that the key and row use. */
+    add(buckets: Buckets, found: Found, values: Row, rowBytes: number): number {
       const key = keyOf(inner, values);
       if (key === null) return 0;
       if (buckets.get(key)?.push(found) === undefined) buckets.set(key, [found]);
-      return sizeOfRow(found.row) + key.length;
+      return rowBytes + sizeOfKey(key);
     },
     async *probe(buckets: Buckets, frame: Frame): Batches<Frame> {
       const partners = buckets.size === 0 ? undefined : buckets.get(keyOf(outer, await evaluateAll(outer, frame)));
@@ -114,9 +115,8 @@ export function hashJoin(
     for await (const batch of filtered(attach(frame, relation, scan(frame)), local)) {
       for (const joined of batch) {
         const values = evaluateAll(inner, joined);
-        memory.charge(
-          add(buckets, joined.records[relation.position]!, values instanceof Promise ? await values : values),
-        );
+        const found = joined.records[relation.position]!;
+        memory.charge(add(buckets, found, values instanceof Promise ? await values : values, sizeOfRow(found.row)));
       }
     }
     return buckets;
@@ -155,12 +155,11 @@ export function lookupJoin(
     let bytes = 0;
     for await (const rows of scanTable(execution, relation.table!, null)) {
       let added = 0;
-      for (const found of rows)
-        added += add(
-          buckets,
-          found,
-          inner.map(({ column }) => found.row[column!.index]!),
-        );
+      for (const found of rows) {
+        const values = inner.map(({ column }) => columnOf(found, column!.index));
+        // The row stays encoded until it is read, and then needs about as much again.
+        added += add(buckets, found, values, sizeOfRow([]) + 2 * found.stored.length);
+      }
       if (bytes + added > OPTIONAL_HASH_BYTES_MAX || !memory.tryCharge(added)) {
         memory.charge(-bytes);
         return null;
@@ -174,17 +173,27 @@ export function lookupJoin(
     const { execution } = memory;
     let filling = mayHash && execution.transaction.isolation !== "serializable" ? fill(execution, memory) : null;
     let buckets: Buckets | null = null;
-    let credit = -LOOKUPS_BEFORE_HASH * ROWS_PER_LOOKUP;
-    const lookUp = (frame: Frame) => filtered(attach(frame, relation, scan(frame)), conditions);
-    async function* advance(frame: Frame): Batches<Frame> {
-      const { done, value } = await filling!.next();
-      if (done) [filling, buckets] = [null, value];
-      else credit -= value;
-      yield* lookUp(frame);
+    let credit = -FETCHES_BEFORE_HASH * ROWS_PER_FETCH;
+    const lookUp = (frame: Frame, rows: Batches<Found>) => filtered(attach(frame, relation, rows), conditions);
+    async function* counted(rows: Batches<Found>): Batches<Found> {
+      credit += ROWS_PER_FETCH;
+      for await (const batch of rows) {
+        credit += batch.length * ROWS_PER_FETCH;
+        yield batch;
+      }
     }
-    const extend = (frame: Frame) => {
+    async function* advance(frame: Frame): Batches<Frame> {
+      while (filling !== null && credit > 0) {
+        const { done, value } = await filling.next();
+        if (done) [filling, buckets] = [null, value];
+        else credit -= value;
+      }
+      yield* extend(frame);
+    }
+    const extend = (frame: Frame): Batches<Frame> => {
       if (buckets !== null) return probe(buckets, frame);
-      return filling !== null && (credit += ROWS_PER_LOOKUP) > 0 ? advance(frame) : lookUp(frame);
+      if (filling === null) return lookUp(frame, scan(frame));
+      return credit > 0 ? advance(frame) : lookUp(frame, counted(scan(frame)));
     };
     return Object.assign(extend, { atOnce: (frame: Frame) => probeAtOnce(buckets, frame) });
   };
