@@ -8,9 +8,11 @@ import { batchesOf, filtered, type HashKey, hashKeyOf, type Memory, passes, size
 
 /**
  * Joins a frame with the matching rows of further relations. `atOnce` is a synchronous fast path with the same result,
- * and returns null when it cannot be used.
+ * and returns null when it cannot be used. `ahead` is the number of frames that are known to follow this one.
  */
-type Extend = ((frame: Frame) => Batches<Frame>) & { readonly atOnce?: (frame: Frame) => Frame[] | null };
+type Extend = ((frame: Frame, ahead?: number) => Batches<Frame>) & {
+  readonly atOnce?: (frame: Frame) => Frame[] | null;
+};
 /**
  * Opens one join step. It is called once per run of the query, so that the step can keep state such as a hash table for
  * that run.
@@ -21,12 +23,15 @@ type Buckets = Map<HashKey | null, Found[]>;
 
 const BATCH_SIZE = 256;
 /** An index lookup, and each row that it fetches, cost about as much as scanning this many rows into a hash table. */
-const ROWS_PER_FETCH = 16;
+const ROWS_PER_FETCH = 12;
 /**
- * After this many lookups and fetched rows, a lookup join also starts to scan the table to build a hash table. From
- * then on it spends as much on the scan as on its lookups, so it costs at most about twice the better of the two plans.
+ * Beyond this many lookups and fetched rows, a lookup join also scans the table to build a hash table. It spends as much
+ * on the scan as on its lookups, including those for the frames in sight, so it costs at most about twice the better of
+ * the two plans.
  */
 const FETCHES_BEFORE_HASH = 512;
+/** The number of lookups from which the cost of later ones is estimated. */
+const SAMPLE_LOOKUPS = 16;
 /**
  * Maximum size of the hash table that a lookup join builds on the side, which is half of a statement's default memory
  * limit. Beyond it, the table is discarded and the join continues with index lookups.
@@ -169,31 +174,37 @@ export function lookupJoin(
     }
     return buckets;
   }
-  const step: Step = (memory) => {
+  const step: Step = (memory, wanted = Infinity) => {
     const { execution } = memory;
     let filling = mayHash && execution.transaction.isolation !== "serializable" ? fill(execution, memory) : null;
     let buckets: Buckets | null = null;
-    let credit = -FETCHES_BEFORE_HASH * ROWS_PER_FETCH;
+    const done = { lookups: 0, fetches: 0, scanned: 0 };
     const lookUp = (frame: Frame, rows: Batches<Found>) => filtered(attach(frame, relation, rows), conditions);
     async function* counted(rows: Batches<Found>): Batches<Found> {
-      credit += ROWS_PER_FETCH;
+      done.lookups += 1;
+      done.fetches += 1;
       for await (const batch of rows) {
-        credit += batch.length * ROWS_PER_FETCH;
+        done.fetches += batch.length;
         yield batch;
       }
     }
-    async function* advance(frame: Frame): Batches<Frame> {
-      while (filling !== null && credit > 0) {
-        const { done, value } = await filling.next();
-        if (done) [filling, buckets] = [null, value];
-        else credit -= value;
+    const isScanDue = (ahead: number): boolean => {
+      // A query with a limit may never reach the frames in sight.
+      const share = wanted === Infinity && done.lookups >= SAMPLE_LOOKUPS ? ahead / done.lookups : 0;
+      return (done.fetches * (1 + share) - FETCHES_BEFORE_HASH) * ROWS_PER_FETCH > done.scanned;
+    };
+    async function* advance(frame: Frame, ahead: number): Batches<Frame> {
+      while (filling !== null && isScanDue(ahead)) {
+        const next = await filling.next();
+        if (next.done) [filling, buckets] = [null, next.value];
+        else done.scanned += next.value;
       }
-      yield* extend(frame);
+      yield* extend(frame, ahead);
     }
-    const extend = (frame: Frame): Batches<Frame> => {
+    const extend = (frame: Frame, ahead = 0): Batches<Frame> => {
       if (buckets !== null) return probe(buckets, frame);
       if (filling === null) return lookUp(frame, scan(frame));
-      return credit > 0 ? advance(frame) : lookUp(frame, counted(scan(frame)));
+      return isScanDue(ahead) ? advance(frame, ahead) : lookUp(frame, counted(scan(frame)));
     };
     return Object.assign(extend, { atOnce: (frame: Frame) => probeAtOnce(buckets, frame) });
   };
@@ -204,9 +215,9 @@ export function optionalStep(open: Step, conditions: readonly Expression[]): Ste
   const isQuick = isPlain(conditions);
   return (memory) => {
     const extend = open(memory);
-    async function* padded(frame: Frame): Batches<Frame> {
+    async function* padded(frame: Frame, ahead?: number): Batches<Frame> {
       let isMatched = false;
-      for await (const batch of extend(frame)) {
+      for await (const batch of extend(frame, ahead)) {
         isMatched = true;
         yield batch;
       }
@@ -216,20 +227,21 @@ export function optionalStep(open: Step, conditions: readonly Expression[]): Ste
       const joined = (isQuick && extend.atOnce?.(frame)) || null;
       return joined && (joined.length === 0 ? [frame] : joined).filter((one) => passes(conditions, one));
     };
-    return Object.assign((frame: Frame) => filtered(padded(frame), conditions), { atOnce });
+    return Object.assign((frame: Frame, ahead?: number) => filtered(padded(frame, ahead), conditions), { atOnce });
   };
 }
 
 export async function* chain(frames: Batches<Frame>, extend: Extend): Batches<Frame> {
   for await (const batch of frames) {
     let joined: Frame[] = [];
-    for (const frame of batch) {
+    for (let at = 0; at < batch.length; at++) {
+      const frame = batch[at]!;
       const ready = extend.atOnce?.(frame) ?? null;
       if (ready !== null && joined.push(...ready) < BATCH_SIZE) continue;
       await frame.execution.checkpoint();
       if (joined.length > 0) yield joined;
       joined = [];
-      if (ready === null) yield* extend(frame);
+      if (ready === null) yield* extend(frame, batch.length - at - 1);
     }
     if (joined.length > 0) yield joined;
     await batch[0]!.execution.checkpoint();
