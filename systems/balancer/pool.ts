@@ -33,7 +33,7 @@ export type Lease = {
 };
 
 /** The statistics of one backend. `credit` is its balance of turns in weighted round-robin. */
-type BackendStats = { ewma: Ewma; breaker: Breaker; connections: number; credit: number };
+type BackendStats = { ewma: Ewma; breaker: Breaker; connections: number; credit: number; isTracked: boolean };
 
 /** A backend with a positive weight, which may therefore be chosen. */
 type Candidate = Address & { readonly weight: number; readonly isReachable: boolean; readonly stats: BackendStats };
@@ -77,6 +77,7 @@ export class Pool {
    * there is none. The list is prepared again only if it is another array than in the last call.
    */
   lease(backends: readonly ProxyBackend[], tried: readonly Address[]): Lease | null {
+    this.#forgetAllBut(backends);
     if (backends !== this.#listed) this.#prepare(backends);
     const isUntried = ({ host, port }: Address): boolean =>
       !tried.some((one) => one.host === host && one.port === port);
@@ -95,15 +96,15 @@ export class Pool {
   }
 
   #prepare(backends: readonly ProxyBackend[]): void {
-    this.#forgetAllBut(backends);
     this.#listed = backends;
+    // An address that is listed twice has one set of statistics.
+    const stats = new Map(backends.map((backend) => [addressText(backend), this.#statsOf(backend)]));
     this.#candidates = backends
       .filter((backend) => weightOf(backend) > 0)
       .map((backend) => {
         const { host, port, isReachable } = backend;
-        const stats = this.#statsOf(backend);
-        this.#statsByBackend.set(addressText(backend), stats);
-        return { host, port, weight: weightOf(backend), isReachable: isReachable !== false, stats };
+        const own = stats.get(addressText(backend))!;
+        return { host, port, weight: weightOf(backend), isReachable: isReachable !== false, stats: own };
       });
   }
 
@@ -112,6 +113,7 @@ export class Pool {
    * cannot follow unequal weights: a heavy backend is drawn too rarely, and a light one never wins while both are idle.
    */
   #nextByWeight(candidates: readonly Candidate[], nowUs: number): Candidate {
+    for (const each of candidates) this.#track(each);
     const bestClass = candidates.reduce((least, each) => Math.min(least, this.#classOf(each, nowUs)), 2);
     const all = candidates.filter((each) => this.#classOf(each, nowUs) === bestClass);
     const weights = all.reduce((sum, { weight }) => sum + weight, 0);
@@ -143,7 +145,9 @@ export class Pool {
     return Math.max(COST_Q8_MIN, costQ8At(ewma, nowUs, this.#options.decayUs));
   }
 
-  #begin({ host, port, stats }: Candidate, sinceUs: number): Lease {
+  #begin(chosen: Candidate, sinceUs: number): Lease {
+    const { host, port, stats } = chosen;
+    this.#track(chosen);
     const { clock } = this.#host;
     const backend = { host, port };
     stats.connections += 1;
@@ -173,9 +177,15 @@ export class Pool {
     };
   }
 
+  /** Keeps a backend's statistics beyond the current list. */
+  #track(candidate: Candidate): void {
+    if (!candidate.stats.isTracked) this.#statsByBackend.set(addressText(candidate), candidate.stats);
+    candidate.stats.isTracked = true;
+  }
+
   #statsOf(backend: Address): BackendStats {
     const known = this.#statsByBackend.get(addressText(backend));
-    return known ?? { ewma: { costQ8: 0, stampUs: 0 }, breaker: CLOSED, connections: 0, credit: 0 };
+    return known ?? { ewma: { costQ8: 0, stampUs: 0 }, breaker: CLOSED, connections: 0, credit: 0, isTracked: false };
   }
 
   #forgetAllBut(backends: readonly Address[]): void {
