@@ -2,6 +2,7 @@
  * Keeps declared secrets out of what a run returns, and so out of every report and file that is made from it. The run
  * itself, its checks and its digest use the real values.
  */
+import type { HistoryEvent } from "../checkers/history.ts";
 import { loadedSecrets, revealed, secretMask } from "../runtime/text/secrets.ts";
 import type { RunInput, RunOutcome } from "./result.ts";
 
@@ -18,15 +19,20 @@ const NAMES: ReadonlySet<string> = new Set(
 );
 
 /** Returns the outcome with references in place of secrets. Its input still repeats the run. */
-export function outcomeWithoutSecrets(outcome: RunOutcome): RunOutcome {
+export function outcomeWithoutSecrets<Outcome extends RunOutcome>(outcome: Outcome): Outcome {
   if (loadedSecrets.size === 0) return outcome;
   const { input, ...result } = outcome.result;
-  // A number can be a secret only in what the program returned, and not in a time or a count.
-  const history = outcome.history.map((event) =>
-    event.type === "invoke" ? event : { ...event, value: mapLeaves(event.value, withoutNumber) },
-  );
-  const masked = withoutSecrets({ ...outcome, history, result });
+  const masked = withoutSecrets({ ...outcome, history: outcome.history.map(withoutSecretNumbers), result });
   return { ...masked, result: { ...masked.result, input: mapInput(input, secretMask("exact")) } };
+}
+
+export function eventWithoutSecrets(event: HistoryEvent): HistoryEvent {
+  return loadedSecrets.size === 0 ? event : withoutSecrets(withoutSecretNumbers(event));
+}
+
+/** A number can be a secret only in what the program returned, and not in a time or a count. */
+function withoutSecretNumbers(event: HistoryEvent): HistoryEvent {
+  return event.type === "invoke" ? event : { ...event, value: mapLeaves(event.value, withoutNumber) };
 }
 
 /** Returns a stored input with the values of the secrets that it refers to. */

@@ -7,6 +7,7 @@ import { findProgram } from "../../run/live/programs.ts";
 import { LiveRun, strayError } from "../../run/live/run.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
 import { runErrorOf } from "../../run/verdict/run-error.ts";
+import { outcomeWithoutSecrets } from "../../run/without-secrets.ts";
 import { EXIT, exitOfVerdict, UsageError } from "../../runtime/command/errors.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import { runPage } from "../report/html/run-data.ts";
@@ -69,10 +70,12 @@ async function conduct(args: LiveArguments, scratch: string, interrupt: AbortCon
       run.fail(error);
     }
   }, SAVE_EVERY_MS);
-  const outcome = await run.run().finally(() => {
+  const ended = run.run().finally(() => {
     clearInterval(saving);
     folder.saveHistory(run.history);
+    folder.maskLogs();
   });
+  const outcome = outcomeWithoutSecrets(await ended);
   const again = commandAgain(args, input, folder.file("plan.json"));
   const summary = { input, outcome, folder: folder.path, again, readyMs, isInterrupted: interrupt.signal.aborted };
   const document = liveDocument(summary);

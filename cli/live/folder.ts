@@ -3,6 +3,8 @@ import { ignoreInGit } from "../../runtime/files/git-ignore.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import type { HistoryEvent } from "../../checkers/history.ts";
+import { eventWithoutSecrets, withoutSecrets } from "../../run/without-secrets.ts";
+import { loadedSecrets } from "../../runtime/text/secrets.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { writeOut } from "../write-out.ts";
 
@@ -42,8 +44,17 @@ export class LiveFolder {
 
   /** Appends to history.jsonl the history events that are new since the last call. */
   saveHistory(history: readonly HistoryEvent[]): void {
-    const lines = history.slice(this.#eventsWritten).map((event) => `${JSON.stringify(event)}\n`);
+    const lines = history.slice(this.#eventsWritten).map((event) => `${JSON.stringify(eventWithoutSecrets(event))}\n`);
     fs.appendFileSync(this.file("history.jsonl"), lines.join(""));
     this.#eventsWritten += lines.length;
+  }
+
+  /** Masks the declared secrets in the logs, which the nodes have written themselves. Call it once they have ended. */
+  maskLogs(): void {
+    if (loadedSecrets.size === 0 || !fs.existsSync(this.file("logs"))) return;
+    for (const name of fs.readdirSync(this.file("logs"))) {
+      const file = this.file(path.join("logs", name));
+      fs.writeFileSync(file, withoutSecrets(fs.readFileSync(file)));
+    }
   }
 }

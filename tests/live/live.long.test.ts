@@ -144,6 +144,21 @@ describe.runIf(canIsolate())("a live run", () => {
     expect(hostNetwork()).toBe(before);
   });
 
+  test("keeps a declared secret out of its results and logs", async () => {
+    const secret = "tEst-9f3a-Secret";
+    const client = `() => ({ invoke: async () => ({ type: "ok", value: process.env.SEEDBED_SECRET_KEY }) })`;
+    const bench = new Bench(
+      `start: (node, c) => ["sh", "-c", 'echo "key $SEEDBED_SECRET_KEY"; exec "$@"', "sh", ...base.start(node, c)],
+      workloads: { register: { ...base.workloads.register, client: ${client} } }`,
+    );
+    const env = { SEEDBED_SECRET_KEY: secret };
+    const { code, stdout } = await bench.run(`${RUN} --faults none --duration 1s --set nodes=1`, { env });
+    const files = ["history.jsonl", "result.json", "verdict.json", "logs/n1.log"].map((it) => bench.read(`out/${it}`));
+    expect([code, [stdout, ...files].filter((text) => text.includes(secret))]).toEqual([1, []]);
+    expect(files[0]).toContain("{{SEEDBED_SECRET_KEY}}");
+    expect(files[3]).toContain("key ****");
+  });
+
   test("has no route beyond its own network", async () => {
     const bench = new Bench(
       `start: (node, c) => ["sh", "-c", 'cat /proc/net/route /proc/$PPID/net/route; exec "$@"', "sh", ...base.start(node, c)]`,
