@@ -225,20 +225,28 @@ export class Executor {
     // whose generated values differ.
     const isDue = ({ key }: Reference): boolean =>
       (this.#learned.get(key) ?? 0) < timesMax || (isSerious && this.#references.get(key)?.point !== execution.point);
-    for (const each of references.filter(isDue)) {
-      this.#learned.set(each.key, (this.#learned.get(each.key) ?? 0) + 1);
-      const first = await this.reference(each);
-      // Each replay of the flow generates different keys. Force a new replay, so that those keys are learned as noise.
-      if (first.point === this.#point && first.point !== execution.point) this.#point = null;
-      await this.harness.pace.untilAfter(first.change.span!.endMs, APART_US);
-      const second = await this.execute(each.script);
-      if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
-      this.#references.set(each.key, second);
-    }
+    for (const each of references.filter(isDue)) await this.#repeat(each, execution);
+    // A request that tosses a coin often has the same effect twice, so a confirmation takes more samples.
+    const rounds = this.isConfirming ? this.harness.pace.limits.confirmationRounds : 0;
+    for (let i = 0; i < rounds && (await compare(isIgnoredOrMinor)) !== null; i++)
+      for (const each of references) await this.#repeat(each, execution);
     const whole = await compare(isIgnored);
     const serious = await compare(isIgnoredOrMinor);
     if (whole !== null && serious === null) onMinor(whole);
     return whole && serious;
+  }
+
+  /** Executes a reference again, and learns from the two executions which values are noise. */
+  async #repeat(reference: Reference, compared: Execution): Promise<void> {
+    const { key, script } = reference;
+    this.#learned.set(key, (this.#learned.get(key) ?? 0) + 1);
+    const first = await this.reference(reference);
+    // Each replay of the flow generates different keys. Force a new replay, so that those keys are learned as noise.
+    if (first.point === this.#point && first.point !== compared.point) this.#point = null;
+    await this.harness.pace.untilAfter(first.change.span!.endMs, APART_US);
+    const second = await this.execute(script);
+    if (statusesOf(first) === statusesOf(second)) this.noise.learn(first.change, second.change);
+    this.#references.set(key, second);
   }
 
   /** Sends the steps serially. Each is sent after the previous step's response and background work have finished. */

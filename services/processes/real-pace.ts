@@ -83,6 +83,7 @@ export class RealPace implements Pace {
       cheapMessagesMax: 12,
       warmUpsMax: 2,
       noiseRoundsMax: 2,
+      confirmationRounds: 2,
     };
   }
 

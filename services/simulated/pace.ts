@@ -43,6 +43,7 @@ export class SimulatedPace implements Pace {
       cheapMessagesMax: Number.POSITIVE_INFINITY,
       warmUpsMax: 0,
       noiseRoundsMax: Number.POSITIVE_INFINITY,
+      confirmationRounds: 10,
     };
   }
 

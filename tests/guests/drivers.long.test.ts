@@ -75,10 +75,16 @@ test("seven libraries migrate and hold under faults, with the same digests when 
   const scenario = path.join(repository, FOLDER, "drivers.scenario.mjs");
   const { code, output } = await seedbed(
     projectWith({}),
-    `campaign ${scenario} --seeds 1 --base a -j 1 --verify-determinism`,
+    `campaign ${scenario} --seeds 1 --base a -j 1 --episodes skip --verify-determinism`,
   );
   expect([code, output]).toEqual([EXIT.held, expect.stringContaining("graphile-worker")]);
   await expectNothingLeft();
+});
+
+test("episodes hold for a transaction whose direction is random", async () => {
+  const scenario = path.join(repository, FOLDER, "drivers.scenario.mjs#knex");
+  const { code, output } = await seedbed(projectWith({}), `campaign ${scenario} --episodes only -j 1`);
+  expect([code, output]).toEqual([EXIT.held, expect.stringContaining("as-if-serial")]);
 });
 
 test("try uses the installed Postgres, and explains a deadlock by its lock waits", async () => {

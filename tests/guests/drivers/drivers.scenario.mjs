@@ -22,8 +22,6 @@ function on(library, jobs) {
     operations: 30,
     timeouts: ["3s"],
     mustWrite: true,
-    // Each request picks its direction at random, so no serial execution predicts the balances.
-    episodes: false,
     invariants: [
       { name: "kept", sql: `SELECT id FROM done${jobs === undefined ? "" : ` UNION ${jobs}`}`, holds: isKept },
       ...(jobs === undefined ? [BALANCED] : []),
