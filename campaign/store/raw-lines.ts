@@ -4,14 +4,14 @@
  */
 import * as fs from "node:fs";
 import { UsageError } from "../../runtime/command/errors.ts";
-import { MIB, readTextChunks } from "../../runtime/files/text-file.ts";
+import { MIB } from "../../runtime/files/text-file.ts";
 
 export type RawLine = {
   /** The line's bytes, without its line ending or a byte order mark. */
   readonly bytes: Buffer;
   /** The line number, starting at 1. */
   readonly number: number;
-  /** The byte offset just after the line ending. For a UTF-16 file, it is an offset in the file's UTF-8 conversion. */
+  /** The byte offset just after the line ending. */
   readonly end: number;
 };
 
@@ -48,42 +48,23 @@ export function* rawLines(file: string): Generator<RawLine, void> {
   yield* split(true);
 }
 
-/** Truncates the file after the line that ends at offset `end`, and prepares it for appending UTF-8 lines. */
+/** Truncates the file after the line that ends at offset `end`, and prepares it for appending lines. */
 export function cutAfter(file: string, end: number): void {
   if (!fs.existsSync(file)) return;
-  if (isUtf16(file)) convertToUtf8(file);
   fs.truncateSync(file, end);
   if (end > 0 && readAt(file, end - 1, 1)[0] !== LINE_FEED) fs.appendFileSync(file, "\n");
 }
 
-function convertToUtf8(file: string): void {
-  const temporary = `${file}.part`;
-  const descriptor = fs.openSync(temporary, "w");
-  try {
-    for (const chunk of utf8Chunks(file)) fs.writeFileSync(descriptor, chunk);
-    fs.fsyncSync(descriptor);
-  } finally {
-    fs.closeSync(descriptor);
-  }
-  fs.renameSync(temporary, file);
-}
-
 function* utf8Chunks(file: string): Generator<Buffer, void> {
   if (!fs.existsSync(file)) return;
-  if (isUtf16(file)) {
-    for (const text of readTextChunks(file, { bytesMax: Number.POSITIVE_INFINITY })) yield Buffer.from(text);
-    return;
-  }
+  if (["fffe", "feff"].includes(readAt(file, 0, 2).toString("hex")))
+    throw new UsageError(`${file} was saved as UTF-16. Save it as UTF-8, as Seedbed wrote it.`);
   for (let offset = 0; ; ) {
     const chunk = readAt(file, offset, MIB);
     if (chunk.length === 0) return;
     offset += chunk.length;
     yield chunk;
   }
-}
-
-function isUtf16(file: string): boolean {
-  return ["fffe", "feff"].includes(readAt(file, 0, 2).toString("hex"));
 }
 
 function readAt(file: string, offset: number, lengthMax: number): Buffer {

@@ -26,54 +26,65 @@ export type DecodeOptions = {
 export type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 const MARK_BYTES_MAX = 4;
-const LONE_SURROGATE = /[\uD800-\uDFFF]/u;
+
+/** The text of one chunk. If it had invalid bytes, it has a `flaw`, and U+FFFD in their place. */
+type Decoded = { readonly raw: string; readonly flaw?: string };
+type Decode = (bytes: Uint8Array, isLast: boolean) => Decoded;
 
 /** Yields the text without its byte order mark, with "\n" for every line ending. Throws EncodingError. */
 export function* decodeText(chunks: Iterable<Uint8Array>, options: DecodeOptions = {}): Generator<string> {
   let line = 1;
   let followsReturn = false;
-  let isFirst = true;
-  for (const { bytes, encoding } of wholeCharacters(chunks, () => line)) {
-    const { text: raw, isValid } = decode(bytes, encoding);
-    const skipsFirst: boolean = isFirst ? raw.startsWith("\uFEFF") : followsReturn && raw.startsWith("\n");
-    const text = raw.slice(skipsFirst ? 1 : 0).replace(/\r\n?/g, "\n");
-    isFirst = false;
-    followsReturn = raw.endsWith("\r");
+  for (const { raw, flaw } of decoded(chunks, options)) {
+    const text = raw.slice(followsReturn && raw.startsWith("\n") ? 1 : 0).replace(/\r\n?/g, "\n");
+    if (raw !== "") followsReturn = raw.endsWith("\r");
     const nul = text.indexOf("\0");
     if (nul >= 0) {
       const found = "a zero byte: the file is binary, or UTF-16 without a byte order mark";
       throw new EncodingError(line + countLines(text, nul), found);
     }
-    if (!isValid && !(encoding === "utf-8" && options.escapesInvalidBytes === true)) {
-      const at = text.search(LONE_SURROGATE);
-      const byte = (text.charCodeAt(at) & 0xff).toString(16);
-      const found = encoding === "utf-8" ? `a byte that is not UTF-8 (0x${byte})` : "UTF-16 with half a character";
-      throw new EncodingError(line + countLines(text, at), found);
-    }
+    if (flaw !== undefined) throw new EncodingError(line + countLines(text, text.indexOf("\uFFFD")), flaw);
     line += countLines(text, text.length);
-    yield text;
+    if (text !== "") yield text;
   }
 }
 
-/** Re-splits the chunks so that none is empty or ends inside a character, except at the end of the file. */
-function* wholeCharacters(
-  chunks: Iterable<Uint8Array>,
-  line: () => number,
-): Generator<{ readonly bytes: Buffer; readonly encoding: Encoding }> {
-  let encoding: Encoding | undefined;
-  let rest = Buffer.alloc(0);
+/** Decodes the chunks. It collects the first ones, which hold the byte order mark, and all if it escapes bytes. */
+function* decoded(chunks: Iterable<Uint8Array>, { escapesInvalidBytes }: DecodeOptions): Generator<Decoded> {
+  const head: Uint8Array[] = [];
+  let decode: Decode | undefined;
   for (const chunk of chunks) {
-    rest = Buffer.concat([rest, chunk]);
-    if (encoding === undefined && rest.length < MARK_BYTES_MAX) continue;
-    encoding ??= encodingOf(rest);
-    const length = encoding === "utf-8" ? wholeUtf8Length(rest) : wholeUtf16Length(rest, encoding);
-    if (length > 0) yield { bytes: rest.subarray(0, length), encoding };
-    rest = rest.subarray(length);
+    if (decode !== undefined) yield decode(chunk, false);
+    else if (head.push(Buffer.from(chunk)) >= MARK_BYTES_MAX && escapesInvalidBytes !== true) {
+      const bytes = Buffer.concat(head);
+      decode = decoderOf(encodingOf(bytes));
+      yield decode(bytes, false);
+    }
   }
-  encoding ??= encodingOf(rest);
-  const isCut = encoding !== "utf-8" && rest.length % 2 === 1;
-  if (isCut) throw new EncodingError(line(), "UTF-16 with half a character");
-  if (rest.length > 0) yield { bytes: rest, encoding };
+  const bytes = Buffer.concat(decode === undefined ? head : []);
+  if (escapesInvalidBytes === true && encodingOf(bytes) === "utf-8")
+    yield {
+      raw: bytes
+        .toString("latin1")
+        .replace(/[\x80-\xff]+/g, escapeInvalid)
+        .replace(/^\uFEFF/, ""),
+    };
+  else yield (decode ?? decoderOf(encodingOf(bytes)))(bytes, true);
+}
+
+function decoderOf(encoding: Encoding): Decode {
+  // The strict decoder only says whether a chunk is invalid, and the lenient one shows where.
+  const lenient = new TextDecoder(encoding);
+  const strict = new TextDecoder(encoding, { fatal: true });
+  return (bytes, isLast) => {
+    const raw = lenient.decode(bytes, { stream: !isLast });
+    try {
+      strict.decode(bytes, { stream: !isLast });
+      return { raw };
+    } catch {
+      return { raw, flaw: encoding === "utf-8" ? "a byte that is not UTF-8" : "UTF-16 with half a character" };
+    }
+  };
 }
 
 export function encodingOf(head: Buffer): Encoding {
@@ -89,31 +100,9 @@ function sequenceLength(leadByte: number): number {
   return leadByte < 0xf0 ? 3 : 4;
 }
 
-function wholeUtf8Length(bytes: Buffer): number {
-  for (let back = 1; back <= Math.min(3, bytes.length); back++)
-    if (sequenceLength(bytes[bytes.length - back]!) > back) return bytes.length - back;
-  return bytes.length;
-}
-
-function wholeUtf16Length(bytes: Buffer, encoding: Encoding): number {
-  const even = bytes.length - (bytes.length % 2);
-  const highByte = bytes[encoding === "utf-16le" ? even - 1 : even - 2] ?? 0;
-  const endsInLeadSurrogate = (highByte & 0xfc) === 0xd8;
-  return endsInLeadSurrogate ? even - 2 : even;
-}
-
-/** Decodes bytes. The returned text has a lone surrogate wherever the bytes are invalid. */
-function decode(bytes: Buffer, encoding: Encoding): { readonly text: string; readonly isValid: boolean } {
-  if (encoding !== "utf-8") {
-    const text = (encoding === "utf-16le" ? bytes : Buffer.from(bytes).swap16()).toString("utf16le");
-    return { text, isValid: !LONE_SURROGATE.test(text) };
-  }
-  if (isUtf8(bytes)) return { text: bytes.toString("utf8"), isValid: true };
-  const text = bytes.toString("latin1").replace(/[\x80-\xff]+/g, (run) => escapeInvalid(Buffer.from(run, "latin1")));
-  return { text, isValid: false };
-}
-
-function escapeInvalid(bytes: Buffer): string {
+/** Decodes a run of bytes above 127, which are given as Latin-1 text. */
+function escapeInvalid(run: string): string {
+  const bytes = Buffer.from(run, "latin1");
   let text = "";
   for (let at = 0; at < bytes.length; ) {
     const sequence = bytes.subarray(at, at + sequenceLength(bytes[at]!));

@@ -43,8 +43,8 @@ test("every encoding, line ending and chunk size gives the same text", () => {
 });
 
 test.each([
-  [Buffer.from("a\r\nb\rMöller", "latin1"), "line 3: expected text in UTF-8, found a byte that is not UTF-8 (0xf6)"],
-  [Buffer.from("a\n€").subarray(0, -1), "line 2: expected text in UTF-8, found a byte that is not UTF-8 (0xe2)"],
+  [Buffer.from("a\r\nb\rMöller", "latin1"), "line 3: expected text in UTF-8, found a byte that is not UTF-8"],
+  [Buffer.from("a\n€").subarray(0, -1), "line 2: expected text in UTF-8, found a byte that is not UTF-8"],
   [Buffer.from("abc", "utf16le"), "line 1: expected text in UTF-8, found a zero byte"],
   [Buffer.from("\uFEFFa\n\uD83Dx", "utf16le"), "line 2: expected text in UTF-8, found UTF-16 with half a character"],
   [Buffer.from("\uFEFFa\nb", "utf16le").subarray(0, -1), "line 2: expected text in UTF-8, found UTF-16 with half"],

@@ -141,7 +141,6 @@ test.each<[string, (text: string) => string | Buffer]>([
   ["CR", (text) => text.replaceAll("\n", "\r")],
   ["no final line ending", (text) => text.trimEnd()],
   ["a blank last line", (text) => `${text}\n`],
-  ["UTF-16", (text) => Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}`, "utf16le")],
 ])("a store that was saved with %s gives the same pages, and resumes without a loss", async (_name, save) => {
   enter("e67b4ad");
   const pages = async (): Promise<unknown> => {
@@ -155,6 +154,14 @@ test.each<[string, (text: string) => string | Buffer]>([
   store.append({ ...lines[0]!, seed: "3" });
   store.close();
   expect([...new StoredCampaign("store").results()].map(({ line }) => line.seed)).toEqual(["1", "2", "3"]);
+});
+
+test("results that were saved as UTF-16 are refused, and left as they are", async () => {
+  enter("e67b4ad");
+  const saved = Buffer.from(`\uFEFF${read("store/results.jsonl")}`, "utf16le");
+  fs.writeFileSync("store/results.jsonl", saved);
+  expectRefusal(await call("report store"), "results.jsonl", "Save it as UTF-8");
+  expect(fs.readFileSync("store/results.jsonl")).toEqual(saved);
 });
 
 test.each(FILES)("a damaged %s is refused by name, and a newer one by its version", async (file) => {
