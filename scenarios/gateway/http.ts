@@ -14,8 +14,7 @@ function readMessages(onMessage: (message: Message) => void): Reader {
     pending = Buffer.concat([pending, bytes]);
     for (let head = headOf(pending); head !== undefined; head = headOf(pending)) {
       const headers = Object.fromEntries(head.headers);
-      const length = headers["transfer-encoding"] === "chunked" ? null : Number(headers["content-length"] ?? 0);
-      const body = bodyOf(pending, head.end, length);
+      const body = bodyOf(pending, head);
       if (body === undefined) return;
       pending = pending.subarray(body.end);
       onMessage({ start: head.first.split(" "), headers, body: body.bytes.toString("latin1") });

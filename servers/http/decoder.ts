@@ -34,8 +34,7 @@ export function http(): Protocol {
       if (!isRequest && !first.startsWith("HTTP/1.")) throw new RangeError("no status line");
       if (!isRequest && target === "100") return { length: end };
       const isEmpty = !isRequest && (open[0]?.method === "HEAD" || ["101", "204", "304"].includes(target));
-      const isChunked = /chunked/i.test(header(/^transfer-encoding$/) ?? "");
-      const body = bodyOf(bytes, end, isEmpty ? 0 : isChunked ? null : Number(header(/^content-length$/) ?? 0));
+      const body = bodyOf(bytes, head, isEmpty);
       if (body === undefined) return undefined;
       if (isRequest) open.push({ method });
       const request = isRequest ? open.at(-1) : open.shift();

@@ -23,12 +23,21 @@ export function headOf(bytes: Buffer): Head | undefined {
 
 type Body = { readonly bytes: Buffer; readonly end: number };
 
+/** Returns the length of the body that a head declares: null if it is chunked, and undefined if it declares none. */
+export function lengthOf({ headers }: Head): number | null | undefined {
+  const fields = new Map(headers);
+  if (/chunked/i.test(fields.get("transfer-encoding") ?? "")) return null;
+  const length = fields.get("content-length");
+  return length === undefined ? undefined : /^\d+$/.test(length) ? Number(length) : Number.NaN;
+}
+
 /**
- * Parses the HTTP body at `start`, or returns undefined while it is incomplete. `length` is null for a chunked body.
- * Throws RangeError for an invalid length.
+ * Parses the body that follows a head, or returns undefined while it is incomplete. A body without a declared length is
+ * empty, as is one that `isBodiless`, such as the response to HEAD. Throws RangeError for an invalid length.
  */
-export function bodyOf(bytes: Buffer, start: number, length: number | null): Body | undefined {
-  return length === null ? chunked(bytes, start) : sized(bytes, start, length);
+export function bodyOf(bytes: Buffer, head: Head, isBodiless = false): Body | undefined {
+  const length = isBodiless ? 0 : lengthOf(head);
+  return length === null ? chunked(bytes, head.end) : sized(bytes, head.end, length ?? 0);
 }
 
 function sized(bytes: Buffer, start: number, length: number): Body | undefined {

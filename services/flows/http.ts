@@ -1,6 +1,6 @@
 /** An HTTP/1.1 client on a simulated host, with one connection for each request. */
 import type { Address, Connection, Host } from "../../sim/host.ts";
-import { bodyOf, headOf } from "../../servers/http/message.ts";
+import { bodyOf, headOf, lengthOf } from "../../servers/http/message.ts";
 import { hasOnlyErrors } from "../default-client/graphql.ts";
 import type { PlainJson } from "../../checkers/history.ts";
 import type { Signature } from "./flow.ts";
@@ -159,12 +159,10 @@ export function parseResponse(bytes: Buffer, method: string, hasEnded: boolean):
   if (Number.isNaN(status)) return "the response is not HTTP";
   if (status < 200 && status !== 101) return parseResponse(bytes.subarray(end), method, hasEnded);
   if (method === "HEAD" || [101, 204, 304].includes(status)) return { status, headers, text: "" };
-  const fields = new Map(headers);
-  const isChunked = /chunked/i.test(fields.get("transfer-encoding") ?? "");
-  if (!isChunked && !fields.has("content-length"))
+  if (lengthOf(head) === undefined)
     return hasEnded ? { status, headers, text: bytes.toString("utf8", end) } : undefined;
   try {
-    const body = bodyOf(bytes, end, isChunked ? null : Number(fields.get("content-length")));
+    const body = bodyOf(bytes, head);
     return body && { status, headers, text: body.bytes.toString() };
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;

@@ -1,7 +1,7 @@
 /** Parses HTTP/1.1 requests and serializes responses for the host that emulates outside services. */
 import { createHash } from "node:crypto";
 import { STATUS_CODES } from "node:http";
-import { bodyOf as framed, headOf } from "../../servers/http/message.ts";
+import { bodyOf as framed, type Head, headOf } from "../../servers/http/message.ts";
 import { readable } from "../../servers/kit/reader.ts";
 import { bodyOf, fieldsOf, type OutsideRequest, type OutsideResponse } from "./call.ts";
 
@@ -33,7 +33,7 @@ export function parseRequest(bytes: Buffer): Parsed {
     return { refused: /^CONNECT |^\S+ http/.test(first) ? "a request to a proxy" : "a protocol other than HTTP" };
   const headers: OutsideRequest["headers"] = Object.fromEntries(head.headers);
   if (/websocket/i.test(headers["upgrade"] ?? "")) return { refused: "WebSocket" };
-  const body = bodyAt(bytes, end, headers);
+  const body = bodyAt(bytes, head);
   if (body === null) return { refused: "a request whose length is invalid" };
   if (body === undefined) return headers["expect"] !== undefined && bytes.length === end ? "continue" : "incomplete";
   const host = (headers["host"] ?? "").toLowerCase().replace(/:\d+$/, "");
@@ -41,11 +41,9 @@ export function parseRequest(bytes: Buffer): Parsed {
   return { request: { method, host, path: path!, query: fieldsOf(query), headers, body: content }, length: body.end };
 }
 
-function bodyAt(bytes: Buffer, start: number, headers: OutsideRequest["headers"]): ReturnType<typeof framed> | null {
-  const length = headers["content-length"] ?? "0";
+function bodyAt(bytes: Buffer, head: Head): ReturnType<typeof framed> | null {
   try {
-    if (/chunked/i.test(headers["transfer-encoding"] ?? "")) return framed(bytes, start, null);
-    return /^\d+$/.test(length) ? framed(bytes, start, Number(length)) : null;
+    return framed(bytes, head);
   } catch (error) {
     if (error instanceof RangeError) return null;
     throw error;
