@@ -2,13 +2,11 @@
  * Measures, truncates and wraps text for a terminal, where a character takes up to two cells. Control characters are
  * escaped.
  */
+import stringWidth from "string-width";
 import { escapeControls } from "../../../../runtime/text/printable.ts";
 
 /** Matches one grapheme cluster: a flag emoji, or a character with its combining marks and joined emoji. */
 const CLUSTER = /\p{RI}\p{RI}|[^\n](?:[\p{M}\p{Emoji_Modifier}]|\u200d\p{Extended_Pictographic})*|\n/gu;
-const WIDE =
-  /^[\u1100-\u115f\u2329\u232a\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97f\uac00-\ud7a3\uf900-\ufaff\ufe10-\ufe19\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{16fe0}-\u{1b2ff}\u{1f200}-\u{1f265}\u{20000}-\u{3fffd}\p{Emoji_Presentation}]|^\p{Emoji}\ufe0f/u;
-const INVISIBLE = /^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u;
 const PLAIN = /^[ -~]*$/;
 
 export function clustersOf(text: string): string[] {
@@ -26,8 +24,7 @@ export function widthOf(text: string): number {
 }
 
 function cellsOf(cluster: string): number {
-  if (cluster.length === 1 && cluster < "\u0300") return 1;
-  return INVISIBLE.test(cluster) ? 0 : WIDE.test(cluster) ? 2 : 1 + (cluster.match(/\p{Mc}/gu)?.length ?? 0);
+  return cluster.length === 1 && cluster < "\u0300" ? 1 : stringWidth(cluster);
 }
 
 /** Escapes a text and fits it on one line of at most `width` terminal cells. A truncated text ends with an ellipsis. */
