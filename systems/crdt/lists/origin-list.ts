@@ -25,7 +25,6 @@ import {
   type OriginRule,
   type OriginRun,
 } from "./origin-run.ts";
-import { checkRuns } from "./origin-check.ts";
 import { RunIndex } from "./run-index.ts";
 import { type RunPosition, RunTree } from "./run-tree.ts";
 import { type Span, spansIn } from "./span.ts";
@@ -359,7 +358,7 @@ export class OriginList<C> {
     return this.#number(actor);
   }
 
-  /** Appends a run while decoding, in document order. The caller must validate the result with `checkLoaded`. */
+  /** Appends a run while decoding, in document order. */
   load(run: OriginRun<C>): void {
     this.#tree.insertAfter(this.#tree.last(), run);
     this.#index.insert(run);
@@ -378,11 +377,6 @@ export class OriginList<C> {
   /** Adds a pending run while decoding. Returns false if the run need not wait, or its elements are already present. */
   loadPending(run: OriginRun<C>): boolean {
     return run.counter > this.#counts[run.actor]! && !this.#isReady(run) && this.#addPending(run);
-  }
-
-  /** Validates the decoded runs. Returns null, or a description of the problem. */
-  checkLoaded(): string | null {
-    return checkRuns(this.#tree.toArray(), this.#actors.length);
   }
 
   #isReady(piece: OriginRun<C>): boolean {
