@@ -5,7 +5,7 @@ import { DEFAULT_BUDGET } from "../budget.ts";
 import type { EventType, HistoryEvent, PlainJson } from "../history.ts";
 import { type CheckerOptions, OptionError } from "../named-checker.ts";
 import { sweep } from "../../tests/sweep.ts";
-import { generateTransactions } from "./generate.ts";
+import { generateTransactions } from "./generate.fixture.ts";
 import { anomaliesForbiddenBy, boundaryOf, impossibleModels, MODELS, modelName } from "./lattice.ts";
 import { transactionCheckers } from "./registry.ts";
 import { asked, parseShorthand } from "./shorthand.fixture.ts";

@@ -7,7 +7,7 @@
 import { describe, expect, it } from "vitest";
 import { DEFAULT_BUDGET } from "../budget.ts";
 import type { HistoryEvent, PlainJson } from "../history.ts";
-import { type GeneratorOptions, generateTransactions, randomBelow } from "./generate.ts";
+import { type GeneratorOptions, generateTransactions, randomBelow } from "./generate.fixture.ts";
 import { transactionCheckers } from "./registry.ts";
 
 type Operation = [string, number, number | null];

@@ -5,7 +5,7 @@ import { EtcdError } from "./errors.ts";
 import { Handler, type Method, METHODS, type RequestOf, type ResponseOf } from "./handler.ts";
 import { fromJson } from "./json.ts";
 import { listedHosts } from "./listed-hosts.fixture.ts";
-import { LocalGroup } from "./local-group.ts";
+import { LocalGroup } from "./local-group.fixture.ts";
 import { MemoryEngine, pausing } from "./memory-engine.ts";
 import { make, type Message } from "./messages.ts";
 import { Store } from "./store.ts";

@@ -7,7 +7,11 @@
  */
 import { DEFAULT_BUDGET } from "../../checkers/budget.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
-import { generateEvents, type GeneratorOptions, generateTransactions } from "../../checkers/isolation/generate.ts";
+import {
+  generateEvents,
+  type GeneratorOptions,
+  generateTransactions,
+} from "../../checkers/isolation/generate.fixture.ts";
 import { type Analysis, readAnalysisOptions } from "../../checkers/isolation/analysis.ts";
 import { analyseListRecords } from "../../checkers/isolation/list-append.ts";
 import type { TransactionRecords } from "../../checkers/isolation/records.ts";

@@ -9,7 +9,7 @@ import { resolveSettings } from "../../run/settings.ts";
 import { BLINK } from "../../scenarios/blink/engine.ts";
 import type { Bug } from "../../scenarios/bug.ts";
 import { LSM_ENGINE } from "../../scenarios/lsm/engine.ts";
-import { engineCrashCheck } from "../../scenarios/storage/crashes.ts";
+import { engineCrashCheck } from "../../scenarios/storage/crashes.fixture.ts";
 import { load } from "../../scenarios/witness.fixture.ts";
 
 /** `tiny` fixes the limits that make a few kilobytes reach every mark in `marks`. The seed draws the other settings. */
@@ -41,7 +41,7 @@ export async function checkEngine(
   from: Import = async () => SOURCES,
 ): Promise<CrashReport & { readonly marks: ReadonlySet<string> }> {
   const { checkEveryCrash } = await from("run/crash/check-every-crash.ts");
-  const { engineCrashCheck } = await from("scenarios/storage/crashes.ts");
+  const { engineCrashCheck } = await from("scenarios/storage/crashes.fixture.ts");
   const engine = (await from(`scenarios/${name}/engine.ts`))[ENGINES[name].exported];
   const { seed } = options;
   const settings = resolveSettings({ name, settings: engine.settings }, seed, ENGINES[name].tiny);

@@ -4,7 +4,7 @@ import { EtcdError } from "../../systems/etcd/errors.ts";
 import type { Work } from "../../systems/etcd/engine.ts";
 import { fromJson, type Json, toJson } from "../../systems/etcd/json.ts";
 import { listedHosts } from "../../systems/etcd/listed-hosts.fixture.ts";
-import { LocalGroup } from "../../systems/etcd/local-group.ts";
+import { LocalGroup } from "../../systems/etcd/local-group.fixture.ts";
 import { MemoryEngine, pausing } from "../../systems/etcd/memory-engine.ts";
 import type { Message } from "../../systems/etcd/messages.ts";
 import { Store } from "../../systems/etcd/store.ts";

@@ -90,9 +90,9 @@ export async function openHandler(root: string): Promise<{
     root,
     `${folder}/handler.ts`,
   );
-  const { LocalGroup } = await load<typeof import("../../../systems/etcd/local-group.ts")>(
+  const { LocalGroup } = await load<typeof import("../../../systems/etcd/local-group.fixture.ts")>(
     root,
-    `${folder}/local-group.ts`,
+    `${folder}/local-group.fixture.ts`,
   );
   const { MemoryEngine, pausing } = await load<typeof import("../../../systems/etcd/memory-engine.ts")>(
     root,
