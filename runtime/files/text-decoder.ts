@@ -55,21 +55,18 @@ function* decoded(chunks: Iterable<Uint8Array>, { escapesInvalidBytes }: DecodeO
   let decode: Decode | undefined;
   for (const chunk of chunks) {
     if (decode !== undefined) yield decode(chunk, false);
-    else if (head.push(Buffer.from(chunk)) >= MARK_BYTES_MAX && escapesInvalidBytes !== true) {
-      const bytes = Buffer.concat(head);
-      decode = decoderOf(encodingOf(bytes));
-      yield decode(bytes, false);
-    }
+    else head.push(Buffer.from(chunk));
+    if (decode !== undefined || escapesInvalidBytes === true) continue;
+    const bytes = Buffer.concat(head);
+    if (bytes.length < MARK_BYTES_MAX) continue;
+    decode = decoderOf(encodingOf(bytes));
+    yield decode(bytes, false);
   }
-  const bytes = Buffer.concat(decode === undefined ? head : []);
-  if (escapesInvalidBytes === true && encodingOf(bytes) === "utf-8")
-    yield {
-      raw: bytes
-        .toString("latin1")
-        .replace(/[\x80-\xff]+/g, escapeInvalid)
-        .replace(/^\uFEFF/, ""),
-    };
-  else yield (decode ?? decoderOf(encodingOf(bytes)))(bytes, true);
+  const rest = Buffer.concat(decode === undefined ? head : []);
+  if (escapesInvalidBytes === true && encodingOf(rest) === "utf-8") {
+    const text = rest.toString("latin1").replace(/[\x80-\xff]+/g, escapeInvalid);
+    yield { raw: text.replace(/^\uFEFF/, "") };
+  } else yield (decode ?? decoderOf(encodingOf(rest)))(rest, true);
 }
 
 function decoderOf(encoding: Encoding): Decode {
