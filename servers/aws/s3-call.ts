@@ -1,6 +1,6 @@
 /** Parses a request to S3 into its bucket, key and options. */
 import { unescape as percentDecoded } from "node:querystring";
-import { bodyOf } from "../http/message.ts";
+import { chunkedBodyOf } from "../http/message.ts";
 import { bucketIn } from "./names.ts";
 import type { Request } from "./wire.ts";
 
@@ -36,7 +36,7 @@ export function plainCall(call: Call): Call {
   const hoisted = [...call.query].filter(([name]) => /^x-amz-(?!.*checksum)/.test(name));
   const { "content-encoding": given = "", ...others } = { ...Object.fromEntries(hoisted), ...call.headers };
   const isStreamed = given.includes("aws-chunked") || others["x-amz-content-sha256"]?.startsWith("STREAMING-");
-  const body = isStreamed ? bodyOf(Buffer.concat([call.body, Buffer.from("\r\n")]), 0, null)?.bytes : undefined;
+  const body = isStreamed ? chunkedBodyOf(Buffer.concat([call.body, Buffer.from("\r\n")]), 0)?.bytes : undefined;
   const tail = call.body.subarray(-300).toString("latin1");
   const trailer = body && /\n(x-amz-checksum-\w+):(\S+)\s+(?:x-amz-trailer-signature:\w+\s+)?$/.exec(tail);
   const encoding = body ? given.replace(/,\s*aws-chunked|aws-chunked,?\s*/, "") : given;

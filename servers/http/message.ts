@@ -37,7 +37,7 @@ export function lengthOf({ headers }: Head): number | null | undefined {
  */
 export function bodyOf(bytes: Buffer, head: Head, isBodiless = false): Body | undefined {
   const length = isBodiless ? 0 : lengthOf(head);
-  return length === null ? chunked(bytes, head.end) : sized(bytes, head.end, length ?? 0);
+  return length === null ? chunkedBodyOf(bytes, head.end) : sized(bytes, head.end, length ?? 0);
 }
 
 function sized(bytes: Buffer, start: number, length: number): Body | undefined {
@@ -47,7 +47,8 @@ function sized(bytes: Buffer, start: number, length: number): Body | undefined {
     : { bytes: bytes.subarray(start, start + length), end: start + length };
 }
 
-function chunked(bytes: Buffer, start: number): Body | undefined {
+/** Parses chunks from `start` on, or returns undefined while they are incomplete. */
+export function chunkedBodyOf(bytes: Buffer, start: number): Body | undefined {
   const chunks: Buffer[] = [];
   for (let at = start; ; ) {
     const line = bytes.indexOf("\r\n", at);
