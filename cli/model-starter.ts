@@ -11,6 +11,8 @@ export const protocol = rpc<Seats>(7000, ["book", "cancel", "isFree"]);
 
 export function serveSeats(host: Host) {
   const tickets = new Map<number, string>();
+  // Explanations and reports show this state, and invariants can check it.
+  host.observe("state", () => ({ tickets }));
   protocol.serve(host, {
     book(seat) {
       if (tickets.has(seat)) return null;
@@ -58,6 +60,6 @@ export const seats = workload({
  * exist only in JavaScript.
  */
 export function typeScriptStarterOf(workload: string): Starter {
-  if (workload !== "model") throw new UsageError("--typescript needs --workload model, or no workload.");
+  if (workload !== "model") throw new UsageError("--typescript needs --workload model or replicated, or no workload.");
   return { name: "seats", scenario: "seats.scenario.ts", files: { "seats.ts": SYSTEM, "seats.scenario.ts": SCENARIO } };
 }

@@ -33,6 +33,8 @@ export async function openRegisters(host: Host) {
     apply: ([key, value]) => values.set(key, value),
     snapshot: () => values.entries(),
   });
+  // Explanations and reports show this state, and invariants can check it.
+  host.observe("state", () => ({ values }));
   return {
     read: (key: string) => values.get(key),
     write: async (key: string, value: string) => {
@@ -112,7 +114,9 @@ export function starterOf(workload: string): Starter {
   const names = toysAmong(all);
   const name = fileNameOf(workload);
   if (!names.includes(name))
-    throw new UsageError(`--workload: there is no ${quoted(workload)}. ${suggestion(name, names, "Workloads")}`);
+    throw new UsageError(
+      `--workload: there is no ${quoted(workload)}. ${suggestion(name, [...names, "replicated"].sort(), "Workloads")}`,
+    );
   const own = [...all.filter((file) => file.startsWith(`${name}.`)), "rpc.mjs"];
   const files = Object.fromEntries(own.map((file) => [file, fs.readFileSync(new URL(file, TOYS), "utf8")]));
   return { name, scenario: `${name}.scenario.mjs`, files };

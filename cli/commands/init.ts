@@ -6,6 +6,7 @@ import { makeFolder, writeWhole } from "../../campaign/store/store.ts";
 import { compilerSettings, goStarterOf, REGISTER, type Starter, starterOf } from "../starter.ts";
 import { typeScriptStarterOf } from "../model-starter.ts";
 import { nearestWith, textIn } from "../project-files.ts";
+import { REPLICATED } from "../replicated-starter.ts";
 import { workflowFor } from "../starter-workflow.ts";
 import { seedbedCommand } from "../../runtime/packages/package-manager.ts";
 import { shellIn } from "../../runtime/text/shell.ts";
@@ -83,6 +84,7 @@ function starterFor({ workload, go, typescript }: InitArguments, folder: string)
   if (go === true && typescript === true) throw new UsageError("init: --go and --typescript exclude each other.");
   if (go === true) return goStarterOf(workload, goPackagesFrom(folder));
   if (workload === undefined) return REGISTER;
+  if (workload === "replicated") return REPLICATED;
   return typescript === true ? typeScriptStarterOf(workload) : starterOf(workload);
 }
 

@@ -81,7 +81,9 @@ export const STARTING: CommandGroup = {
       summary: "create an example system, scenario and CI workflow",
       positionals: { folder: withDefault("the directory to write to", ".") },
       flags: {
-        workload: text("start from a ready workload, such as key-value, lock or queue, or model for any other API"),
+        workload: text(
+          "start from a ready workload, such as key-value, lock or queue; model for any other API; replicated for invariants",
+        ),
         go: toggle("write the workload's participant in Go: key-value, lock or queue"),
         typescript: toggle("with --workload model: write TypeScript that uses a Host and rpc, not a Node program"),
       },
