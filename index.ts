@@ -43,6 +43,7 @@ export type { HostRecords, Listeners, Moment, Monitor, Violation } from "./check
 export type { Evidence, Invalid, Unknown, Valid, Verdict } from "./checkers/verdict.ts";
 export type { FaultKind, Plan, Unstruck } from "./nemesis/index.ts";
 export { invalidVerdict, type ModelOptions, unknownVerdict, validVerdict } from "./run/checks.ts";
+export type { ClientCall, ClusterState, Invariants } from "./run/invariants/definition.ts";
 export type { ResourceBounds } from "./run/leaks.ts";
 export { linearizable, satisfies } from "./run/named-checks.ts";
 export { type Composition, compose } from "./run/compose/compose.ts";

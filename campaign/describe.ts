@@ -110,7 +110,7 @@ function drawnPatterns(scenario: Scenario): string[] {
  * set up as far as that call, and then abandoned.
  */
 async function watchedBy(scenario: Scenario): Promise<Pick<ScenarioDescription, "monitors" | "recovery">> {
-  const monitors = new Set<string>();
+  const monitors = new Set(Object.keys(scenario.invariants ?? {}));
   const recovery = new Set<string>();
   for (const seed of SEEDS) {
     let isSetUp = false;

@@ -96,6 +96,11 @@ export type Findings = {
   readonly verdicts?: readonly Verdict[];
   /** Unknown verdicts, if the run has not tested what the extension is for. They count only if nothing has failed. */
   readonly untested?: readonly Verdict[];
+  /**
+   * The properties that make a campaign unknown if they check nothing in any of its runs. Each has the reason why it
+   * checked nothing in this run, or else null.
+   */
+  readonly idle?: { readonly [property: string]: string | null };
   /** The reason why the run can get no verdict at all. The run is then unknown, and no property is reported. */
   readonly undecided?: Undecided | undefined;
   /** Sentences that are added to the reason if the run fails or is unknown. */
@@ -122,6 +127,7 @@ export function findingsOf(run: Run): Required<Findings> {
   return {
     verdicts: all.flatMap(({ verdicts = [] }) => verdicts),
     untested: all.flatMap(({ untested = [] }) => untested),
+    idle: Object.assign({}, ...all.map(({ idle }) => idle)),
     undecided: all.find(({ undecided }) => undecided !== undefined)?.undecided,
     notes: all.flatMap(({ notes = [] }) => notes),
     covered: all.flatMap(({ covered = [] }) => covered),

@@ -20,6 +20,7 @@ import { withDefaults } from "./definition/optional-parts.ts";
 import { fileOf, rememberPlace } from "./scenario-file.ts";
 import { requireScenario } from "./definition/scenario-schema.ts";
 import type { Sentences } from "./definition/sentences.ts";
+import type { Invariants } from "./invariants/definition.ts";
 import type { Service } from "./service.ts";
 import type { ResourceBounds } from "./leaks.ts";
 import type { Combination, NoSettings, Settings, SettingsSpec } from "./settings.ts";
@@ -348,6 +349,11 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly targets?: readonly string[];
   /** Sets up the monitors, conditions and fault targets of a run. */
   readonly watch?: (control: Control, context: ScenarioContext<S>, options: WatchOptions) => Watch;
+  /**
+   * Named conditions on the states of all hosts and on the clients' calls, which must be true after every event
+   * (docs/guide/invariants.md). A program exposes its state with `observe("state", () => …)`.
+   */
+  readonly invariants?: Invariants;
   /** The checks that verify the history after the run. */
   readonly checks: readonly Check<S>[];
   /**
@@ -450,8 +456,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
 type Optional = "client" | "operations" | "checks";
 
 /**
- * The argument of `scenario()`. It may omit `client`, `operations` and `checks` if its `watch` provides a property to
- * check.
+ * The argument of `scenario()`. It may omit `client`, `operations` and `checks` if it has `invariants`, or its `watch`
+ * provides a property to check.
  */
 export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, Optional | "faults"> & {
   readonly faults: FaultsDefinition<S>;

@@ -30,13 +30,19 @@ export function requireQueries({ hosts, invariants = [], setup = [], upgrade }: 
       if (sqliteHostOf(hosts)?.[0] === Object.keys(hosts).find((name) => !isServer(hosts[name]!))) continue;
       demand(field, kindFor("sql"));
     }
-  invariants.forEach(({ sql, mongodb, redis, calls, database, inDatabase, on, holds }, i) => {
+  invariants.forEach(({ sql, mongodb, redis, calls, database, inDatabase, on, holds, always }, i) => {
     const path = `invariants[${i}]`;
+    if (always !== undefined) {
+      if ([sql, mongodb, redis, calls, database, inDatabase, on, holds].some((field) => field !== undefined))
+        complain(path, "has always, which takes no query and no holds.", "Make two invariants of it.");
+      if (invariants.findIndex(({ name }) => name === invariants[i]!.name) < i) complain(path, "repeats a name.");
+      return;
+    }
     const server = serverFor("sql", hosts, on)?.[1];
     const kinds = QUERY_FIELDS.filter((field) => invariants[i]![field] !== undefined).map((field) =>
       kindFor(field, on),
     );
-    if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, mongodb, redis or calls.");
+    if (kinds.length === 0 && calls === undefined) complain(path, "needs sql, mongodb, redis, calls or always.");
     if (sql !== undefined && mongodb !== undefined) complain(path, "cannot have both sql and mongodb.");
     if (calls !== undefined && !Object.values(hosts).some(isOutside))
       complain(path, "needs outside services.", 'Add a host with { server: "http" }.');

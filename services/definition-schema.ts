@@ -108,6 +108,7 @@ const invariant = z.strictObject({
   inDatabase: text.optional(),
   on: text.optional(),
   holds: anyFunction.optional(),
+  always: anyFunction.optional(),
 });
 const steps = z.array(
   z.custom(

@@ -10,6 +10,7 @@ import { SERVER_NAMES, SERVERS, type ServerName } from "../servers/kinds.ts";
 import type { RealServer } from "../servers/kit/real-server.ts";
 import { engineOf } from "../servers/postgres/engine.ts";
 import type { Query, QueryField, Row } from "../servers/query.ts";
+import type { Invariants } from "../run/invariants/definition.ts";
 import type { Check } from "../run/scenario.ts";
 import type { AcceptableKind } from "./gaps.ts";
 import type { OutsideCall, OutsideOptions } from "./outside/call.ts";
@@ -97,9 +98,14 @@ export type FinalState = {
   readonly acknowledged: readonly { readonly f: string; readonly value: PlainJson }[];
 };
 
-/** A condition on the data after the faults have ended. It needs at least one of `sql`, `mongodb`, `redis` and `calls`. */
+/**
+ * A condition on the data after the faults have ended, with at least one of `sql`, `mongodb`, `redis` and `calls`. With
+ * `always` instead, it is a condition on the programs' states throughout the run.
+ */
 export type Invariant = Query & {
   readonly name: string;
+  /** A condition on the states that the programs expose, checked after every event (docs/guide/invariants.md). */
+  readonly always?: Invariants[string];
   /** Selects calls to outside services, such as "POST api.stripe.com/v1/charges". A star stands for any text. */
   readonly calls?: string;
   /** The name of the server to query. Default: the first server of the kind that the query needs. */

@@ -5,6 +5,11 @@
 import type { Channel } from "./host.ts";
 import type { Incarnation, Kernel } from "./kernel.ts";
 
+/** The kind of observation with which a program exposes its state to invariants and traces (run/invariants/). */
+export const STATE = "state";
+/** The topic on which a traced run publishes a read-only copy of a host's state whenever that state has changed. */
+export const STATE_CHANGE = "host.state";
+
 /**
  * Called with each observation that a host publishes. `hostIndex` is the position of that host among the run's hosts.
  */

@@ -12,6 +12,7 @@ import type { Sentence } from "../../run/definition/sentences.ts";
 import { libraryCalls } from "../../runtime/engine/event-hooks.ts";
 import { followLibraries, type LibraryCall, OWN, type Waiting } from "../../runtime/guest-bridge/library-calls.ts";
 import { AGREE } from "../../sim/agreement.ts";
+import { STATE, STATE_CHANGE } from "../../sim/channel.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Tap } from "../../sim/world-options.ts";
 import type { Tape } from "../../sim/tape.ts";
@@ -178,7 +179,10 @@ function listen(
     reports.push({ ...place, host, kind, fields, sentences: narrator(kind, value, host) });
     onReport(reports.at(-1)!);
   };
-  for (const kind of kinds) world.onObservation(kind, (host, _boot, value) => add(host, kind, value, fieldsOf(value)));
+  for (const kind of kinds)
+    world.onObservation(kind === STATE ? STATE_CHANGE : kind, (host, _boot, value) =>
+      add(host, kind, value, fieldsOf(value)),
+    );
   const started = new Set<string>();
   // Adds a step in which a process starts a child or writes to it. The trigger point behind this step names only the
   // scenario's host, so look up the actual process and its child.

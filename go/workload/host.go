@@ -28,7 +28,8 @@ func Sometimes(condition bool, property string) {
 	report("sometimes", property, condition)
 }
 
-// Observe publishes a record to the scenario's monitors, as JSON.
+// Observe publishes a record to the scenario's monitors, as JSON. The kind "state" exposes the program's state to the
+// test's invariants, until the next such call.
 func Observe(kind string, record any) {
 	report("observe", kind, record)
 }

@@ -58,6 +58,8 @@ export class Workload {
   #sharedUs = 0;
   /** Called when a process has nothing left to do. */
   onIdle: (() => void) | null = null;
+  /** Called for each entry of the history. All entries of one call have the same `record`. */
+  onRecord: ((host: string, record: CallRecord, event: HistoryEvent) => void) | null = null;
 
   constructor(stage: ClientStage, hosts: readonly string[]) {
     this.#stage = stage;
@@ -315,6 +317,7 @@ export class Workload {
   #record(slot: Slot, call: Call, reported: CallEvent): void {
     const event = entryOf(call, reported, { index: this.#events.length, timeUs: this.#stage.nowUs() });
     this.#events.push(event);
+    this.onRecord?.(slot.host, call.record, event);
     this.#stage.record(slot.host, event, reported.type === "ok" ? reported.result : undefined);
   }
 }

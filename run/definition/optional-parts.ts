@@ -27,9 +27,11 @@ export function isGiven(part: unknown): boolean {
 }
 
 /**
- * True if the scenario is the unchanged result of `cluster()`, with no script, operations, monitors or checks added.
+ * True if the scenario is the unchanged result of `cluster()`, to which nothing to run or to check was added.
  */
-export function isBareCluster({ watch, script, operations, livenessOperations, checks = [] }: Scenario): boolean {
+export function isBareCluster(scenario: Scenario): boolean {
+  const { watch, script, operations, livenessOperations, checks = [], invariants } = scenario;
+  if (isWatched({ invariants })) return false;
   return (
     watch !== undefined && ![watch, operations, livenessOperations].some(isGiven) && !script && checks.length === 0
   );
@@ -54,10 +56,16 @@ type Parts = {
   readonly [Field in "client" | "operations" | "livenessOperations" | "finalOperations" | "watch"]?: unknown;
 } & {
   readonly checks?: readonly unknown[] | undefined;
+  readonly invariants?: object | undefined;
   readonly service?: { readonly realTime?: unknown } | undefined;
   readonly settings?: object | undefined;
   readonly faults: { readonly killsClients?: unknown; readonly clientKinds?: unknown };
 };
+
+/** True if the scenario looks at the inside of its system, and so has something to check without any operation. */
+export function isWatched({ watch, invariants = {} }: Pick<Parts, "watch" | "invariants">): boolean {
+  return watch !== undefined || Object.keys(invariants).length > 0;
+}
 
 /**
  * Returns `client` or `operations`, with the reason, if the scenario omits that field but needs it. Otherwise returns
@@ -75,7 +83,7 @@ export function missingPart(parts: Parts): { readonly field: "client" | "operati
     }).find(([, isUsed]) => isUsed);
     if (user !== undefined) return { field: "client", why: `the scenario has ${user[0]}` };
   }
-  if (isGiven(parts.operations) || parts.watch !== undefined || parts.service?.realTime !== undefined) return null;
+  if (isGiven(parts.operations) || isWatched(parts) || parts.service?.realTime !== undefined) return null;
   return { field: isGiven(parts.client) ? "operations" : "client", why: "there is no watch" };
 }
 

@@ -10,7 +10,7 @@ import { COMMON_RULES, HOSTS_MAX } from "./setting-rules.ts";
 import { anyFunction, faultsSchema, requireFaults } from "./faults-schema.ts";
 import { floorsSchema, gapsSchema, limitsSchema, resourceBoundsSchema } from "./floors-schema.ts";
 import { RESOURCES } from "../leaks.ts";
-import { missingPart } from "./optional-parts.ts";
+import { isWatched, missingPart } from "./optional-parts.ts";
 import { isNodeName, NODE_NAMES } from "./node-names.ts";
 import { requireUpgrade, upgradeSchema } from "../upgrade/upgrade-schema.ts";
 
@@ -100,6 +100,7 @@ const scenarioSchema = z.strictObject({
   faults: faultsSchema,
   targets: texts.optional(),
   watch: anyFunction.optional(),
+  invariants: z.record(text, anyFunction).optional(),
   checks: z.array(check).optional(),
   checksNeedFinal: z.boolean().optional(),
   acceptedGaps: gapsSchema.optional(),
@@ -204,6 +205,7 @@ const NEXT: { readonly [path: string]: string } = {
   "faults.kinds": "For a scenario without faults write kinds: [].",
   checks: 'Add a check, such as checks: [linearizable("register")].',
   sentences: "It must return a function for each kind of observation: sentences: () => ({ commit: (record) => `…` }).",
+  invariants: 'Give each a name and a function: invariants: { "one-leader": ({ states }) => … }.',
   title: "It is the one line that `list` shows.",
   "checks.check": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
   "checks.name": 'A check is { name, check: (run) => verdict }, or what linearizable("…") and satisfies("…") return.',
@@ -221,7 +223,7 @@ function requireConsistency(scenario: Shape, complain: Complain): void {
   const missing = missingPart(scenario);
   if (missing !== null) complain(missing.field, `is missing, and ${missing.why}.`, NEXT[missing.field]!);
   const names = (scenario.checks ?? []).map(({ name }) => name);
-  if (names.length === 0 && scenario.watch === undefined && scenario.service?.realTime === undefined) {
+  if (names.length === 0 && !isWatched(scenario) && scenario.service?.realTime === undefined) {
     const what = scenario.checks === undefined ? "missing" : "empty";
     complain("checks", `is ${what}, and there is no watch: nothing would be checked.`, NEXT["checks"]!);
   }
@@ -232,6 +234,8 @@ function requireConsistency(scenario: Shape, complain: Complain): void {
       `two checks are called ${showValue(twice)}.`,
       'Rename one: { ...linearizable("kv"), name: "kv-linearizable" }.',
     );
+  const taken = names.find((name) => Object.hasOwn(scenario.invariants ?? {}, name));
+  if (taken !== undefined) complain("invariants", `${showValue(taken)} is also the name of a check.`, "Rename one.");
   if ((scenario.targets ?? []).length > 0 && scenario.watch === undefined)
     complain(
       "targets",

@@ -62,7 +62,8 @@ export function underGuards(given: Scenario, seed: string): Scenario {
   return { ...scenario, ...guarded, checks };
 }
 
-function globalsOf(who: string, seed: string, stream: string): HostGlobals {
+/** Returns the guarded globals for a function that runs outside of any event. `who` names it in messages. */
+export function globalsOf(who: string, seed: string, stream: string): HostGlobals {
   let random: Random | null = null;
   const globals: HostGlobals = {
     hostName: who,

@@ -4,6 +4,7 @@
 import { z } from "zod";
 import { EVERY_KIND } from "../../nemesis/kinds/registry.ts";
 import type { Host, Program } from "../../sim/host.ts";
+import type { Invariants } from "../invariants/definition.ts";
 import { boundsOf } from "../resolve.ts";
 import { type Scenario, type ScenarioContext, type ScenarioDefinition, scenario } from "../scenario.ts";
 import { resolveSettings, type Setting, type SettingsSpec, type SettingValue, settingsSpec } from "../settings.ts";
@@ -34,6 +35,8 @@ export type ScriptOptions = {
    * active last until healing. Default: false.
    */
   readonly search?: boolean;
+  /** Invariants to check after every event, in addition to those of the system (docs/guide/invariants.md). */
+  readonly invariants?: Invariants;
 };
 
 /**
@@ -94,6 +97,7 @@ const argumentsSchema = z.object({
     settings: z.looseObject({}).optional(),
     withinUs: z.int().min(1).optional(),
     search: z.boolean().optional(),
+    invariants: z.looseObject({}).optional(),
   }),
 });
 
@@ -142,13 +146,14 @@ export function scripted(name: string, system: Scenario, ...rest: unknown[]): Sc
     throw new TypeError(`scripted(name, system, options?, script): ${issue.path.join(".")}: ${issue.message}.`);
   if (system.script !== undefined || system.service !== undefined)
     throw new TypeError(`scripted(): ${system.name} is a script or an application. Build on cluster() instead.`);
-  const { settings = {}, withinUs = 30_000_000, search = false } = options;
+  const { settings = {}, withinUs = 30_000_000, search = false, invariants } = options;
   const made = scenario({
     ...(search ? system : withoutSearch(system)),
     name,
     title: `a script on ${system.title}`,
     default: true,
     aimsFaults: false,
+    ...(invariants && { invariants: { ...system.invariants, ...invariants } }),
     settings: { ...system.settings, ...fixedSettings(system, settings), scriptUs: SCRIPT_US },
     script: { play: script, withinUs, search },
   });

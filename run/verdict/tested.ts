@@ -71,7 +71,7 @@ export function testedPartsOf(run: Run, facts: Facts): TestedParts {
   const searched = (): Happened =>
     script?.search === false ? {} : { ...monitorActivity(run, facts), ...faultReach(run), ...leftOutParts(run, facts) };
   const isRefused = facts.findings.undecided !== undefined && facts.verdict === "unknown";
-  const happened: Happened = isRefused ? { wasRefused: true } : searched();
+  const happened: Happened = isRefused ? { wasRefused: true } : withIdle(searched(), facts.findings.idle);
   return {
     ...(writes?.hasSucceeded === false && { failedWrites: writes.invoked }),
     ...(exits.length > 0 && { restarts: Object.fromEntries(countsOf(exits.map(({ host }) => host))) }),
@@ -270,6 +270,15 @@ function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }
     ...(published.length > 0 && { channels: Object.fromEntries(published) }),
     ...(notes.length > 0 && { notes }),
   };
+}
+
+/** Adds the properties of extensions that must check something, which a campaign treats like monitors. */
+function withIdle(happened: Happened, idle: Facts["findings"]["idle"]): Happened {
+  const entries = Object.entries(idle);
+  if (entries.length === 0) return happened;
+  const monitors = { ...happened.monitors, ...Object.fromEntries(entries.map(([name, why]) => [name, why === null])) };
+  const notes = [...(happened.notes ?? []), ...new Set(entries.flatMap(([, why]) => why ?? []))];
+  return { ...happened, monitors, ...(notes.length > 0 && { notes }) };
 }
 
 function faultReach({ scenario, control, nemesis, context: { clients } }: Run): Happened {

@@ -1,5 +1,6 @@
 /** The argument of `maelstrom()`: its fields, their defaults and their validation. */
 import { z } from "zod";
+import type { Invariants } from "../../run/invariants/definition.ts";
 import { MODELS, modelName } from "../../checkers/isolation/lattice.ts";
 import { describeIssue, formatPath, suggestion, valueAt } from "../../nemesis/issue.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
@@ -88,10 +89,12 @@ export type MaelstromDefinition = {
    * operation, and a sustained flood of messages ends the run sooner.
    */
   readonly maxMessages?: number;
+  /** Conditions on the states that the nodes expose, checked after every event (docs/guide/invariants.md). */
+  readonly invariants?: Invariants;
 };
 
 /** A Maelstrom definition with all defaults filled in. */
-export type Test = Required<Omit<MaelstromDefinition, "nodes" | "concurrency" | "availability">> & {
+export type Test = Required<Omit<MaelstromDefinition, "nodes" | "concurrency" | "availability" | "invariants">> & {
   readonly nodes: readonly string[];
   readonly concurrency: number;
   readonly availability: number | null;
@@ -127,6 +130,7 @@ const SHAPE = {
     "expected a path, or { file, argv, env }",
   ),
   name: z.string(),
+  invariants: z.unknown(),
   nodes: z.union(
     [count.max(NODES_MAX), z.array(z.string()).min(1).max(NODES_MAX)],
     `expected 1 to ${NODES_MAX} nodes, as a count or as names`,

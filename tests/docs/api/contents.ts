@@ -23,6 +23,7 @@ export const PAGES: { readonly [name: string]: Page } = {
     exports: {
       "index.ts":
         "scenario ScenarioDefinition Scenario ScenarioContext Setting PlannedOperation Client Outcome FaultPolicy " +
+        "Invariants ClusterState ClientCall " +
         "Floors Limits ResourceBounds Check RunData linearizable satisfies validVerdict invalidVerdict unknownVerdict " +
         "pairOperations Watch watchMonitors Monitor listenTo Random Sentences Specification Upgrade Verdict HistoryEvent Mismatch",
     },

@@ -1,0 +1,43 @@
+/** Keeps the list of the clients' calls in the form that invariants get. */
+import type { HistoryEvent } from "../../checkers/history.ts";
+import { suggestion } from "../../nemesis/issue.ts";
+import type { CallRecord } from "../clients/call-records.ts";
+import { Copier, valueIn } from "./copies.ts";
+import type { ClientCall } from "./definition.ts";
+
+/** The fields that the language looks for on any object. */
+const PROBED = ["then", "toJSON"];
+
+/** The prototype of all calls. It makes the read of an unknown field throw, which would otherwise pass unnoticed. */
+const UNKNOWN_FIELDS = new Proxy(
+  {},
+  {
+    get: (target, field, call) => {
+      if (typeof field === "symbol" || field in target || PROBED.includes(field)) return Reflect.get(target, field);
+      throw new TypeError(`A call has no field "${field}". ${suggestion(field, Object.keys(call), "Its fields")}`);
+    },
+  },
+);
+
+export class ClientCalls {
+  readonly #copier: Copier = new Copier();
+  readonly #calls: ClientCall[] = [];
+  readonly #positions: Map<CallRecord, number> = new Map();
+  #frozen: readonly ClientCall[] | null = null;
+
+  get all(): readonly ClientCall[] {
+    this.#frozen ??= Object.freeze([...this.#calls]);
+    return this.#frozen;
+  }
+
+  /** Adds an invocation, or updates its call with an outcome. A late reply updates the call a second time. */
+  record(host: string, record: CallRecord, { type, f, key, value, result = value }: HistoryEvent): void {
+    const position = this.#positions.get(record) ?? this.#calls.length;
+    this.#positions.set(record, position);
+    const input = type === "invoke" ? valueIn(this.#copier.copy(value)) : this.#calls[position]!.input;
+    const output = type === "ok" ? valueIn(this.#copier.copy(result)) : null;
+    const call = { __proto__: UNKNOWN_FIELDS, host, f, key, input, output, status: type === "invoke" ? "open" : type };
+    this.#calls[position] = Object.freeze(call) as ClientCall;
+    this.#frozen = null;
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * Makes read-only copies of a state that its program mutates in place. A copy shares all unchanged parts with the copy
+ * before it, so an unchanged state costs one traversal, and is recognized by its identity.
+ */
+import { showCompactly } from "../../checkers/differences.ts";
+import { tagOf } from "../../checkers/linearizability/plain/data.ts";
+import type { PlainData } from "../../sim/host.ts";
+import { dataIn, describeLoss, type Loss } from "../../sim/plain-data.ts";
+
+type Shape = "Object" | "Array" | "Map" | "Set" | "Uint8Array";
+
+/** The copy of a container. `keys` is empty unless it is an object or a map. `value` is what an invariant gets. */
+type Container = { readonly shape: Shape; readonly keys: Copies; readonly items: Copies; readonly value: unknown };
+
+export type Copy = Container | string | number | bigint | boolean | null | undefined;
+type Copies = readonly Copy[];
+
+/** Thrown for a state that is not data. The message completes the words "the state". */
+export class NotData extends Error {}
+
+/** A state that is nested deeper than this is taken to contain a cycle. */
+const DEPTH_MAX = 200;
+const NONE: Copies = [];
+
+export class Copier {
+  /** The number of values that have been traversed so far, as a deterministic measure of cost. */
+  visits = 0;
+  /** The names of the fields of all objects that have been copied. */
+  readonly fields: Set<string> = new Set();
+
+  /** Returns a copy of `given`, which is `before` itself if nothing has changed. Throws NotData. */
+  copy(given: unknown, before?: Copy, depth = 0): Copy {
+    if (typeof given !== "object" && typeof given !== "function" && typeof given !== "symbol") return given as Copy;
+    if (this.#isSame(given, before)) return before;
+    if (depth > DEPTH_MAX) throw new NotData("contains a cycle, as a socket or a timer does");
+    const isPlain = given === null || given.constructor === Object || given instanceof Map || given instanceof Set;
+    const value = isPlain ? given : dataIn(given, depth === 0 ? refuse : refuseOpaque);
+    if (typeof value !== "object" || value === null) return value as Copy;
+    const shape = shapeOf(value);
+    const old = typeof before === "object" && before?.shape === shape ? before : undefined;
+    const ownKeys = shape === "Object" ? Object.keys(value) : shape === "Map" ? [...(value as Table).keys()] : NONE;
+    const keys = this.#copyAll(ownKeys, old?.keys ?? NONE, depth);
+    const items = this.#copyAll(itemsOf(shape, value), old?.items ?? NONE, depth);
+    if (keys === old?.keys && items === old.items) return old;
+    if (shape === "Object" && keys !== old?.keys) for (const key of keys) this.fields.add(key as string);
+    return { shape, keys, items, value: BUILDERS[shape](items.map(valueIn), keys.map(valueIn), value) };
+  }
+
+  /**
+   * The fast path for the usual case, which allocates nothing: returns true if plain data equals its copy. It returns
+   * false for instances of other classes.
+   */
+  #isSame(given: unknown, copy: Copy): boolean {
+    this.visits++;
+    if (typeof copy !== "object" || copy === null) return given === copy;
+    if (typeof given !== "object" || given === null) return false;
+    const { shape, keys, items } = copy;
+    let i = 0;
+    if (shape === "Object" && given.constructor === Object) {
+      for (const key in given)
+        if (key !== keys[i] || !this.#isSame(given[key as keyof object], items[i++])) return false;
+    } else if (shape === "Array" && Array.isArray(given) && given.length === items.length) {
+      for (; i < given.length; i++) if (!this.#isSame(given[i], items[i])) return false;
+    } else if (shape === "Map" && given instanceof Map && given.size === items.length) {
+      for (const [key, item] of given) if (key !== keys[i] || !this.#isSame(item, items[i++])) return false;
+    } else if (shape === "Set" && given instanceof Set && given.size === items.length) {
+      for (const item of given) if (!this.#isSame(item, items[i++])) return false;
+    } else return false;
+    return i === items.length;
+  }
+
+  /** Copies a list, and returns `before` itself if no item has changed. */
+  #copyAll(given: ArrayLike<unknown>, before: Copies, depth: number): Copies {
+    this.visits += given.length;
+    let copies: Copy[] | null = given.length === before.length ? null : [];
+    for (let i = 0; i < given.length; i++) {
+      const old = before[i];
+      const copy = given[i] === old ? old : this.copy(given[i], old, depth + 1);
+      if (copies === null && !Object.is(copy, old)) copies = before.slice(0, i);
+      copies?.push(copy);
+    }
+    return copies ?? before;
+  }
+}
+
+/** Returns the read-only value of a copy. */
+export function valueIn(copy: Copy): unknown {
+  return typeof copy === "object" && copy !== null ? copy.value : copy;
+}
+
+type Table = ReadonlyMap<unknown, unknown>;
+
+function shapeOf(value: object): Shape {
+  if (Array.isArray(value)) return "Array";
+  if (value.constructor === Object) return "Object";
+  const tag = value instanceof Map ? "Map" : value instanceof Set ? "Set" : tagOf(value);
+  if (tag === "Map" || tag === "Set" || tag === "Uint8Array") return tag;
+  return Symbol.iterator in value ? "Array" : "Object";
+}
+
+function itemsOf(shape: Shape, value: object): ArrayLike<unknown> {
+  if (shape === "Object") return Object.values(value);
+  if (shape === "Map") return [...(value as Table).values()];
+  return Array.isArray(value) || shape === "Uint8Array" ? (value as unknown[]) : [...(value as Iterable<unknown>)];
+}
+
+function refuse(loss: Loss): void {
+  if (loss.kind !== "private fields") throw new NotData(`has ${describeLoss(loss)}`);
+}
+
+/** Inside a state, a function or a promise becomes null, so that a state may contain a record with callbacks. */
+function refuseOpaque(loss: Loss): void {
+  if (loss.kind !== "code") refuse(loss);
+}
+
+const REFUSED = {
+  value: (): never => {
+    throw new TypeError("Cannot change a read only map or set");
+  },
+};
+
+const BUILDERS: { readonly [shape in Shape]: (items: unknown[], keys: unknown[], original: object) => unknown } = {
+  Object: (items, keys) => Object.freeze(Object.fromEntries(keys.map((key, i) => [key, items[i]]))),
+  Array: (items) => Object.freeze(items),
+  Map: (items, keys) =>
+    Object.defineProperties(new Map(keys.map((key, i) => [key, items[i]])), {
+      set: REFUSED,
+      delete: REFUSED,
+      clear: REFUSED,
+    }),
+  Set: (items) => Object.defineProperties(new Set(items), { add: REFUSED, delete: REFUSED, clear: REFUSED }),
+  // This keeps a Buffer a Buffer, whose own `slice` would not copy.
+  Uint8Array: (_items, _keys, original) => Uint8Array.prototype.slice.call(original),
+};
+
+/** Extends a path such as `log[2]` by a field, an index, a key of a map or an element of a set. */
+export function pathTo(path: string, key: unknown): string {
+  if (typeof key !== "string" || !/^([A-Za-z_]\w*|\d+)$/.test(key)) return `${path}[${showCompactly(key)}]`;
+  return /^\d/.test(key) ? `${path}[${key}]` : path === "" ? key : `${path}.${key}`;
+}
+
+/** The scalars and empty containers that differ between two copies, by their paths. */
+export type Changes = { readonly changed: Map<string, PlainData>; readonly removed: string[] };
+
+/** Adds the differences between two copies to `changes`. An element of a set appears as a path with the value true. */
+export function addChanges(changes: Changes, path: string, before: Copy, after: Copy): void {
+  if (Object.is(before, after)) return;
+  const old = childrenOf(path, before);
+  const children = childrenOf(path, after);
+  const name = path === "" ? "value" : path;
+  if (children.size === 0 && after !== undefined) changes.changed.set(name, scalarOf(after));
+  else if (old.size === 0 && before !== undefined) changes.removed.push(name);
+  for (const [at, child] of children) addChanges(changes, at, old.get(at), child);
+  for (const [at, child] of old) if (!children.has(at)) addChanges(changes, at, child, undefined);
+}
+
+function childrenOf(path: string, copy: Copy): Map<string, Copy> {
+  if (typeof copy !== "object" || copy === null || copy.shape === "Uint8Array") return new Map();
+  const { shape, keys, items } = copy;
+  if (shape === "Set") return new Map(items.map((item) => [pathTo(path, valueIn(item)), true]));
+  return new Map(items.map((item, i) => [pathTo(path, shape === "Array" ? i : valueIn(keys[i])), item]));
+}
+
+function scalarOf(copy: Exclude<Copy, undefined>): PlainData {
+  if (typeof copy === "bigint" || (typeof copy === "number" && !Number.isFinite(copy))) return `${copy}`;
+  if (typeof copy !== "object" || copy === null) return copy;
+  if (copy.shape === "Uint8Array") return showCompactly(copy.value);
+  return copy.shape === "Array" || copy.shape === "Set" ? [] : {};
+}

@@ -1,0 +1,75 @@
+/** The extension that evaluates a scenario's `invariants`, and records the hosts' states in a trace. */
+import { thin, type Verdict } from "../../checkers/verdict.ts";
+import { PART_PREFIX } from "../../sim/handles.ts";
+import { unknownVerdict, validVerdict } from "../checks.ts";
+import type { Extension, Findings } from "../extension.ts";
+import type { Run } from "../run.ts";
+import type { Scenario } from "../scenario.ts";
+import { InvariantChecker } from "./checker.ts";
+import { Invariant } from "./invariant.ts";
+
+const PROPERTY = "states-exposed";
+const NO_STATE = 'no host has exposed a state to the invariants: call observe("state", () => …) in each program';
+
+export function invariants({ invariants = {} }: Scenario): Extension {
+  /** The checker of each part of a composition, by its prefix. Any other scenario has only the empty prefix. */
+  const checkers = new Map<string, InvariantChecker>();
+  return {
+    setUp(run) {
+      const checked = run.hasMonitors ? Object.entries(invariants) : [];
+      const { control, options } = run;
+      if (checked.length === 0 && !control.world.isTracing) return;
+      const onFailure = options.goesOnAfterMonitors === true ? () => {} : run.stopEarly;
+      const checkerOf = (marked: unknown): InvariantChecker => {
+        const prefix: string = Object(marked)[PART_PREFIX] ?? "";
+        if (!checkers.has(prefix)) checkers.set(prefix, new InvariantChecker(control, prefix.slice(0, -1), onFailure));
+        return checkers.get(prefix)!;
+      };
+      for (const [name, holds] of checked) checkerOf(holds).invariants.push(new Invariant(name, holds));
+      control.world.listen({
+        onState: (boot, read) => checkerOf(read).states.expose(boot, read),
+        afterEvent: (owner) => {
+          for (const checker of checkers.values()) checker.afterEvent(owner);
+        },
+      });
+      control.onLifecycle((host, change) => {
+        for (const checker of checkers.values()) checker.noteLifecycle(host, change);
+      });
+      if (checked.length > 0) followCalls(run, checkers);
+    },
+    findings: (run) =>
+      findingsOf(
+        [...checkers.values()].filter(({ invariants }) => invariants.length > 0),
+        run,
+      ),
+  };
+}
+
+function followCalls({ workload }: Run, checkers: ReadonlyMap<string, InvariantChecker>): void {
+  workload.onRecord = (host, record, event) => {
+    for (const [prefix, checker] of checkers)
+      if (event.f.startsWith(prefix)) checker.noteCall(host, record, { ...event, f: event.f.slice(prefix.length) });
+  };
+}
+
+function findingsOf(checkers: readonly InvariantChecker[], { error, scenario }: Run): Findings {
+  if (error !== null) return {};
+  const verdicts: Verdict[] = [];
+  const untested: Verdict[] = [];
+  const idle: { [name: string]: string | null } = {};
+  for (const checker of checkers) {
+    checker.finish();
+    const { failure, states } = checker;
+    if (failure !== null) verdicts.push(failure);
+    const [unread = states.latest.size === 0 ? NO_STATE : null] = states.startErrors.values();
+    if (unread !== null) untested.push(thin(unknownVerdict(PROPERTY, 0, unread)));
+    for (const invariant of checker.invariants) {
+      const { name, evaluations } = invariant;
+      if (name === failure?.checker) continue;
+      const why = unread ?? invariant.whyIdle(states.copier.fields);
+      verdicts.push(validVerdict(name, why === null ? evaluations : 0));
+      if (scenario.acceptedGaps?.includes(`monitors: ${name}`) !== true) idle[name] = why;
+    }
+  }
+  return { verdicts, untested, idle };
+}

@@ -1,0 +1,131 @@
+/**
+ * Follows the states that hosts expose. A boot passes a function to `observe("state", …)`, and that function is read
+ * again after the boot's events. Each change is recorded in the trace.
+ */
+import { runAs } from "../../runtime/guards/guards.ts";
+import { STATE, STATE_CHANGE } from "../../sim/channel.ts";
+import type { Control } from "../../sim/control.ts";
+import type { HostGlobals } from "../../sim/engine.ts";
+import type { Incarnation } from "../../sim/kernel.ts";
+import { globalsOf } from "../definition/under-guards.ts";
+import { describeThrown } from "../place.ts";
+import { addChanges, type Changes, Copier, type Copy, NotData, valueIn } from "./copies.ts";
+
+/** The function with which one boot exposes its state. */
+type Reader = {
+  readonly boot: Incarnation;
+  /** The guarded globals under which `read` runs. They have the host's clocks, but cannot affect the run. */
+  readonly globals: HostGlobals;
+  read: unknown;
+  /** True once this boot has given a state. Until then `read` may throw, because the program is still starting. */
+  hasState: boolean;
+};
+
+export class HostStates {
+  readonly copier: Copier = new Copier();
+  /** The latest state of each host that has had one. */
+  readonly latest: Map<string, Copy> = new Map();
+  /** The hosts whose state has changed. The caller empties this set. */
+  readonly changed: Set<string> = new Set();
+  /** The hosts whose latest state is the first of a boot. The caller empties this set. */
+  readonly started: Set<string> = new Set();
+  /** For each host whose function has only thrown in its latest boot, a description of the error. */
+  readonly startErrors: Map<string, string> = new Map();
+  /** Why a state could not be read although its host had started, or null. */
+  mistake: string | null = null;
+  readonly #control: Control;
+  /** The path under which the trace records the states: the name of a composition's part, or else empty. */
+  readonly #root: string;
+  readonly #readers: Map<string, Reader> = new Map();
+  /** The readers whose host has executed an event since they were last read. */
+  readonly #stale: Set<Reader> = new Set();
+
+  constructor(control: Control, root: string) {
+    this.#control = control;
+    this.#root = root;
+  }
+
+  /** Makes `read` the source of this boot's state. It is a function, or the state itself. */
+  expose(boot: Incarnation, read: unknown): void {
+    const known = this.#readers.get(boot.hostName);
+    if (known?.boot === boot) {
+      known.read = read;
+      return;
+    }
+    const { wallUs, monotonicUs } = boot.globals!; // Every boot of a machine has globals.
+    const globals = { ...globalsOf(`the state of ${boot.hostName}`, "", STATE), wallUs, monotonicUs };
+    this.#readers.set(boot.hostName, { boot, globals, read, hasState: false });
+  }
+
+  /**
+   * Notes that the boot has executed an event. Returns true if its state must be read now, because it would be the
+   * boot's first.
+   */
+  touch(boot: Incarnation): boolean {
+    const reader = this.#readers.get(boot.hostName);
+    if (reader?.boot !== boot) return false;
+    this.#stale.add(reader);
+    return !reader.hasState;
+  }
+
+  /** Reads the state of each host that has executed an event since it was last read. */
+  refresh(): void {
+    if (this.#stale.size === 0) return;
+    for (const reader of this.#stale) this.mistake ??= this.#read(reader);
+    this.#stale.clear();
+  }
+
+  /**
+   * Reads the last state of a host at the moment at which it goes down. That may be in the middle of its own event,
+   * after it has sent a reply, and the rest of that event must not count.
+   */
+  end(host: string): void {
+    const reader = this.#readers.get(host);
+    if (reader === undefined) return;
+    this.#read(reader);
+    this.#stale.delete(reader);
+    this.#readers.delete(host);
+    if (this.latest.has(host)) this.startErrors.delete(host);
+  }
+
+  /** Returns the hosts whose latest state is from a boot that has ended. */
+  down(): string[] {
+    return [...this.latest.keys()].filter((host) => this.#readers.get(host)?.hasState !== true);
+  }
+
+  /** Reads one state. Returns a description of the mistake if that fails, and otherwise null. */
+  #read(reader: Reader): string | null {
+    const { boot, globals, read, hasState } = reader;
+    const host = boot.hostName;
+    const before = this.latest.get(host);
+    let state: Copy;
+    try {
+      state = runAs(globals, () => this.copier.copy(typeof read === "function" ? read() : read, before));
+    } catch (error) {
+      if (error instanceof NotData) return `the state of ${host} ${error.message}. Expose only its data.`;
+      const text = `the function that exposes the state of ${host} threw ${describeThrown(error)}`;
+      if (hasState) return text;
+      this.startErrors.set(host, text);
+      return null;
+    }
+    if (hasState ? Object.is(state, before) : state === undefined) return null;
+    reader.hasState = true;
+    this.startErrors.delete(host);
+    this.latest.set(host, state);
+    this.changed.add(host);
+    if (!hasState) this.started.add(host);
+    if (this.#control.world.isTracing) this.#trace(boot, hasState ? before : undefined, state);
+    return null;
+  }
+
+  #trace({ hostName, number, hostIndex }: Incarnation, before: Copy, after: Copy): void {
+    const { world } = this.#control;
+    const changes: Changes = { changed: new Map(), removed: [] };
+    addChanges(changes, this.#root, before, after);
+    const { changed, removed } = changes;
+    if (changed.size + removed.length === 0) return;
+    const fields = { ...Object.fromEntries(changed), ...(removed.length > 0 && { $removed: removed }) };
+    world.trace("host.observe", hostName, { ...fields, observed: STATE });
+    for (const observer of world.topic(STATE_CHANGE).observers) observer(hostName, number, valueIn(after), hostIndex);
+  }
+}

@@ -1,0 +1,214 @@
+/** Evaluates one invariant during one run, and describes its violation. */
+import { showCompactly } from "../../checkers/differences.ts";
+import type { Evidence, Invalid } from "../../checkers/verdict.ts";
+import { isThenable, showValue, suggestion } from "../../nemesis/issue.ts";
+import { runAs } from "../../runtime/guards/guards.ts";
+import type { HostGlobals } from "../../sim/engine.ts";
+import { nearest } from "../../sim/suggest.ts";
+import { globalsOf } from "../definition/under-guards.ts";
+import { describeThrown } from "../place.ts";
+import { SCENARIO_PROPERTY } from "../verdict/run-error.ts";
+import type { ClientCall, ClusterState, Invariants } from "./definition.ts";
+import { describeReads, Reads } from "./reads.ts";
+
+/** The inputs of one evaluation. `hosts` returns the names of all hosts of the run, with or without a state. */
+export type Moment = { readonly cluster: ClusterState; readonly timeUs: number; readonly hosts: () => string[] };
+
+type States = ClusterState["states"];
+
+/** A mistake in an invariant that Seedbed has recognized. The message completes the words "the invariant". */
+class Mistake extends Error {}
+
+/** The name under which a change of the calls is reported to `Invariant.dependsOn`. No host can have it. */
+export const CALLS = "the calls";
+/** Ends an evaluation that has named a host without a state. */
+const TOO_EARLY = new Error("The host has no state yet.");
+/** The limits on the recorded reads of an evaluation that looks for misspelt fields, and of one that has failed. */
+const READS_MAX = { audit: 300, failure: 1_000_000 };
+const MUTATION = /read.only|not extensible|Cannot delete property|only a getter/;
+
+export class Invariant {
+  readonly name: string;
+  /** The number of complete evaluations that have read a state. */
+  evaluations = 0;
+  #nextAudit = 1;
+  readonly #holds: Invariants[string];
+  readonly #globals: HostGlobals;
+  /** The hosts whose states the latest evaluation has read, and `CALLS` if it has read the calls. */
+  readonly #inputs: Set<string> = new Set();
+  /** The host without a state that has ended the latest evaluation, or null. */
+  #awaited: string | null = null;
+  readonly #missing: Set<string> = new Set();
+  /** The inputs of the current or latest call of the user's function. */
+  #running: { readonly moment: Moment; readonly reads: Reads | null } | null = null;
+  /** The objects that the function gets, for the `count` hosts that have a state. No host ever loses its state. */
+  #views: { readonly count: number; readonly states: States; readonly previous: States } | null = null;
+
+  constructor(name: string, holds: Invariants[string]) {
+    this.name = name;
+    this.#holds = holds;
+    this.#globals = globalsOf(`the invariant ${name}`, "", "invariant");
+  }
+
+  /** Whether the latest evaluation has read this input. If not, a change of the input cannot change the result. */
+  dependsOn(input: string): boolean {
+    return this.#inputs.has(input);
+  }
+
+  /** Returns null if the invariant holds, or cannot be evaluated yet. Otherwise returns the failure of the run. */
+  evaluate(moment: Moment): Invalid | null {
+    this.#inputs.clear();
+    this.#awaited = null;
+    let result: unknown;
+    try {
+      result = this.#call(moment, null);
+    } catch (error) {
+      if (this.#awaited !== null) return null;
+      if (Object(error).name !== "AssertionError") return this.#mistake(moment, whatWentWrong(error));
+      result = (error as Error).message;
+    }
+    if (this.#awaited !== null) return null;
+    if (result === false || typeof result === "string") return this.#violation(moment, result || "");
+    if (result !== true && result !== undefined) {
+      const found = isThenable(result) ? "a promise" : showValue(result);
+      return this.#mistake(moment, `returned ${found}, but must return true, false, a message or nothing.`);
+    }
+    if (this.#inputs.size === Number(this.#inputs.has(CALLS))) return null;
+    // Audit the evaluations 1, 8, 64 and so on, because an invariant may read some fields only in some states.
+    if (++this.evaluations < this.#nextAudit) return null;
+    this.#nextAudit *= 8;
+    this.audit(moment);
+    return null;
+  }
+
+  /** Notes the fields that the invariant reads although the states lack them. */
+  audit(moment: Moment): void {
+    for (const field of this.#follow(moment, READS_MAX.audit).missing) this.#missing.add(field);
+  }
+
+  /** Returns why the invariant has checked nothing in this run, or null. `fields` are those of all its states. */
+  whyIdle(fields: ReadonlySet<string>): string | null {
+    const subject = `the invariant ${showValue(this.name)}`;
+    if (this.#awaited !== null) return `${subject} reads the state of ${this.#awaited}, which has exposed none`;
+    if (this.evaluations === 0) return `${subject} has read no state`;
+    const field = [...this.#missing].find((each) => !fields.has(each));
+    if (field === undefined) return null;
+    const similar = nearest(field, [...fields]);
+    const advice = similar === null ? "If it is optional, expose it as null." : `Did you mean "${similar}"?`;
+    return `${subject} reads a field "${field}" that no state has. ${advice}`;
+  }
+
+  /** Calls the user's function. With `reads`, the function gets proxies that record what it reads. */
+  #call(moment: Moment, reads: Reads | null): unknown {
+    const { cluster } = moment;
+    this.#running = { moment, reads };
+    const hosts = Object.keys(cluster.states);
+    if (this.#views?.count !== hosts.length)
+      this.#views = { count: hosts.length, states: this.#viewOf(hosts, false), previous: this.#viewOf(hosts, true) };
+    const views = this.#views;
+    const argument = new Proxy(cluster, {
+      get: (_, field) => {
+        if (field === "states" || field === "previous") return views[field];
+        if (typeof field === "string" && field !== "toJSON") requireField(cluster, field);
+        if (field !== "calls") return Reflect.get(cluster, field);
+        this.#inputs.add(CALLS);
+        return reads === null ? cluster.calls : cluster.calls.map((call, i) => followCall(call, i, reads));
+      },
+    });
+    const result: unknown = runAs(this.#globals, () => this.#holds(argument));
+    if (isThenable(result)) result.then(undefined, () => {});
+    return result;
+  }
+
+  /**
+   * Returns the object `states` or `previous` for these hosts. It has getters, which are much faster than a proxy. Only
+   * the names that it lacks reach the proxy that is its prototype.
+   */
+  #viewOf(hosts: readonly string[], isPrevious: boolean): States {
+    const others = new Proxy(
+      {},
+      {
+        get: (plain, name) =>
+          typeof name === "symbol" || name in plain || name === "toJSON"
+            ? Reflect.get(plain, name)
+            : this.#lacksState(name),
+      },
+    );
+    const stateOf = (host: string): unknown => {
+      const { moment, reads } = this.#running!; // A view is used only during a call.
+      const state = (isPrevious ? moment.cluster.previous : moment.cluster.states)[host];
+      this.#inputs.add(host);
+      return reads === null ? state : reads.follow(state, { host, isPrevious, path: "" });
+    };
+    const getters = hosts.map((host) => [host, { enumerable: true, get: () => stateOf(host) }]);
+    return Object.freeze(Object.create(others, Object.fromEntries(getters)));
+  }
+
+  #lacksState(host: string): never {
+    const { moment, reads } = this.#running!; // A view is used only during a call.
+    const hosts = moment.hosts();
+    if (!hosts.includes(host))
+      throw new Mistake(`reads the state of ${showValue(host)}, which is no host. ${suggestion(host, hosts, "Hosts")}`);
+    if (reads === null) this.#awaited = host;
+    throw TOO_EARLY;
+  }
+
+  /** Evaluates the invariant again, to learn what it reads. Its result is already known. */
+  #follow(moment: Moment, readsMax: number): Reads {
+    const reads = new Reads(readsMax);
+    try {
+      this.#call(moment, reads);
+    } catch {
+      // The reads up to the error are wanted, whether it is an assertion, a mistake or the limit on reads.
+    }
+    return reads;
+  }
+
+  #violation(moment: Moment, message: string): Invalid {
+    const complaint = message.replace(/\s+/g, " ").trim().slice(0, 300);
+    const sentence = `the invariant does not hold${complaint && `: ${complaint}`}`;
+    return this.#failure(moment, this.name, sentence);
+  }
+
+  #mistake(moment: Moment, what: string): Invalid {
+    return this.#failure(moment, SCENARIO_PROPERTY, `the invariant ${showValue(this.name)} ${what}`);
+  }
+
+  #failure(moment: Moment, property: string, sentence: string): Invalid {
+    const { timeUs, cluster } = moment;
+    const reads = this.#follow(moment, READS_MAX.failure);
+    const states = reads.last();
+    const call = cluster.calls[reads.lastCall];
+    const lines = [sentence, ...states.map((each) => describeReads(each, cluster.down))];
+    if (call !== undefined) lines.push(describeCall(call));
+    const values = states.flat().map(({ value, ...place }) => ({ ...place, value: showCompactly(value) }));
+    const details = { invariant: this.name, values, down: cluster.down, ...(call && { call: reads.lastCall }) };
+    const evidence: Evidence = { property, sort: "safety", sentence, lines, proof: [], timeUs, details };
+    return { kind: "invalid", checker: property, operations: this.evaluations + 1, evidence };
+  }
+}
+
+function whatWentWrong(error: unknown): string {
+  if (error instanceof Mistake) return error.message;
+  const isMutation = error instanceof TypeError && MUTATION.test(error.message);
+  return `threw ${describeThrown(error)}${isMutation ? ". States are read-only, so sort or change a copy." : ""}`;
+}
+
+function requireField(record: object, field: string): void {
+  if (field in record) return;
+  throw new Mistake(`reads "${field}" of its argument. ${suggestion(field, Object.keys(record), "The fields")}`);
+}
+
+function followCall(call: ClientCall, index: number, reads: Reads): ClientCall {
+  const get = (target: ClientCall, field: string | symbol): unknown => {
+    reads.lastCall = index;
+    return Reflect.get(target, field);
+  };
+  return new Proxy(call, { get });
+}
+
+function describeCall({ host, f, key, input, output, status }: ClientCall): string {
+  const words = [f, key, input === null ? undefined : showCompactly(input)].filter((word) => word !== undefined);
+  const result = status === "ok" && output !== null && showCompactly(output) !== showCompactly(input);
+  return `last call read: ${host} ${words.join(" ")} ${result ? `-> ${showCompactly(output)}` : status}`;
+}

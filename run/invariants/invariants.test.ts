@@ -1,0 +1,257 @@
+import assert from "node:assert/strict";
+import { describe, expect, test } from "vitest";
+import { idleMonitors } from "../../campaign/summary/never.ts";
+import { TestedSum } from "../../campaign/summary/tested.ts";
+import { compose } from "../compose/compose.ts";
+import { execute, run } from "../execute.ts";
+import { scenario } from "../scenario.ts";
+import { cluster, scripted } from "../script/scripted.ts";
+
+const SETTINGS = { nodes: 2, chaosUs: 2_000_000 };
+const planOf = (...faults) => ({ seed: "1", settings: SETTINGS, plan: { format: 1, faults } });
+const QUIET = planOf();
+const KILL = { kind: "kill", hosts: ["n1"], atUs: 1_050_000, forUs: 300_000 };
+
+/** Counts in memory every 100 ms, and changes its state in place. */
+function counter(host) {
+  const state = { term: 0, log: [], votes: new Map() };
+  host.observe("state", () => state);
+  host.spawn("count", async () => {
+    for (;;) {
+      await host.timers.sleep(100_000);
+      state.log.push({ term: ++state.term });
+    }
+  });
+}
+
+const toy = (invariants, program = counter, more = {}) =>
+  scenario({ name: "toy", title: "toy", node: () => program, faults: { kinds: ["kill"] }, invariants, ...more });
+const rising = ({ states, previous }) => Object.keys(states).every((host) => states[host].term >= previous[host].term);
+const failureOf = ({ properties }) => properties.find(({ verdict }) => verdict === "invalid");
+
+/** Returns what a campaign of this one run says about properties that checked nothing. */
+function gapsOf(result) {
+  const sum = new TestedSum();
+  sum.add(result);
+  return idleMonitors({ name: "toy", failed: 0, ...sum.report() });
+}
+
+test("a term that falls in a restart fails the run at once, with the values that the invariant read", async () => {
+  const held = await run(toy({ rising }), QUIET);
+  expect([held.verdict, gapsOf(held)]).toEqual(["held", []]);
+  const { result, verdicts, trace } = await execute(toy({ rising }), planOf(KILL), { isTracing: true });
+  expect(failureOf(result)).toMatchObject({
+    name: "rising",
+    reason: "the invariant does not hold\nn1: term is 0\nn1 before: term was 10",
+  });
+  expect(trace.at(-1)).toMatchObject({ action: "property.violated", host: "n1", timeUs: 1_350_000 });
+  expect(verdicts[0].verdict.evidence.details.values).toContainEqual({
+    host: "n1",
+    isPrevious: true,
+    path: "term",
+    value: "10",
+  });
+});
+
+test("every step is seen with its true predecessor, and a host that is down keeps its last state", async () => {
+  const steps = new Set();
+  const note = ({ states, previous, down }) =>
+    void steps.add(`${previous.n1.log.length}>${states.n1.log.length}${down}`);
+  await run(toy({ note }), planOf(KILL));
+  expect([...steps]).toEqual(expect.arrayContaining(["0>0", "0>1", "1>2", "9>10", "10>10n1", "10>0"]));
+});
+
+test("the last state of a host that ends in the middle of an event is that of the moment of its end", async () => {
+  const program = (host) => {
+    const state = { step: "started" };
+    host.observe("state", () => state);
+    host.timers.after(500_000, () => {
+      state.step = "replied";
+      host.exit("done");
+      state.step = "too late";
+    });
+  };
+  const last = ({ states, down }) => !down.includes("n1") || states.n1.step;
+  expect(failureOf(await run(toy({ last }, program), QUIET)).reason).toContain('n1 (down): step is "replied"');
+});
+
+test("a host with a wiped disk is marked, and has no previous state to keep", async () => {
+  const faults = { kinds: ["wipe"], lastingHarmMax: () => 1 };
+  const plan = planOf({ ...KILL, kind: "wipe" });
+  const program = async (host) => {
+    await host.disk.open("/data", { create: true });
+    await host.disk.syncDir("/");
+    counter(host);
+  };
+  expect((await run(toy({ rising }, program, { faults }), plan)).verdict).toBe("held");
+  const intact = ({ states, damaged }) => states.n1 && damaged.length === 0;
+  expect(failureOf(await run(toy({ intact }, program, { faults }), plan)).name).toBe("intact");
+});
+
+test("invariants, their randomness and tracing leave the digest alone, and --no-monitors turns them off", async () => {
+  const restless = ({ states }) => states.n1.term + Math.random() + Date.now() > 0;
+  const { digest } = await run(toy(undefined, counter, { watch: () => ({}) }), planOf(KILL));
+  expect((await run(toy({ restless }), planOf(KILL))).digest).toBe(digest);
+  expect((await run(toy({ restless }), planOf(KILL), { isTracing: true })).digest).toBe(digest);
+  const unchecked = await run(toy({ rising }), planOf(KILL), { hasMonitors: false });
+  expect([unchecked.digest, failureOf(unchecked)]).toEqual([digest, undefined]);
+});
+
+test("a trace has the changed paths of a state, even without invariants", async () => {
+  const program = (host) => {
+    const state = { log: [{ term: 1 }, { term: 2 }], votes: new Set() };
+    host.observe("state", () => state);
+    host.timers.after(1_000, () => {
+      state.log.pop();
+      state.votes.add("n2");
+    });
+  };
+  const { trace } = await execute(toy(undefined, program, { watch: () => ({}) }), QUIET, { isTracing: true });
+  expect(
+    trace.filter(({ action, host }) => action === "host.observe" && host === "n1").map(({ data }) => data),
+  ).toEqual([
+    { observed: "state", "log[0].term": 1, "log[1].term": 2, votes: [] },
+    { observed: "state", "votes.n2": true, $removed: ["log[1].term", "votes"] },
+  ]);
+});
+
+test("a large state is not traversed after every event, but its last version is checked", async () => {
+  let reads = 0;
+  const program = async (host) => {
+    const log = Array(20_000).fill(0);
+    host.observe("state", () => ++reads && log);
+    for (let i = 1; i <= 1_000; i++) await host.timers.sleep(1_000).then(() => log.push(i));
+  };
+  const short = ({ states }) => states.n1.length < 21_000;
+  expect(failureOf(await run(toy({ short }, program), QUIET)).name).toBe("short");
+  expect(reads).toBeLessThan(50);
+});
+
+test.each([
+  ["a message", ({ states }) => states.n1.term < 2 || "too high", "does not hold: too high\nn1: term is 2"],
+  ["an assertion", ({ states }) => assert.deepEqual(states.n1.log, []), "does not hold: Expected values"],
+  ["an absent key", ({ states }) => states.n1.votes.has(3), "n1: votes[3] is absent"],
+])("a violation can be %s", async (_, holds, text) => {
+  expect(failureOf(await run(toy({ holds }), QUIET))).toMatchObject({
+    name: "holds",
+    reason: expect.stringContaining(text),
+  });
+});
+
+describe("a mistake in the test", () => {
+  test.each([
+    [({ states }) => states.m1.term > 0, 'reads the state of "m1", which is no host. Did you mean "n1"?'],
+    [({ state }) => state.n1.term > 0, 'reads "state" of its argument. Did you mean "states"?'],
+    [({ states }) => states.n1.log[0].term > 0, "n1: log is []"],
+    [({ states }) => void states.n1.log.push(1), "States are read-only"],
+    [({ states }) => void states.n1.votes.set(1, 1), "States are read-only"],
+    [({ states }) => void (states.n1.term = 1), "States are read-only"],
+    [({ states }) => states.n1.term, "returned 0, but must return true, false, a message or nothing."],
+    [async ({ states }) => states.n1.missing.term, "returned a promise"],
+  ])("fails the run as the scenario's error: %s", async (wrong, text) => {
+    const failure = failureOf(await run(toy({ wrong }), QUIET));
+    expect(failure).toMatchObject({ name: "scenario-error", reason: expect.stringContaining(text) });
+  });
+
+  test.each([
+    [({ states }) => !(states.n1.trem < 0), 'reads a field "trem" that no state has. Did you mean "term"?'],
+    [({ states }) => states.n1.log.every((entry) => !entry.isLost), 'reads a field "isLost" that no state has.'],
+    [({ states }) => states.c1.term < 0, "reads the state of c1, which has exposed none"],
+    [() => true, "has read no state"],
+  ])("makes a campaign unknown, even if monitors are optional: %s", async (idle, text) => {
+    const client = () => ({ invoke: async () => ({ type: "ok" }) });
+    const result = await run(toy({ idle, rising }, counter, { client, optionalMonitors: true }), QUIET);
+    expect(gapsOf(result)).toEqual([{ isUnknown: true, text: expect.stringContaining(text) }]);
+  });
+
+  test("makes the run unknown if no host has a state", async () => {
+    const { verdict, properties } = await run(
+      toy({ rising }, () => {}),
+      QUIET,
+    );
+    expect([verdict, properties.map(({ reason }) => reason).join()]).toEqual([
+      "unknown",
+      expect.stringContaining("no host has exposed"),
+    ]);
+  });
+
+  test("is refused when the scenario is defined", () => {
+    expect(() => toy([rising])).toThrow(/invariants: .*\nGive each a name and a function/);
+    expect(() => toy({ rising: true })).toThrow("invariants.rising: expected a function");
+  });
+});
+
+describe("the function that exposes a state", () => {
+  const opening = (closes) => async (host) => {
+    let store = null;
+    host.observe("state", () => ({ term: store.term }));
+    await host.timers.sleep(1_000);
+    if (closes !== "always") store = { term: 1 };
+    if (closes === "later") host.timers.after(1_000, () => void (store = null));
+  };
+
+  test("may throw while its host starts, also in a traced run", async () => {
+    expect((await run(toy({ rising }, opening("never")), planOf(KILL), { isTracing: true })).verdict).toBe("held");
+  });
+
+  test.each([
+    ["later", "failed"],
+    ["always", "unknown"],
+  ])("is reported if it throws %s", async (when, expected) => {
+    const { verdict, properties } = await run(toy({ rising }, opening(when)), QUIET);
+    expect(verdict).toBe(expected);
+    expect(properties.map(({ reason }) => reason).join()).toMatch(/exposes the state of n. threw TypeError/);
+  });
+
+  test("cannot be asynchronous", async () => {
+    const program = (host) => host.observe("state", async () => ({ term: 1 }));
+    expect(failureOf(await run(toy({ rising }, program), QUIET)).reason).toMatch(/the state of n. has a promise/);
+  });
+});
+
+describe("calls", () => {
+  const client = (host) => ({
+    invoke: ({ value }) =>
+      host.timers.sleep(1_000).then(() => (value < 3 ? { type: "ok", result: -value } : { type: "info" })),
+  });
+  const operations = () => [1, 2, 3].map((value) => ({ process: 0, afterUs: 10_000, f: "put", key: "k", value }));
+  const withCalls = (invariants) => toy(invariants, counter, { client, operations });
+
+  test("are seen when they begin and when they end", async () => {
+    const seen = new Set();
+    await run(
+      withCalls({ note: ({ calls }) => void seen.add(calls.map((it) => `${it.status} ${it.output}`).join()) }),
+      QUIET,
+    );
+    expect([...seen].slice(0, 4)).toEqual(["", "open null", "ok -1", "ok -1,open null"]);
+    expect([...seen].at(-1)).toBe("ok -1,ok -2,info null");
+  });
+
+  test("appear in a failure, and have no other fields", async () => {
+    const stored = ({ states, calls }) =>
+      calls.every(({ input, status }) => status !== "ok" || states.n1.votes.has(input));
+    expect(failureOf(await run(withCalls({ stored }), QUIET)).reason).toContain("last call read: c1 put k 1 -> -1");
+    const wrong = ({ calls }) => calls.every(({ type }) => type !== "ok");
+    expect(failureOf(await run(withCalls({ wrong }), QUIET)).reason).toContain('A call has no field "type"');
+  });
+});
+
+test("a script takes invariants", async () => {
+  const story = (restarts) =>
+    scripted("story", cluster(2, counter), { invariants: { rising } }, async (t) => {
+      await t.sleep(500_000);
+      if (restarts) t.restart("n2");
+      await t.sleep(500_000);
+    });
+  expect((await run(story(false), { seed: "1" })).verdict).toBe("held");
+  expect(failureOf(await run(story(true), { seed: "1" })).name).toBe("rising");
+});
+
+test("each part of a composition sees only its own states", async () => {
+  const constant = toy({ rising, still: ({ states }) => states.n1.term === -1 }, (host) =>
+    host.observe("state", () => ({ term: -1 })),
+  );
+  const both = compose({ name: "both", title: "both", parts: { constant, counting: toy({ rising }) } });
+  expect((await run(both, QUIET)).verdict).toBe("held");
+  expect(failureOf(await run(both, planOf(KILL))).name).toBe("counting-rising");
+});

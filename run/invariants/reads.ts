@@ -1,0 +1,100 @@
+/**
+ * Records which values an invariant reads, by giving it proxies of the states. A failure shows these values, and a read
+ * of a field that no state has reveals a misspelt name. Proxies are slow, so only a few evaluations use them.
+ */
+import { showCompactly } from "../../checkers/differences.ts";
+import { pathTo } from "./copies.ts";
+
+/** A value that an invariant has read. `value` is undefined if nothing was at that path. */
+export type Read = {
+  readonly host: string;
+  readonly isPrevious: boolean;
+  readonly path: string;
+  readonly value: unknown;
+};
+
+type Place = Omit<Read, "value">;
+
+/** A list or a set of at most this many scalars counts as one value. */
+const SHORT_MAX = 8;
+const READS_SHOWN_MAX = 4;
+const STATES_SHOWN_MAX = 7;
+
+export class Reads {
+  /** The names that were read as fields of an object that lacks them. Names with digits are taken for keys of data. */
+  readonly missing: Set<string> = new Set();
+  /** The index of the last call that was read, or -1. */
+  lastCall = -1;
+  readonly #all: Read[] = [];
+  readonly #readsMax: number;
+
+  /** After `readsMax` reads, each further read throws, which ends the evaluation. */
+  constructor(readsMax: number) {
+    this.#readsMax = readsMax;
+  }
+
+  /** Returns a value that behaves like `value`, and records the reads of its scalars. */
+  follow(value: unknown, place: Place): unknown {
+    if (this.#all.length > this.#readsMax) throw new RangeError("The invariant has read too many values.");
+    if (isShort(value)) {
+      this.#all.push({ ...place, value });
+      return value;
+    }
+    const at = (key: unknown): Place => ({ ...place, path: pathTo(place.path, key) });
+    if (value instanceof Map || value instanceof Set) return this.#followCollection(value, at);
+    return new Proxy(Array.isArray(value) ? [...value] : { ...(value as object) }, {
+      get: (target, key) => {
+        const isOwn = Object.hasOwn(target, key);
+        if (typeof key === "symbol" || (!isOwn && key in target)) return Reflect.get(target, key);
+        if (!isOwn && /^[A-Za-z_]+$/.test(key) && key !== "toJSON") this.missing.add(key);
+        return this.follow(Reflect.get(target, key), at(key));
+      },
+    });
+  }
+
+  #followCollection(collection: Map<unknown, unknown> | Set<unknown>, at: (key: unknown) => Place): unknown {
+    const get = (key: unknown): unknown =>
+      this.follow(collection instanceof Map ? collection.get(key) : collection.has(key) || undefined, at(key));
+    const has = (key: unknown): boolean => get(key) !== undefined || collection.has(key);
+    if (collection instanceof Set) return Object.assign(new Set(collection), { has });
+    function* entries(): Generator<[unknown, unknown]> {
+      for (const key of collection.keys()) yield [key, get(key)];
+    }
+    function* values(): Generator<unknown> {
+      for (const key of collection.keys()) yield get(key);
+    }
+    return Object.assign(new Map(collection), { get, has, entries, values, [Symbol.iterator]: entries });
+  }
+
+  /**
+   * Returns the last few values that were read of each state. An invariant usually stops at the first violation, so
+   * these are the values that show it.
+   */
+  last(): Read[][] {
+    const lastPath = this.#all.at(-1)?.path;
+    // A spread reads all entries early. The one that matters has the path that was then looked up in another state.
+    const ordered = [...this.#all, ...this.#all.filter(({ path }) => path === lastPath)];
+    const byState = new Map<string, Map<string, Read>>();
+    for (const read of ordered.reverse()) {
+      const name = `${read.host} ${read.isPrevious}`;
+      const reads = byState.get(name) ?? new Map<string, Read>();
+      if (reads.size < READS_SHOWN_MAX && byState.size + Number(reads.size === 0) <= STATES_SHOWN_MAX)
+        byState.set(name, reads.set(read.path, read));
+    }
+    return [...byState.values()].map((reads) => [...reads.values()].reverse()).reverse();
+  }
+}
+
+/** Describes the values that were read of one state, as in `n1 (down): term is 3, log[2] is absent`. */
+export function describeReads(reads: readonly Read[], down: readonly string[]): string {
+  const { host, isPrevious } = reads[0]!; // `Reads.last` returns no empty list.
+  const label = isPrevious ? `${host} before` : down.includes(host) ? `${host} (down)` : host;
+  const verb = isPrevious ? "was" : "is";
+  return `${label}: ${reads.map(({ path, value }) => `${path || "the state"} ${verb} ${showCompactly(value)}`).join(", ")}`;
+}
+
+function isShort(value: unknown): boolean {
+  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return true;
+  if (value instanceof Set) return value.size <= SHORT_MAX && isShort([...value]);
+  return Array.isArray(value) && value.length <= SHORT_MAX && value.every((item) => Object(item) !== item);
+}
