@@ -114,7 +114,7 @@ export class Campaign {
    * them, and records a result for each entry that cannot run.
    */
   #corpusSearch(): CorpusSearch {
-    const { corpus, corpusRunsMax, workers } = this.#options;
+    const { corpus, corpusRunsMax, workers, scenarios } = this.#options;
     const entries = corpus.filter(isSearchable).flatMap((run) => {
       const place = this.#plan.indexOf(nameOf(run));
       const index = place >= 0 && this.#finished.add(place) ? place : -1;
@@ -124,6 +124,7 @@ export class Campaign {
     });
     return new CorpusSearch(entries, {
       neighboursMax: corpusRunsMax,
+      seeds: (this.#plan.length - corpus.length) / scenarios.length,
       workers,
       taskOf: (index, run) => this.#task(index, run),
       onEntry: (task, result) => this.#take(task, result),

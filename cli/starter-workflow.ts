@@ -109,7 +109,7 @@ permissions:
 jobs:
   campaign:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 60
     env:
       # A commit is searched for five minutes. Each night searches for longer, with seeds of its own.
       NIGHT_LIMIT: \${{ github.event.schedule && '30m' || '' }}
@@ -124,6 +124,9 @@ jobs:
       # Repros in corpus/${name}.jsonl run first. To add one: ${seedbed} keep path/to/repro.json [--known "reason"]
       # To compare costs, commit a baseline: ${seedbed} campaign ${scenario} --base main --save-baseline ${name}.baseline.json
       - run: ${installed} campaign ${scenario} --seeds unlimited --time-limit "\${NIGHT_LIMIT:-5m}" --base "\${NIGHT_BASE:-$GITHUB_SHA}" --max-failures 100 --out seedbed-results $([ -f ${name}.baseline.json ] && echo --baseline ${name}.baseline.json)${within(folder)}
+      # Each night, check that the entries of the corpus still fail with the patches of their bugs.
+      - run: test ! -d corpus/bugs || ${installed} corpus verify${within(folder)}
+        if: \${{ github.event.schedule && !cancelled() }}
       - uses: actions/upload-artifact@v7
         if: failure()
         with: { name: seedbed-results, path: ${folder === "" ? "seedbed-results" : JSON.stringify(`${folder}/seedbed-results`)} }

@@ -6,7 +6,6 @@ import { isGuided, type SearchStrategy } from "../search/strategy.ts";
 import type { Strategy } from "../../nemesis/index.ts";
 import type { RunInput } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
-import type { Patch } from "../../scenarios/bug.ts";
 
 /**
  * Returns the next batch of at most `runsMax` run inputs. `last` holds the results of the previous batch, in the order
@@ -17,7 +16,7 @@ export type NextBatch = (runsMax: number, last: readonly (RunSummary | undefined
 const BATCH = 16;
 
 export function batchesOf(
-  { settings = {} }: Patch,
+  { settings = {} }: { readonly settings?: RunInput["settings"] },
   scenario: Scenario,
   base: string,
   wanted: SearchStrategy | undefined,

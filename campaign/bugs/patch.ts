@@ -1,6 +1,6 @@
 /**
- * Applies a unified diff to files in memory. A hunk's line numbers are ignored: it applies where its context and
- * removed lines match. They must match in exactly one place, so an ambiguous patch is rejected.
+ * Applies a unified diff to texts in memory. A hunk applies where its context and removed lines match, whatever its line
+ * numbers are. An ambiguous patch is rejected.
  */
 
 /** Thrown if a patch is malformed, or does not apply to the current sources. */
@@ -11,57 +11,160 @@ export class PatchError extends Error {
   }
 }
 
-type Hunk = { readonly before: readonly string[]; readonly after: readonly string[] };
-type FilePatch = { readonly path: string; readonly hunks: readonly Hunk[] };
+/** A hunk's `@@` line, and its other lines, each of which begins with " ", "-" or "+". */
+export type Hunk = { readonly header: string; readonly lines: readonly string[] };
+
+/** The changes to one file. `from` and `to` are its names in the lines `---` and `+++`, with any prefix such as `a/`. */
+export type FilePatch = { readonly from: string; readonly to: string; readonly hunks: readonly Hunk[] };
+
+/** A change applies loosely only within this many lines of some line of its context. */
+const NEAR_LINES = 10;
 
 /** Parses a unified diff. Throws PatchError if the text is not a unified diff. */
 export function parsePatch(text: string): FilePatch[] {
-  const files: { path: string; hunks: { before: string[]; after: string[] }[] }[] = [];
-  let hunk: { before: string[]; after: string[] } | null = null;
-  for (const line of text.split("\n")) {
-    if (line.startsWith("+++ ")) {
-      files.push({ path: line.slice(4).replace(/^b\//, "").trim(), hunks: [] });
+  const files: { from: string; to: string; hunks: Hunk[] }[] = [];
+  const lines = text.split("\n");
+  let hunk: string[] | null = null;
+  // Editors strip the space of an empty context line. Empty lines count only if the hunk continues after them.
+  let emptyLines = 0;
+  for (let i = 0; i < lines.length; i++) {
+    const line = lines[i]!;
+    if (line.startsWith("--- ") && lines[i + 1]?.startsWith("+++ ")) {
+      files.push({ from: nameIn(line), to: nameIn(lines[++i]!), hunks: [] });
       hunk = null;
     } else if (line.startsWith("@@")) {
       const file = files.at(-1);
       if (file === undefined) throw new PatchError("a hunk comes before the name of its file");
-      hunk = { before: [], after: [] };
-      file.hunks.push(hunk);
-    } else if (hunk !== null && /^[ +-]/.test(line) && !line.startsWith("--- ")) {
-      if (line[0] !== "+") hunk.before.push(line.slice(1));
-      if (line[0] !== "-") hunk.after.push(line.slice(1));
-    }
+      hunk = [];
+      file.hunks.push({ header: line, lines: hunk });
+    } else if (line === "-- ")
+      hunk = null; // the signature of `git format-patch`
+    else if (/^[ +-]/.test(line)) hunk?.push(...Array<string>(emptyLines).fill(" "), line.replace("\uFEFF", ""));
+    else if (hunk !== null && /^[^\\]/.test(line) && /^(?!--- )[ +-]/.test(lines[i + 1] ?? ""))
+      throw new PatchError(`line ${i + 1} is in a hunk, and does not begin with a space, "-" or "+"`);
+    emptyLines = line === "" ? emptyLines + 1 : 0;
   }
   if (files.length === 0 || files.some(({ hunks }) => hunks.length === 0))
     throw new PatchError("this is not a unified diff");
   return files;
 }
 
+/** Returns the file's name in a header line. `diff` appends a time to it, and git quotes unusual names as C does. */
+function nameIn(header: string): string {
+  const name = header.slice(4).split("\t")[0]!.trim();
+  if (!name.startsWith('"')) return name;
+  const bytes = Buffer.from(name.slice(1, -1))
+    .toString("latin1")
+    .replace(/\\([0-7]{3}|.)/g, (_, code: string) =>
+      code.length === 1 ? code : String.fromCharCode(Number.parseInt(code, 8)),
+    );
+  return Buffer.from(bytes, "latin1").toString();
+}
+
 /**
- * Applies the diff `text` to the file contents that `read` returns, and returns the new contents by path. Throws a
+ * Applies a diff from git to the file contents that `read` returns, and returns the new contents by path. Throws a
  * PatchError that names the file and the hunk that does not apply.
  */
 export function applyPatch(text: string, read: (path: string) => string): ReadonlyMap<string, string> {
   const result = new Map<string, string>();
-  for (const { path, hunks } of parsePatch(text)) {
-    let lines = (result.get(path) ?? read(path)).split("\n");
-    for (const hunk of hunks) lines = applyHunk(path, lines, hunk);
-    result.set(path, lines.join("\n"));
+  for (const { to, hunks } of parsePatch(text)) {
+    const path = to.replace(/^b\//, "");
+    result.set(path, applyExactly(path, result.get(path) ?? read(path), hunks));
   }
   return result;
 }
 
-function applyHunk(path: string, lines: readonly string[], { before, after }: Hunk): string[] {
-  const places: number[] = [];
-  for (let start = 0; start + before.length <= lines.length; start++) {
-    if (before.every((line, i) => lines[start + i] === line)) places.push(start);
+/** Applies hunks to the text of the file `path`. Throws PatchError unless each hunk matches whole, in one place. */
+export function applyExactly(path: string, text: string, hunks: readonly Hunk[]): string {
+  const lines = text.split("\n");
+  for (const hunk of hunks) {
+    const before = without("+", hunk.lines);
+    const places = placesOf(before, lines);
+    if (places.length !== 1) throw misfit(path, before, places.length);
+    lines.splice(places[0]!, before.length, ...without("-", hunk.lines));
   }
-  if (places.length !== 1) {
-    const first = before.find((line) => line.trim() !== "") ?? "";
-    throw new PatchError(
-      `${path}: a hunk fits in ${places.length} places, expected one; it begins with ${JSON.stringify(first.trim())}`,
-    );
-  }
-  const at = places[0]!;
-  return [...lines.slice(0, at), ...after, ...lines.slice(at + before.length)];
+  return lines.join("\n");
+}
+
+/**
+ * Applies hunks to a text that may have been edited near them. Each run of changed lines goes where its removed lines
+ * match, and where most of the adjacent context does. Indentation is ignored. Throws PatchError.
+ */
+export function applyLoosely(path: string, text: string, hunks: readonly Hunk[]): string {
+  const lines = text.split("\n");
+  const trimmed = lines.map((line) => line.trim());
+  const edits = hunks.flatMap(changesOf).map((change) => ({ ...change, at: bestPlace(path, change, trimmed) }));
+  if (edits.some(({ at }, i) => i > 0 && at < edits[i - 1]!.at + edits[i - 1]!.removed.length))
+    throw new PatchError(`${path}: the lines that the patch changes are now in another order`);
+  for (const { at, removed, added } of edits.reverse()) lines.splice(at, removed.length, ...added);
+  return lines.join("\n");
+}
+
+/** Returns the hunk that undoes a hunk. */
+export function reversed({ header, lines }: Hunk): Hunk {
+  return { header, lines: lines.map((line) => line.replace(/^[+-]/, (sign) => (sign === "+" ? "-" : "+"))) };
+}
+
+/** One run of changed lines. Only `added` keeps its indentation. `above` and `below` begin with the nearest line. */
+type Change = Readonly<Record<"above" | "removed" | "added" | "below", readonly string[]>> & {
+  /** The index of the change's first line in the file from which the patch was made. */
+  readonly formerAt: number;
+};
+
+function changesOf({ header, lines }: Hunk): Change[] {
+  const old = (from: number, to?: number): string[] => without("+", lines.slice(from, to)).map((line) => line.trim());
+  const start = Number(/-(\d+)/.exec(header)?.[1]) - 1;
+  const signs = lines.map((line) => line[0]).join("");
+  return [...signs.matchAll(/[+-]+/g)].map(({ index, 0: { length } }) => ({
+    above: old(0, index).reverse(),
+    removed: old(index, index + length),
+    added: without("-", lines.slice(index, index + length)),
+    below: old(index + length),
+    formerAt: start + old(0, index).length,
+  }));
+}
+
+function bestPlace(path: string, { above, removed, below, formerAt }: Change, lines: readonly string[]): number {
+  const matching = (context: readonly string[], from: number, step: number): readonly string[] => {
+    const end = context.findIndex((line, i) => line !== lines[from + i * step]);
+    return end < 0 ? context : context.slice(0, end);
+  };
+  // Brackets and empty lines occur everywhere, so they alone identify no place.
+  const landmarks = [...above, ...below].filter(hasWords);
+  const isNearLandmark = (at: number): boolean =>
+    lines
+      .slice(Math.max(0, at - NEAR_LINES), at + removed.length + NEAR_LINES)
+      .some((line) => landmarks.includes(line));
+  const places = placesOf(removed, lines)
+    .filter((at) => landmarks.length === 0 || isNearLandmark(at))
+    .map((at) => ({
+      at,
+      matched: [...matching(above, at - 1, -1), ...removed, ...matching(below, at + removed.length, 1)],
+    }))
+    .filter(({ matched }) => matched.some(hasWords));
+  const most = Math.max(...places.map(({ matched }) => matched.length));
+  const best = places.flatMap(({ at, matched }) => (matched.length === most ? at : []));
+  if (best.length === 1) return best[0]!;
+  if (best.includes(formerAt) && most === above.length + removed.length + below.length) return formerAt;
+  throw misfit(path, [...removed, ...above, ...below], best.length);
+}
+
+function hasWords(line: string): boolean {
+  return /\w/.test(line);
+}
+
+function without(sign: "+" | "-", lines: readonly string[]): string[] {
+  return lines.flatMap((line) => (line.startsWith(sign) ? [] : line.slice(1)));
+}
+
+function placesOf(wanted: readonly string[], lines: readonly string[]): number[] {
+  const starts = Array.from({ length: Math.max(0, lines.length - wanted.length + 1) }, (_, start) => start);
+  return starts.filter((start) => wanted.every((line, i) => lines[start + i] === line));
+}
+
+function misfit(path: string, lines: readonly string[], places: number): PatchError {
+  const first = lines.find((line) => line.trim() !== "") ?? "";
+  return new PatchError(
+    `${path}: a hunk fits in ${places} places, expected one; it has the line ${JSON.stringify(first.trim())}`,
+  );
 }

@@ -2,8 +2,9 @@
  * Tracks the runs made for one corpus entry, and their results. The runs are numbered: the recorded runs come first,
  * and then the variations.
  */
-import type { RunInput } from "../../run/result.ts";
-import { neighbourOf, type Origin } from "./neighbours.ts";
+import { costOf, MOVES, neighbourOf, type Origin, type RecordedRun } from "./neighbours.ts";
+import { lostOf, reachedIn } from "./reached.ts";
+import type { Repro } from "../failures/repro.ts";
 import { brokenOperation } from "./operations.ts";
 import type { Task } from "../workers/executor.ts";
 import type { PoolResult } from "../workers/pool.ts";
@@ -24,13 +25,47 @@ export type Search = Pick<PlacedEntry, "run"> & {
    * The runs stored in the corpus entry: that of the repro, and its shrunk or unshrunk counterpart if there is one.
    * They get the first run numbers.
    */
-  readonly recorded: readonly { readonly input: RunInput; readonly isShrunk: boolean }[];
+  readonly recorded: readonly RecordedRun[];
   /** The results by run number, for all recorded runs and for the variations that did not pass. */
   readonly attempts: Map<number, Attempt>;
+  /** Everything that the runs have reached (reached.ts). */
+  readonly reached: Set<string>;
   handedOut: number;
   results: number;
   isFinished?: true;
 };
+
+/** Returns the runs that an entry stores, beginning with that of its repro. */
+export function recordedRunsOf({ input, kept, shrunk }: Repro): RecordedRun[] {
+  const other = kept?.other === undefined ? [] : [{ input: kept.other, isShrunk: shrunk === undefined }];
+  return [{ input, isShrunk: shrunk !== undefined }, ...other];
+}
+
+/** Returns the recorded runs with the costs of their replays. A run without a result has no cost. */
+export function originsOf({ recorded, attempts }: Search): Origin[] {
+  return recorded.map((each, i) => {
+    const { result } = attempts.get(i) ?? {};
+    return { ...each, ...costOf(result?.type === "done" ? result.summary : { events: 0 }) };
+  });
+}
+
+/**
+ * Returns what the entry's failure reached, and none of its runs does any longer. Returns nothing if few variations ran,
+ * since those may miss something by chance, or if the entry has a patch, with which `corpus verify` is exact.
+ */
+export function lostIn({ run, recorded, attempts, reached, results }: Search): string[] {
+  const { kept } = run.kept;
+  if (kept?.bug !== undefined || results < recorded.length + MOVES.length) return [];
+  const replayed = recorded.map((_, i) => {
+    const { result } = attempts.get(i)!;
+    return result.type === "done" ? reachedIn(result.summary) : [];
+  });
+  return lostOf(
+    [run.kept.reached, kept?.otherReached].filter((each) => each !== undefined),
+    replayed,
+    reached,
+  );
+}
 
 export function brokenIn({ run, recorded, attempts }: Search): string | undefined {
   const runs = recorded.flatMap((each, i) => {
@@ -40,17 +75,14 @@ export function brokenIn({ run, recorded, attempts }: Search): string | undefine
   return brokenOperation(run.entry.scenario, runs);
 }
 
-export function runOf({ run, recorded, attempts }: Search, number: number): PlannedRun {
+export function runOf(search: Search, number: number): PlannedRun {
+  const { run, recorded } = search;
   if (number === 0) return run;
   const { kept, entry } = run;
   // Require a verdict only for the property that originally failed. A shrunk run is too small for the other checks.
   const named = { name: kept.input.seed, ...run, ...(kept.property === null ? {} : { soleProperty: kept.property }) };
   if (number < recorded.length) return { ...named, input: recorded[number]!.input };
-  const origins = recorded.map((each, i): Origin => {
-    const { result } = attempts.get(i)!; // variations start only after all recorded runs have a result
-    return { ...each, events: result.type === "done" ? result.summary.events : 0 };
-  });
-  const input = neighbourOf(origins, number - recorded.length, entry.scenario);
+  const input = neighbourOf(originsOf(search), number - recorded.length, entry.scenario);
   return { ...named, origin: "variation", of: run.origin, input };
 }
 

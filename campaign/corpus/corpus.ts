@@ -21,7 +21,6 @@ import {
 } from "./file.ts";
 import { corpusFilesFor, isSeedbed } from "./folders.ts";
 import { type Repro, soleOf } from "../failures/repro.ts";
-import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
 import type { PlannedRun, ReplayRun } from "../runs/run-plan.ts";
 
 type Notice = (message: string) => void;
@@ -77,10 +76,9 @@ export function lastFailureRuns(
       (repro) => repro.scenario === entry.scenario.name && !keptIds.includes(corpusIdOf(repro)),
     );
     const entries = own.map((repro) => ({ repro, corpusId: corpusIdOf(repro), line: 0, where: "its repro" }));
-    return runsOf(entry, entries, selected, () => {}).map((run) => ({
+    return runsOf(entry, entries, selected, () => {}).map(({ neighboursDefault: _, ...run }) => ({
       ...run,
       origin: "last-failure",
-      neighboursDefault: NEIGHBOURS_DEFAULT,
     }));
   });
 }

@@ -18,6 +18,7 @@ import {
   corpusIdOf,
 } from "./file.ts";
 import { corpusFilesFor, reachableCorpusFolders } from "./folders.ts";
+import { releasePatch } from "./patch-files.ts";
 import { FORMAT_VERSIONS } from "../store/formats.ts";
 import { hashJson, inputsOf, type Kept, type Repro, readRepro } from "../failures/repro.ts";
 import { FAILURE_FILES, FAILURES_FOLDER } from "../store/store-files.ts";
@@ -57,7 +58,7 @@ export function entryOf(given: string): { readonly file: string; readonly repro:
     other?.scenario === repro.scenario &&
     seedOf(other) === seedOf(repro) &&
     hashJson(other.input) !== hashJson(repro.input);
-  return { file, repro: isPair ? withKept(repro, { other: other.input }) : repro };
+  return { file, repro: isPair ? withKept(repro, { other: other.input, otherReached: other.reached }) : repro };
 }
 
 /**
@@ -65,11 +66,11 @@ export function entryOf(given: string): { readonly file: string; readonly repro:
  * removes a field.
  */
 export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kept]?: Kept[name] | undefined }): Repro {
-  const { other, known, kindsWithoutFaults, shares } = { ...kept, ...change };
-  if (other === undefined && known === undefined) return repro;
-  const evidence = { ...(kindsWithoutFaults && { kindsWithoutFaults }), ...(shares && { shares }) };
-  const fields = { ...(known === undefined ? {} : { known, ...evidence }), ...(other === undefined ? {} : { other }) };
-  return { ...repro, kept: { format: FORMAT_VERSIONS.kept, ...fields } };
+  const { known, kindsWithoutFaults, shares, bug, verifiedWith, other, otherReached } = { ...kept, ...change };
+  const ofKnown = known === undefined ? { verifiedWith } : { known, kindsWithoutFaults, shares };
+  const fields = Object.entries({ ...ofKnown, bug, other, otherReached }).filter(([, value]) => value !== undefined);
+  if (fields.length === 0) return repro;
+  return { ...repro, kept: { format: FORMAT_VERSIONS.kept, ...Object.fromEntries(fields) } };
 }
 
 /**
@@ -77,7 +78,7 @@ export function withKept({ kept, ...repro }: Repro, change: { [name in keyof Kep
  * failure only if the new repro is marked as known. On a UsageError, nothing is written.
  */
 export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
-  const targets = repros.map(targetOf);
+  const targets = repros.map(corpusFileFor);
   return editing(targets, () => addTo(targets, repros));
 }
 
@@ -85,7 +86,7 @@ export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
  * Returns the corpus file for a repro: the file that already has this failure, else the first file of its scenario,
  * else a new file under the working folder.
  */
-function targetOf(repro: Repro): string {
+export function corpusFileFor(repro: Repro): string {
   const file = repro.file !== null && fs.existsSync(repro.file) ? repro.file : null;
   const files = corpusFilesFor(repro.scenario, file);
   const having = files.find((each) => entriesIn(each).some((entry) => isSame(entry.repro, repro)));
@@ -131,9 +132,11 @@ function isSameRun(one: Repro["input"], other: Repro["input"]): boolean {
 
 function updated({ repro }: CorpusEntry, given: Repro): Repro {
   const other = inputsOf(given).find((input) => !isSameRun(input, repro.input));
+  const otherReached = other === given.input ? given.reached : given.kept?.otherReached;
   const known = given.kept?.known;
   const kinds = known === undefined || given.kinds === undefined ? {} : { kinds: given.kinds };
-  return withKept({ ...repro, ...kinds }, { ...given.kept, other: other ?? repro.kept?.other, known });
+  const { other: _other, otherReached: _otherReached, ...ofKnown } = given.kept ?? {};
+  return withKept({ ...repro, ...kinds }, { ...ofKnown, ...(other && { other, otherReached }), known });
 }
 
 export type ListedEntry = CorpusEntry & { readonly file: string };
@@ -148,14 +151,18 @@ function listFile(file: string): ListedEntry[] {
   return entriesIn(file).map((entry) => ({ ...entry, repro: { ...entry.repro, scenario: scenarioOf(file) }, file }));
 }
 
-/**
- * Replaces each corpus entry with one of these ids by the result of `change`, or removes it if that is null. Returns
- * the entries as they were before. On a UsageError, nothing is written.
- */
-export function changeEntries(ids: readonly string[], change: (entry: ListedEntry) => Repro | null): ListedEntry[] {
+/** Returns an id that names an entry even if another file has the same run. */
+export function fullId({ file, corpusId }: Pick<ListedEntry, "file" | "corpusId">): string {
+  return `${file}#${corpusId}`;
+}
+
+export function isNamed({ corpusId, file }: ListedEntry, id: string): boolean {
+  return [corpusId, shortId(corpusId)].some((own) => id === own || path.resolve(id) === path.resolve(`${file}#${own}`));
+}
+
+/** Returns the corpus entries with these ids. Throws UsageError for an id that is unknown or ambiguous. */
+export function entriesNamed(ids: readonly string[]): ListedEntry[] {
   const all = listCorpus();
-  const isNamed = ({ corpusId, file }: ListedEntry, id: string): boolean =>
-    [corpusId, shortId(corpusId)].some((own) => id === own || path.resolve(id) === path.resolve(`${file}#${own}`));
   const missing = ids.find((id) => !all.some((entry) => isNamed(entry, id)));
   if (missing !== undefined)
     throw new UsageError(`${CORPUS_FOLDER} has no entry with the id ${quoted(missing)}. "corpus list" prints the ids.`);
@@ -165,12 +172,18 @@ export function changeEntries(ids: readonly string[], change: (entry: ListedEntr
     if (names.size > 1)
       throw new UsageError(`${names.size} files have the id ${id}. Replace it with ${[...names].join(" or ")}`);
   }
-  const namedOf = (entries: readonly ListedEntry[]): ListedEntry[] =>
-    entries.filter((entry) => ids.some((id) => isNamed(entry, id)));
-  const files = [...new Set(namedOf(all).map(({ file }) => file))];
+  return all.filter((entry) => ids.some((id) => isNamed(entry, id)));
+}
+
+/**
+ * Replaces each corpus entry with one of these ids by the result of `change`, or removes it if that is null. A patch that
+ * no entry has any longer is deleted. Returns the entries as they were before. On a UsageError, nothing is written.
+ */
+export function changeEntries(ids: readonly string[], change: (entry: ListedEntry) => Repro | null): ListedEntry[] {
+  const files = [...new Set(entriesNamed(ids).map(({ file }) => file))];
   const changeFile = (file: string): ListedEntry[] => {
     // Read the file again, because its lines may have moved before the lock was taken.
-    const named = namedOf(listFile(file));
+    const named = listFile(file).filter((entry) => ids.some((id) => isNamed(entry, id)));
     const lines = linesIn(file).flatMap((text, i) => {
       const entry = named.find(({ line }) => line === i + 1);
       const repro = entry && change(entry);
@@ -179,5 +192,9 @@ export function changeEntries(ids: readonly string[], change: (entry: ListedEntr
     writeLines(file, lines);
     return named;
   };
-  return editing(files, () => files.flatMap(changeFile));
+  return editing(files, () => {
+    const changed = files.flatMap(changeFile);
+    for (const { file, repro } of changed) releasePatch(file, repro.kept?.bug);
+    return changed;
+  });
 }

@@ -78,7 +78,8 @@ export function editing<T>(files: readonly string[], edit: () => T): T {
   }
 }
 
-function writing(file: string, write: () => void): void {
+/** Calls `write`, and turns an error of the file system into a UsageError that names `file`. */
+export function writing(file: string, write: () => void): void {
   try {
     write();
   } catch (error) {

@@ -3,7 +3,7 @@ import type { Fault, Plan } from "../../nemesis/index.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import { resolveInput } from "../../run/resolve.ts";
 import { loadScenario } from "../catalog.ts";
-import { neighbourOf, type Origin } from "./neighbours.ts";
+import { costOf, neighboursWithin, neighbourOf, type Origin } from "./neighbours.ts";
 import { withUnresolvedTargets } from "../shrink/plans.ts";
 
 const kv = await loadScenario({ name: "kv", file: null });
@@ -80,4 +80,10 @@ test("both origins are searched in any order, and one without a plan gets only o
   expect(neighbours([bare, full])).toEqual(inputs);
   expect(inputs[0]).toEqual({ seed: "bare", reseeds: [{ atEvent: 1, seed: "bare~near/0" }] });
   expect(new Set(inputs.map(({ seed }) => seed))).toEqual(new Set(["bare", "1"]));
+});
+
+test("long runs get fewer variations in a short campaign, and all of them in a long one", () => {
+  const of = (events, seeds, programs) => neighboursWithin([costOf({ events, programs })], seeds);
+  expect([of(500, 5), of(5_000, 5), of(500_000, 5)]).toEqual([100, 20, 7]);
+  expect([of(500_000, 60), of(500_000, 1_000), of(500, 5, { server: "hash" })]).toEqual([30, 100, 40]);
 });

@@ -29,6 +29,13 @@ export type CorpusReport = {
   /** The number of corpus entries that ran. `known` is how many of them are known failures. */
   readonly entries: number;
   readonly known: number;
+  /**
+   * How many of the entries found their bug in the last `corpus verify`, if that ran with this version of Seedbed.
+   * Absent in reports before 0.12.0.
+   */
+  readonly verified?: number;
+  /** The entries whose runs no longer reach something that their failure did, which `lost` lists. Absent if none. */
+  readonly drifted?: readonly (EntryName & { readonly lost: readonly string[] })[];
   /** The number of variations of corpus entries that ran. `unknownRuns` is how many of them had no verdict. */
   readonly nearRuns: number;
   readonly unknownRuns: number;
@@ -93,9 +100,13 @@ export function corpusReport(
     const isCertain = rules.some((rule) => rule.isCertain);
     return rules.length === 0 ? [] : { ...nameOf(line), ...(!isCertain && { mayBeObligation: true as const }) };
   });
+  const drifted = lines.flatMap((line) => (line.entry?.lost ? { ...nameOf(line), lost: line.entry.lost } : []));
+  const isVerified = (line: RunLine): boolean => keptOf(line, entries)?.kept?.verifiedWith === toolVersion();
   return {
     entries: sum((line) => refusalOf(line) === undefined),
     known: sum(({ entry }) => entry?.known !== undefined),
+    ...(entries.length > 0 && { verified: sum((line) => refusalOf(line) === undefined && isVerified(line)) }),
+    ...(drifted.length > 0 && { drifted }),
     nearRuns: sum(({ entry }) => entry?.nearRuns),
     unknownRuns: sum(({ entry }) => entry?.unknownRuns),
     cut: sum(({ entry }) => entry?.isCut),

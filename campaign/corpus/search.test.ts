@@ -35,6 +35,7 @@ function search(runs, { workers = 1, neighboursMax = 20, cutAfter = Infinity, st
     runs.map((run, index) => ({ index, run })),
     {
       neighboursMax,
+      seeds: 1,
       workers,
       taskOf: (index, run) => {
         numbers.set(index, (numbers.get(index) ?? -1) + 1);

@@ -15,12 +15,16 @@ import {
   firstWith,
   isKnownEntry,
   isWhole,
+  lostIn,
+  originsOf,
   type PlacedEntry,
+  recordedRunsOf,
   runOf,
   type Search,
   shownAs,
 } from "./attempts.ts";
-import { NEIGHBOURS_DEFAULT } from "./neighbours.ts";
+import { NEIGHBOURS_DEFAULT, neighboursWithin } from "./neighbours.ts";
+import { reachedIn } from "./reached.ts";
 import type { Task } from "../workers/executor.ts";
 import { isOwnKind, KnownFailures } from "./known-failures.ts";
 import type { PoolResult } from "../workers/pool.ts";
@@ -32,10 +36,12 @@ import { describeKinds, formerKindsOf } from "../failures/signature.ts";
 
 export type SearchOptions = {
   /**
-   * Maximum number of variations per corpus entry. Default: the entry's `neighboursDefault`, or else
-   * NEIGHBOURS_DEFAULT.
+   * Maximum number of variations per corpus entry. Default: the entry's `neighboursDefault`, or else as many as
+   * their cost allows.
    */
   readonly neighboursMax: number | undefined;
+  /** The number of seeds of each scenario in the whole campaign. */
+  readonly seeds: number;
   readonly workers: number;
   readonly taskOf: (index: number, run: PlannedRun) => Task;
   /** Called once for each corpus entry, with the run whose result is recorded as that of the entry. */
@@ -77,10 +83,8 @@ export class CorpusSearch {
     this.#searches = entries
       .filter((entry) => entry.index >= 0 || isKnownEntry(entry))
       .map((entry) => {
-        const { input, kept, shrunk } = entry.run.kept;
-        const other = kept?.other === undefined ? [] : [{ input: kept.other, isShrunk: shrunk === undefined }];
-        const recorded = [{ input, isShrunk: shrunk !== undefined }, ...other];
-        return { ...entry, recorded, attempts: new Map(), handedOut: 0, results: 0 };
+        const recorded = recordedRunsOf(entry.run.kept);
+        return { ...entry, recorded, attempts: new Map(), reached: new Set(), handedOut: 0, results: 0 };
       });
   }
 
@@ -112,6 +116,7 @@ export class CorpusSearch {
     this.#dispatched.delete(task.job.id);
     search.results++;
     if (result.type === "done") this.#wallMs += result.wallMs;
+    for (const name of result.type === "done" ? reachedIn(result.summary) : []) search.reached.add(name);
     const details = result.type === "done" ? result.details : null;
     const found = details === null ? { kinds: [] } : { kinds: describeKinds(details), ...formerKindsOf(details) };
     const hasHeld = result.type === "done" && result.summary.verdict === "held";
@@ -207,7 +212,8 @@ export class CorpusSearch {
     const { result } = search.attempts.get(0) ?? {};
     // A repro that was kept although it did not fail gets no variations as long as its digest is unchanged.
     const isSame = kept.verdict !== "failed" && result?.type === "done" && result.summary.digest === kept.digest;
-    const budget = this.#options.neighboursMax ?? search.run.neighboursDefault ?? NEIGHBOURS_DEFAULT;
+    const { neighboursMax, seeds } = this.#options;
+    const budget = neighboursMax ?? search.run.neighboursDefault ?? neighboursWithin(originsOf(search), seeds);
     // A known failure gets at least the default number of variations, so that a small budget cannot make it look fixed.
     const neighbours = Math.max(budget, isKnownEntry(search) ? NEIGHBOURS_DEFAULT : 0);
     return search.recorded.length + (isSame ? 0 : neighbours);
@@ -296,12 +302,14 @@ export class CorpusSearch {
     const runs = end === undefined ? search.results : end + 1;
     const isUnknown = ({ result }: Attempt): boolean => result.type === "done" && result.summary.verdict === "unknown";
     const unknown = [...search.attempts].filter(([at, attempt]) => at > 0 && at < runs && isUnknown(attempt)).length;
+    const lost = this.#isExhausted(search) && !isKnownEntry(search) ? lostIn(search) : [];
     const entry: EntryResult = {
       nearRuns: Math.max(0, runs - search.recorded.length),
       ...(unknown > 0 && { unknownRuns: unknown }),
       ...(number > 0 && { shows: number < search.recorded.length ? "other" : "neighbour" }),
       ...(end === undefined && !this.#isExhausted(search) && { isCut: true }),
       ...(isKnownEntry(search) && this.#knownResult(search)),
+      ...(lost.length > 0 && { lost }),
       ...this.#relation(search, number, runs),
     };
     const { task, result } = search.attempts.get(number)!;

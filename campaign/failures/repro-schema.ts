@@ -61,6 +61,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   property: z.string().nullable(),
   isDeclared: z.boolean().optional(),
   kinds: z.array(z.string()).optional(),
+  reached: z.array(z.string()).optional(),
   /** True if the run was validated against its specification, in which case it ends at the first mismatch. */
   isValidated: z.boolean().optional(),
   runMsMax: z.number().positive().optional(),
@@ -90,6 +91,12 @@ export const reproSchema: z.ZodType = z.strictObject({
       format: z.literal(1),
       known: z.string().optional(),
       other: input.optional(),
+      otherReached: z.array(z.string()).optional(),
+      bug: z
+        .string()
+        .regex(/^[\w.-]*\.patch$/)
+        .optional(),
+      verifiedWith: z.string().optional(),
       kindsWithoutFaults: z.array(z.string()).optional(),
       shares: z.record(z.string(), z.strictObject({ count, runs: count.min(1) })).optional(),
     })

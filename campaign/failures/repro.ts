@@ -13,6 +13,7 @@ import { demandDocument, parseJson } from "../../runtime/files/json-document.ts"
 import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
 import type { RunOutcome, RunResult, RunVerdict } from "../../run/result.ts";
 import { demandTape } from "../../run/definition/demand-tape.ts";
+import { reachedIn } from "../corpus/reached.ts";
 import { reproSchema } from "./repro-schema.ts";
 import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
 import {
@@ -51,6 +52,8 @@ export type Repro = {
   readonly isDeclared?: boolean;
   /** The run's kinds of failure. Absent in repros of earlier releases, and in repros from `makeRepro`. */
   readonly kinds?: readonly string[];
+  /** The run's faults with an effect, types of message and marks, such as "mark checkpoint". Absent before 0.12.0. */
+  readonly reached?: readonly string[];
   readonly isValidated?: boolean;
   /**
    * The `--run-timeout` of the recording campaign, in milliseconds. Replays and variations get at least this much time.
@@ -80,6 +83,12 @@ export type Kept = {
   readonly known?: string;
   /** The input of this failure's shrunk run, or of its original run if the repro itself is the shrunk run. */
   readonly other?: RunResult["input"];
+  /** What the run `other` reached, like the repro's own `reached`. */
+  readonly otherReached?: readonly string[];
+  /** The name of the patch in corpus/bugs/ that brings back the entry's bug. */
+  readonly bug?: string;
+  /** The version of Seedbed with which `corpus verify` last ran, if the entry then found its bug. */
+  readonly verifiedWith?: string;
   /** For a known failure, the kinds of failure that also occurred without faults when the entry was kept. */
   readonly kindsWithoutFaults?: readonly string[];
   /** For a known failure: how often each kind occurred in the campaign that found it. */
@@ -182,7 +191,7 @@ export function makeRepro(
   return { ...repro, recorded: hashParts(repro) };
 }
 
-/** Creates the repro of a run like `makeRepro`, and adds its kinds of failure, packages, variables and time limit. */
+/** Creates the repro of a run like `makeRepro`, and adds its kinds of failure and its circumstances. */
 export function failureRepro(
   { scenario: ref, runMsMax }: { readonly scenario: ScenarioRef; readonly runMsMax?: number | undefined },
   run: JudgedRun & { readonly result: RunResult } & Pick<Repro, "packages" | "variables">,
@@ -192,7 +201,7 @@ export function failureRepro(
   const kinds = describeKinds(run);
   return {
     ...makeRepro(ref, run.result, from, bug),
-    ...(kinds.length === 0 ? {} : { kinds }),
+    ...(kinds.length === 0 ? {} : { kinds, reached: reachedIn(run.result) }),
     ...(run.packages && { packages: run.packages }),
     ...(run.variables && { variables: run.variables }),
     ...(Number.isFinite(runMsMax) && runMsMax && { runMsMax }),

@@ -41,11 +41,13 @@ export class Records {
   lineOf({ run }: Task, { summary, wallMs, details }: Extract<PoolResult, { type: "done" }>): RunLine {
     if (summary.profile !== undefined) this.#store?.profiles.set(summary.scenario, summary.profile);
     const fields = Object.keys(RESULT_FIELDS).map((name) => [name, summary[name as keyof RunSummary]]);
+    const isWritten = !isFromCorpus(run) && (run.input.plan ?? run.entry.scenario.plan) !== undefined;
     return {
       ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)),
       seed: nameOf(run).seed,
       wallMs,
       unstruck: Object.fromEntries(countsOf(summary.unstruck.map(({ code }) => code))),
+      ...(isWritten && summary.unstruck.length > 0 && { missed: summary.unstruck }),
       properties: summary.properties.filter(({ verdict }) => verdict !== "valid"),
       ...(summary.programs && { node: process.versions.node }),
       ...originOf(run),

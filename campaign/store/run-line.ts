@@ -34,6 +34,8 @@ export type RunLine = {
   /** The number of faults in the run's plan. `unstruck` counts those that were never injected, by reason. */
   readonly planned?: number;
   readonly unstruck?: { readonly [code: string]: number };
+  /** The faults that were never injected. Present only if there are any, and the plan was given or is the scenario's. */
+  readonly missed?: RunResult["unstruck"];
   readonly counts: { readonly [name: string]: number };
   /** The run's costs by name, such as messages and syncs, as in `RunResult.costs`. */
   readonly costs?: { readonly [name: string]: number };
@@ -127,6 +129,8 @@ export type EntryResult = {
   readonly known?: "open" | "gone";
   /** For a known failure that still partly reproduces, its kinds of failure that no longer do. */
   readonly goneKinds?: readonly string[];
+  /** What the entry's failure reached, and none of its runs reaches any longer, such as "mark checkpoint". */
+  readonly lost?: readonly string[];
   /** Set if the run fails, but with none of the kinds of failure for which the corpus entry was kept. */
   readonly isOtherKind?: true;
   /**
@@ -149,6 +153,7 @@ const lineSchema = z.looseObject({
   ...RESULT_FIELDS,
   wallMs: count,
   unstruck: counts.optional(),
+  missed: z.array(z.looseObject({ index: count, kind: z.string(), code: z.string(), reason: z.string() })).optional(),
   node: z.string().optional(),
   origin: z.string().optional(),
   isCorpus: z.boolean(),
@@ -161,7 +166,12 @@ const lineSchema = z.looseObject({
   known: z.record(z.string(), z.string()).optional(),
   knownWithFaults: z.record(z.string(), z.string()).optional(),
   entry: z
-    .looseObject({ nearRuns: count, unknownRuns: count.optional(), goneKinds: z.array(z.string()).optional() })
+    .looseObject({
+      nearRuns: count,
+      unknownRuns: count.optional(),
+      goneKinds: z.array(z.string()).optional(),
+      lost: z.array(z.string()).optional(),
+    })
     .optional(),
   reason: z.string().optional(),
   settings: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),

@@ -1,7 +1,7 @@
 /** Adds up the result lines of a campaign's runs into the report that `--json` prints. */
 import { Samples } from "../costs/samples.ts";
 import { distinctWarnings } from "../../run/warnings.ts";
-import type { FaultCounts } from "../../run/result.ts";
+import type { FaultCounts, RunResult } from "../../run/result.ts";
 import { quoted } from "../../runtime/command/errors.ts";
 import { FaultEvidence } from "../runs/added-seeds.ts";
 import { type AimedReport, PairCoverage } from "../search/aimed.ts";
@@ -15,6 +15,7 @@ import {
   kindsOfLine,
   knownReason,
 } from "../failures/kinds.ts";
+import { MissedFaults } from "./missed-faults.ts";
 import { Novelty, type NoveltyReport, perRun } from "./novelty.ts";
 import { Reachability } from "./reachability.ts";
 import type { RunLine } from "../store/run-line.ts";
@@ -69,7 +70,12 @@ export type UnknownReport = {
 };
 
 /** How many faults were planned for a scenario, and how many were never injected, by reason. */
-export type PlansReport = { readonly faults: number; readonly unstruck: { readonly [code: string]: number } };
+export type PlansReport = {
+  readonly faults: number;
+  readonly unstruck: { readonly [code: string]: number };
+  /** The faults of a given plan, or of the scenario's own, that were injected in no run. Absent if there are none. */
+  readonly missed?: RunResult["unstruck"];
+};
 
 /**
  * Something that a scenario declares, but that its runs left untested. If `isUnknown` is true, it makes the campaign's
@@ -233,6 +239,7 @@ type Sum = {
   unstruck: Map<string, number>;
   unknowns: Map<string, UnknownReport>;
   unknownRuns: FailureReport[];
+  readonly missed: MissedFaults;
   readonly novelty: Novelty;
   readonly pairs: PairCoverage;
   readonly tested: TestedSum;
@@ -291,6 +298,7 @@ export class Aggregate {
     sum.wallMs.add(Math.round(line.wallMs));
     sum.wallMsSum += line.wallMs;
     this.reachability.add(line);
+    sum.missed.add(line);
     sum.novelty.add(line);
     sum.pairs.add(line);
     sum.tested.add(line);
@@ -354,7 +362,7 @@ export class Aggregate {
       virtualUs: sum.virtualUs,
       operations: sum.operations,
       faults: sorted(sum.faults),
-      plans: { faults: sum.planned, unstruck: sorted(sum.unstruck) },
+      plans: { faults: sum.planned, unstruck: sorted(sum.unstruck), ...sum.missed.report() },
       unknowns: [...sum.unknowns.values()].sort((x, y) => y.runs - x.runs || compareSeeds(x.seed, y.seed)),
       unknownRuns: firstFailures(sum.unknownRuns),
       failures: firstFailures(sum.failures),
@@ -570,6 +578,7 @@ function emptySum(): Sum {
     unstruck: new Map(),
     unknowns: new Map(),
     unknownRuns: [],
+    missed: new MissedFaults(),
     novelty: new Novelty(),
     pairs: new PairCoverage(),
     tested: new TestedSum(),

@@ -81,14 +81,17 @@ test("an entry in a lost shard is the stated reason", () => {
   expect(vacuous).toEqual(["1 entry of the corpus did not run: a shard is missing"]);
 });
 
-test("a plan that was given and never injected in a scenario makes it unknown, one that was drawn does not", () => {
-  const idle = [ofCorpus, ...all].map((each) =>
-    each.scenario === "a" ? { ...each, unstruck: { "no-target": 1 } } : each,
+test("a fault of a given plan that no run injects makes the campaign unknown, one of a drawn plan does not", () => {
+  const reason = 'its trigger, message "put", never occurred (seen: get, write)';
+  const missed = (...indexes) => indexes.map((index) => ({ index, kind: "kill", code: "point-never-reached", reason }));
+  const idle = [ofCorpus, ...all].map((each, i) =>
+    each.scenario === "a" ? { ...each, planned: 3, missed: missed(i % 2, 2) } : each,
   );
+  idle.push({ ...idle.at(1), seed: "other", scenario: "a", planned: 3, missed: missed(2) });
   expect(ended(idle).report.verdict).toBe("held");
   expect(ended(idle, { isPlanGiven: true }).report).toMatchObject({
     verdict: "unknown",
-    vacuous: ["none of the 3 faults planned for a was injected (3 no-target)"],
+    vacuous: [`faults[2] (kill) of the plan was injected in no run of a: ${reason}`],
   });
 });
 

@@ -20,7 +20,7 @@ import { isKnown } from "../failures/kinds.ts";
 import { ADDED_SEEDS_MAX } from "../runs/added-seeds.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { TestedReport } from "./tested.ts";
-import { idleMonitors, undrawnValues } from "./never.ts";
+import { idleMonitors, missedFaults, undrawnValues } from "./never.ts";
 import { runLabel, type RunOrigin } from "../runs/run-name.ts";
 import { isWarnedOf, kindWarnings } from "../../run/untestable-faults.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
@@ -58,7 +58,7 @@ const HELD_MIN = 100;
  */
 const RULES = {
   /** Rules that always apply, even to a service, and to stored results that have no counts. */
-  always: [idleFaults, belowFloors, idleMonitors, knownFailures, undrawnValues],
+  always: [missedFaults, idleFaults, belowFloors, idleMonitors, knownFailures, undrawnValues],
   counts: [errors, excusedErrors, openCalls, rareError],
   /**
    * Rules that apply only if the runs were complete. A run that fails or reaches a limit ends early, and so skips
@@ -296,7 +296,7 @@ function causeOf({ error, seed, origin }: OperationRow & RunOrigin): string {
 
 function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Conclusion): Gap[] {
   const { name, runs, addedRuns = 0 } = report;
-  if (isPlanGiven) return idlePlan(report).map(grave);
+  if (isPlanGiven) return [];
   // Report nothing if `belowFloors` already explains that the runs tested too little, as with `floors.mustTest`.
   if (!aggregate.withoutFault().includes(name) || belowFloors(report).length > 0) return [];
   if ((plan.addable?.(name) ?? []).length === 0) return [];
@@ -304,17 +304,6 @@ function idleFaults(report: ScenarioReport, { plan, aggregate, isPlanGiven }: Co
   const advice = "check its faults, or test without them with --set hasFaults=false";
   const next = addedRuns < ADDED_SEEDS_MAX ? "the campaign ended too early" : advice;
   return [grave(`no fault had an effect in ${which} of ${name}: ${next}`)];
-}
-
-/** Returns a message if none of the faults planned for a scenario was injected. */
-function idlePlan({ name, plans }: ScenarioReport): string[] {
-  const unstruck = Object.values(plans.unstruck).reduce((sum, count) => sum + count, 0);
-  if (plans.faults === 0 || unstruck < plans.faults) return [];
-  const reasons = Object.entries(plans.unstruck).map(([code, count]) => `${count} ${code}`);
-  const why = reasons.join(", ");
-  return plans.faults === 1
-    ? [`the one fault planned for ${name} was never injected (${why})`]
-    : [`none of the ${plans.faults} faults planned for ${name} was injected (${why})`];
 }
 
 /**

@@ -5,6 +5,8 @@ import type { Gap, ScenarioReport } from "./aggregate.ts";
 import type { Conclusion } from "./conclude.ts";
 import type { NeverReport } from "./tested.ts";
 
+const FAULTS_NAMED_MAX = 5;
+
 /** Returns a remark for each setting with `isCovered` that has values which no run drew. */
 export function undrawnValues(report: ScenarioReport, { leftOut }: Conclusion, scenario?: Scenario): Gap[] {
   const drawn = report.tested?.values;
@@ -15,6 +17,25 @@ export function undrawnValues(report: ScenarioReport, { leftOut }: Conclusion, s
     if (missing.length === 0 || fixed.includes(name)) return [];
     return { text: `no run of ${report.name} had the setting ${name}=${missing.join(" or ")}`, isUnknown: false };
   });
+}
+
+/**
+ * Reports the faults of `--plan` that no run injected. A user's scenario may draw its own plan, in which a fault can
+ * miss by chance. There, only a trigger that never occurred is reported.
+ */
+export function missedFaults(
+  { name, failed, plans: { missed = [] } }: ScenarioReport,
+  { isPlanGiven, plan }: Conclusion,
+  scenario?: Scenario,
+): Gap[] {
+  // A failure ends its run, perhaps before the fault was due.
+  if (failed > 0) return [];
+  const isOwn = scenario?.plan !== undefined && plan.entries?.some(({ ref }) => ref.name === name && ref.file !== null);
+  const faults = missed.filter(({ code }) => isPlanGiven || (isOwn && code === "point-never-reached"));
+  return faults.slice(0, FAULTS_NAMED_MAX).map(({ index, kind, reason }) => ({
+    text: `faults[${index}] (${kind}) of the plan was injected in no run of ${name}: ${reason}`,
+    isUnknown: true,
+  }));
 }
 
 export function idleMonitors({ name, failed, never = {} }: ScenarioReport): Gap[] {

@@ -32,7 +32,7 @@ export type Elsewhere = {
   stop(reason: StopReason): void;
 };
 
-export type ExecutorOptions = Pick<PoolOptions, "runMsMax" | "execPath" | "entry"> & {
+export type ExecutorOptions = Pick<PoolOptions, "runMsMax" | "execPath" | "entry" | "overlay"> & {
   readonly residentMbMax?: number | undefined;
   /** Aborting this signal ends all worker processes. */
   readonly signal?: AbortSignal | undefined;
@@ -68,9 +68,9 @@ export class Executor {
    * Opens a pool with the executor's limits, for a caller that dispatches jobs itself. The caller must close the pool.
    */
   open(runners: Runners, onResult: PoolOptions["onResult"]): Pool {
-    const { runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath, entry, signal } = this.#options;
+    const { runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath, entry, overlay, signal } = this.#options;
     const signals = [this.#closing.signal, signal, ...(runners.signals ?? [])];
-    return new Pool({ ...runners, runMsMax, residentMbMax, execPath, entry, signals, onResult });
+    return new Pool({ ...runners, runMsMax, residentMbMax, execPath, entry, overlay, signals, onResult });
   }
 
   /**

@@ -8,7 +8,7 @@ import { residentBytes } from "../../runtime/processes/spawn.ts";
 import type { Measurement } from "../coverage/measurement.ts";
 import type { FromRunner, Job, ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
-import { releaseRunner, startRunner, type Use } from "./runner-process.ts";
+import { type Overlay, releaseRunner, startRunner, type Use } from "./runner-process.ts";
 import type { Killed, RunnerLimits, WatchedRunner } from "./runner-limits.ts";
 import { enforceLimits, killedOf, noteDeath } from "./runner-limits.ts";
 import { familyOf } from "./job.ts";
@@ -38,6 +38,8 @@ export type PoolOptions = RunnerLimits & {
   readonly use?: Use | undefined;
   /** The entry point of the worker processes, to run another build of Seedbed. Default: this build's runner. */
   readonly entry?: URL | undefined;
+  /** Patched files that the worker processes load instead of the real ones. */
+  readonly overlay?: Overlay | undefined;
   /**
    * Maximum number of unfinished jobs sent to one runner. They still run after `dropWaiting`. Default: 3, so that a
    * runner never waits for its next job.

@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { spawnRunner } from "../../runtime/processes/spawn.ts";
 import { LOOP_MB, type RunnerLimits } from "./runner-limits.ts";
 import { BUNDLE_VARIABLE, bundleUrl } from "../../runtime/loader/build.mjs";
+import { OVERLAY_VARIABLE } from "../../runtime/loader/overlay.mjs";
 import { pinnedEnvironment, savedFiles } from "./pinned-files.ts";
 import type { Forgotten, FromRunner, ToRunner } from "./protocol.ts";
 
@@ -16,10 +17,17 @@ import type { Forgotten, FromRunner, ToRunner } from "./protocol.ts";
  */
 export type Use = "seeds" | "repeats" | "any";
 
+/**
+ * The folder of an overlay (runtime/loader/overlay.mjs). If it replaces files of Seedbed itself, a worker cannot use the
+ * bundle of this process.
+ */
+export type Overlay = { readonly folder: string; readonly changesSeedbed: boolean };
+
 /** The fields of PoolOptions that determine how a worker process is started, and whether it can be reused. */
 type RunnerKind = Pick<RunnerLimits, "loop"> & {
   readonly execPath?: string | undefined;
   readonly entry?: URL | undefined;
+  readonly overlay?: Overlay | undefined;
   readonly isLongLived?: boolean;
   readonly measurement?: object | undefined;
   readonly use?: Use | undefined;
@@ -133,8 +141,8 @@ async function endIdle(): Promise<void> {
   await Promise.allSettled(killed.map((child) => once(child, "exit")));
 }
 
-function isOrdinary({ execPath, entry, measurement, loop }: RunnerKind): boolean {
-  return [execPath, entry, measurement, loop].every((each) => each === undefined);
+function isOrdinary({ execPath, entry, overlay, measurement, loop }: RunnerKind): boolean {
+  return [execPath, entry, overlay, measurement, loop].every((each) => each === undefined);
 }
 
 function keep(child: ChildProcess): void {
@@ -146,15 +154,16 @@ function keep(child: ChildProcess): void {
   child.channel?.unref();
 }
 
-function spawn({ execPath, entry, measurement, loop, isLongLived = false }: RunnerKind): ChildProcess {
+function spawn({ execPath, entry, overlay, measurement, loop, isLongLived = false }: RunnerKind): ChildProcess {
   const own = measurement === undefined ? "../runner" : "../coverage/runner";
-  const pinned = pinnedEnvironment();
+  const pinned = overlay === undefined ? pinnedEnvironment() : { [OVERLAY_VARIABLE]: overlay.folder };
+  const bundle = overlay?.changesSeedbed ? null : bundleUrl;
   const child = spawnRunner({
     entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
     heapMbMax: loop === undefined ? HEAP_MB_MAX : LOOP_MB,
     isMemoryWatched: true,
     hasWatchdog: true,
-    ...(entry === undefined && { env: { [BUNDLE_VARIABLE]: bundleUrl ?? "", ...pinned } }),
+    ...(entry === undefined && { env: { [BUNDLE_VARIABLE]: bundle ?? "", ...pinned } }),
     isLongLived,
     ...(execPath === undefined ? {} : { execPath }),
   });

@@ -1,7 +1,27 @@
 /** `seedbed keep` and `seedbed corpus`: change and list the corpus. */
+import * as fs from "node:fs";
 import * as path from "node:path";
-import { addToCorpus, changeEntries, entryOf, listCorpus, withKept } from "../../campaign/corpus/edit.ts";
-import { shortId } from "../../campaign/corpus/file.ts";
+import { readEntryPatch } from "../../campaign/bugs/entry-patch.ts";
+import { PatchError } from "../../campaign/bugs/patch.ts";
+import { reversedFix } from "../../campaign/bugs/reversed-fix.ts";
+import { patchedFolder, patchFile, storePatch } from "../../campaign/corpus/patch-files.ts";
+import { ignoreInGit } from "../../runtime/files/git-ignore.ts";
+import { shellPath } from "../../runtime/text/shell.ts";
+import { targetOf } from "../latest-campaign.ts";
+import { toolCommand } from "../tool-command.ts";
+import {
+  addToCorpus,
+  changeEntries,
+  corpusFileFor,
+  entriesNamed,
+  entryOf,
+  fullId,
+  isNamed,
+  type ListedEntry,
+  listCorpus,
+  withKept,
+} from "../../campaign/corpus/edit.ts";
+import { shortId, writing } from "../../campaign/corpus/file.ts";
 import { needsFaults } from "../../campaign/corpus/known-failures.ts";
 import { inputsOf, type Repro } from "../../campaign/failures/repro.ts";
 import { shareIn } from "../../campaign/corpus/known-shares.ts";
@@ -13,18 +33,71 @@ import { makeTerminal } from "../terminal.ts";
 import { withoutFaults } from "../../run/without-faults.ts";
 
 type Colored = { readonly color?: boolean | undefined };
-export type CorpusArguments = Colored & { readonly repros: readonly string[]; readonly known?: string | undefined };
+export type CorpusArguments = Colored & {
+  readonly repros: readonly string[];
+  readonly known?: string | undefined;
+  readonly bug?: string | undefined;
+};
 type EntryArguments = Colored & { readonly ids: readonly string[] };
 
-export async function corpusAddCommand({ repros, known, color }: CorpusArguments): Promise<number> {
+const FILES_SHOWN_MAX = 4;
+
+export async function corpusAddCommand({ repros, known, bug, color }: CorpusArguments): Promise<number> {
+  if (bug !== undefined && known !== undefined)
+    throw new UsageError('--bug and --known exclude each other. After the fix, "corpus fixed" offers the patch.');
+  if (bug !== undefined) {
+    print({ color }, await keepWithBug(repros, bug));
+    return EXIT.held;
+  }
   if (known?.trim() === "") throw new UsageError("--known: give a reason, such as the address of the bug's report.");
   const entries: Repro[] = [];
-  for (const { file, repro } of repros.map(entryOf))
+  for (const { file, repro } of repros.map(failureOf))
     entries.push(
       known === undefined ? withKept(repro, { known }) : await asKnown(await withKinds(repro, file), file, known),
     );
   print({ color }, addToCorpus(entries).flatMap(keptLines));
   return EXIT.held;
+}
+
+function failureOf(given: string): ReturnType<typeof entryOf> {
+  return entryOf(targetOf("keep", given).target);
+}
+
+/** Stores the patch in the file `bug` for failures and existing entries. Returns the lines to print. */
+async function keepWithBug(given: readonly string[], bug: string): Promise<string[]> {
+  const all = listCorpus();
+  const ids = given.filter((each) => all.some((entry) => isNamed(entry, each)) || /^(?=.*[a-f])[\da-f]{8}$/.test(each));
+  const failures = given.filter((each) => !ids.includes(each)).map(failureOf);
+  const targets = [...entriesNamed(ids), ...failures.map(({ repro }) => ({ repro, file: corpusFileFor(repro) }))];
+  const held = targets.find(({ repro }) => repro.verdict !== "failed")?.repro;
+  if (held !== undefined)
+    throw new UsageError(`--bug: run ${held.input.seed} is not a failure, so it has no bug to find.`);
+  const patches = new Map(targets.map(({ file }) => [file, patchFor(file, bug)]));
+  // The sources may contain the patch because the bug is not fixed yet. If no failure recurs, the patch is the fix.
+  if ([...patches.values()].some(({ isApplied }) => isApplied)) {
+    const [first] = failures;
+    if (first === undefined || (await kindsOf(first.file, [first.repro.input])).length === 0)
+      throw new UsageError(
+        `--bug: the sources already contain the changes of ${bug}. If it is the fix, give its reverse, as from: git diff -R`,
+      );
+  }
+  const added = addToCorpus(failures.map(({ repro }) => repro));
+  const lines = added.flatMap(keptLines);
+  const named = [...ids, ...added.map(({ target, corpusId }) => fullId({ file: target, corpusId }))];
+  changeEntries(named, ({ file, corpusId, repro }) => {
+    const name = storePatch(file, bug, (patches.get(file) ?? patchFor(file, bug)).text);
+    lines.push(`the bug of ${shortId(corpusId)} is in ${patchFile(file, name)}`);
+    return withKept(repro, { bug: name, known: undefined, verifiedWith: undefined });
+  });
+  return [...lines, `Once the bug is fixed, check that the corpus finds it: ${toolCommand()} corpus verify`];
+}
+
+function patchFor(corpus: string, bug: string): ReturnType<typeof readEntryPatch> {
+  try {
+    return readEntryPatch(bug, patchedFolder(corpus));
+  } catch (error) {
+    throw error instanceof PatchError ? new UsageError(`--bug: ${bug} does not apply: ${error.message}.`) : error;
+  }
 }
 
 /**
@@ -104,11 +177,32 @@ export function corpusRemoveCommand(args: EntryArguments): number {
 }
 
 export function corpusFixedCommand(args: EntryArguments): number {
-  const lines = changeEntries(args.ids, ({ repro }) => withKept(repro, { known: undefined })).map(
+  const entries = changeEntries(args.ids, ({ repro }) => withKept(repro, { known: undefined }));
+  const lines = entries.map(
     ({ corpusId, file }) => `${shortId(corpusId)} in ${file} is an ordinary entry: if it fails, so does the campaign`,
   );
-  print(args, lines);
+  print(args, [...lines, ...patchOffer(entries.filter(({ repro }) => repro.kept?.bug === undefined))]);
   return EXIT.held;
+}
+
+/** Saves the reverse of the user's latest change, and returns the lines that offer it as the bug of these entries. */
+function patchOffer(entries: readonly ListedEntry[]): string[] {
+  if (entries.length === 0) return [];
+  const ids = [...new Set(entries.map(({ corpusId }) => shortId(corpusId)))];
+  const keep = (file: string): string => `  ${toolCommand()} keep ${ids.join(" ")} --bug ${file}`;
+  const fix = reversedFix(patchedFolder(entries[0]!.file));
+  if (fix === null) return ['For "corpus verify", store a patch that brings the bug back:', keep("FILE")];
+  const file = path.join(".seedbed", `${ids[0]}.patch`);
+  writing(file, () => {
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    ignoreInGit(path.dirname(file));
+    fs.writeFileSync(file, fix.patch);
+  });
+  const files = fix.files.length > FILES_SHOWN_MAX ? `${fix.files.length} files` : fix.files.join(", ");
+  return [
+    `${file} undoes ${fix.source} to ${files}. If that is the fix, store the patch for "corpus verify":`,
+    keep(shellPath(file)),
+  ];
 }
 
 function print(args: Colored, lines: readonly string[]): void {

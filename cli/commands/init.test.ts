@@ -47,7 +47,7 @@ test("the workflow installs what is locked, is bounded in time, may only read, a
   for (const part of [
     "npm ci",
     "cache: ",
-    "timeout-minutes: 45",
+    "timeout-minutes: 60",
     "--baseline register.baseline.json",
     // biome-ignore lint/suspicious/noTemplateCurlyInString: The shell expands it.
     '--seeds unlimited --time-limit "${NIGHT_LIMIT:-5m}"',
@@ -116,6 +116,11 @@ test("in a repository, the workflow goes to the root and runs in the starter's f
     { with: { "cache-dependency-path": "app/package-lock.json" } },
     { "working-directory": "app" },
     { "working-directory": "app/tests", run: expect.stringContaining("lock.scenario.mjs") },
+    {
+      "working-directory": "app/tests",
+      run: expect.stringContaining("corpus verify"),
+      if: expect.stringContaining("schedule"),
+    },
     { with: { path: "app/tests/seedbed-results" } },
   ]);
   expect(steps[1].with).toMatchObject({ "node-version": process.versions.node, "package-manager-cache": false });

@@ -49,7 +49,7 @@ const CAMPAIGN_INPUT = {
     workers: WORKERS,
     bail: toggle("stop at the first failure that is not known", "x"),
     "max-failures": text("stop after this many failures"),
-    "corpus-runs": text("how many variations of each corpus entry to run (default 100; 3 for Seedbed's own)"),
+    "corpus-runs": text("how many variations of each corpus entry to run (default: 7 to 100, by their cost)"),
     ...BASELINE,
     "last-failed": toggle("repeat only the failures of the last campaign"),
     grep: text("run only scenarios whose name matches this regular expression", "g"),
@@ -125,14 +125,15 @@ const keep = command({
   name: "keep",
   summary: "save failures in corpus/ as regression tests",
   positionals: {
-    repros: oneOrMore("numbers of failures of the last campaign, repro files, or directories of failures"),
+    repros: oneOrMore(
+      "numbers of failures of the last campaign, repro files, or directories of failures; with --bug, also ids of entries",
+    ),
   },
-  flags: { known: text("the failure is not fixed yet, for this reason: campaigns tolerate its kind") },
-  run: async (args) => {
-    const { targetOf } = await import("../latest-campaign.ts");
-    const repros = args.repros.map((each) => targetOf("keep", each).target);
-    return (await import("../commands/corpus.ts")).corpusAddCommand({ ...args, repros });
+  flags: {
+    known: text("the failure is not fixed yet, for this reason: campaigns tolerate its kind"),
+    bug: text("a patch that brings the bug back, for corpus verify"),
   },
+  run: async (args) => (await import("../commands/corpus.ts")).corpusAddCommand(args),
 });
 
 const IDS = { ids: oneOrMore("ids of entries, as corpus list prints them") };
@@ -152,6 +153,18 @@ const CORPUS: readonly Command[] = [
     run: async (args) => (await import("../commands/corpus.ts")).corpusFixedCommand(args),
   }),
   command({
+    name: "verify",
+    summary: "check that each entry still fails with the patch of its bug",
+    positionals: { ids: zeroOrMore("ids of entries (default: all)") },
+    flags: {
+      renew: toggle("if only another run finds the bug, store that run, shrunk"),
+      seeds: text("the most fresh seeds to try for each entry (default 1000)"),
+      "time-limit": text("the longest search for each entry (default 2m)"),
+      workers: WORKERS,
+    },
+    run: async (args) => (await import("../commands/corpus-verify.ts")).corpusVerifyCommand(args),
+  }),
+  command({
     name: "remove",
     summary: "remove entries",
     positionals: IDS,
@@ -163,7 +176,7 @@ export const MORE_CAMPAIGNS: CommandGroup = {
   title: "Manage campaigns",
   commands: [
     keep,
-    { name: "corpus", summary: "list, change and remove the entries of corpus/", subcommands: CORPUS },
+    { name: "corpus", summary: "list, verify, change and remove the entries of corpus/", subcommands: CORPUS },
     MUTATE,
     command({
       name: "merge",

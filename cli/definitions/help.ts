@@ -109,11 +109,16 @@ export const HELP: { readonly [command: string]: Help } = {
     examples: {
       "keep 1": "later campaigns run failure 1 first",
       'keep 1 --known "bug 17"': "tolerate its kind of failure until it is fixed",
+      "keep 1 --bug undo-fix.patch": "also store the bug, for corpus verify",
     },
     page: "guide/ci.md",
   },
   corpus: {
-    examples: { "corpus list": "print each entry with its id", "corpus fixed 9c41e377": "end a known failure" },
+    examples: {
+      "corpus list": "print each entry with its id",
+      "corpus fixed 9c41e377": "end a known failure",
+      "corpus verify --renew": "check that the entries still find their bugs",
+    },
     page: "guide/corpus-and-nightly.md",
   },
   mutate: {

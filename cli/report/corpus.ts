@@ -3,6 +3,7 @@ import * as path from "node:path";
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { KeptFailure, ListedEntry } from "../../campaign/corpus/edit.ts";
 import { CORPUS_FOLDER, shortId } from "../../campaign/corpus/file.ts";
+import { patchFile } from "../../campaign/corpus/patch-files.ts";
 import type { Repair } from "../../campaign/corpus/report.ts";
 import { needsFaults } from "../../campaign/corpus/known-failures.ts";
 import { OR_OBLIGATION } from "../../campaign/failures/deleted-rules.ts";
@@ -36,19 +37,26 @@ type EntryDocument = {
   readonly kinds: readonly string[];
   readonly runs: readonly ("full" | "shrunk")[];
   readonly known?: string;
+  /** The path of the patch that brings back the entry's bug. */
+  readonly bug?: string;
+  readonly verifiedWith?: string;
 };
 
 export function entryDocument({ corpusId, file, line, repro }: ListedEntry): EntryDocument {
   const { scenario, input, property, kinds = property === null ? [] : [property], kept, shrunk } = repro;
   const runs: EntryDocument["runs"] = kept?.other ? ["full", "shrunk"] : [shrunk === undefined ? "full" : "shrunk"];
   const known = kept?.known === undefined ? {} : { known: kept.known };
-  return { id: shortId(corpusId), scenario, file, line, seed: input.seed, kinds, runs, ...known };
+  const bug = kept?.bug === undefined ? {} : { bug: patchFile(file, kept.bug) };
+  const verified = kept?.verifiedWith === undefined ? {} : { verifiedWith: kept.verifiedWith };
+  return { id: shortId(corpusId), scenario, file, line, seed: input.seed, kinds, runs, ...known, ...bug, ...verified };
 }
 
 export function entryLines(entry: ListedEntry): string[] {
-  const { id, scenario, file, seed, kinds, runs, known } = entryDocument(entry);
+  const { id, scenario, file, seed, kinds, runs, known, bug, verifiedWith } = entryDocument(entry);
   const place = path.dirname(file) === CORPUS_FOLDER ? "" : `  in ${file}`;
   const details = [...kinds, ...(known === undefined ? [] : [`known: ${JSON.stringify(known)}`])];
+  if (bug !== undefined)
+    details.push(`bug: ${bug} (${verifiedWith ? `verified with ${verifiedWith}` : "not verified"})`);
   return [
     `${id}  ${scenario}  ${runLabel({ seed, isRepro: true })}  (${runs.join(" and ")} run)${place}`,
     ...details.map((line) => `          ${line}`),
@@ -61,12 +69,13 @@ export function entryLines(entry: ListedEntry): string[] {
  */
 export function corpusLine({ corpus, stopped }: Report): string[] {
   if (corpus === undefined) return [];
-  const { entries, known, nearRuns, unknownRuns, skipped, refused, inOtherShards } = corpus;
+  const { entries, known, verified, nearRuns, unknownRuns, skipped, refused, inOtherShards } = corpus;
   const near = `, with ${counted(nearRuns, "variation")} of ${entries === 1 ? "it" : "them"}`;
   const unknown = unknownRuns === 0 ? "" : ` (${grouped(unknownRuns)} without a verdict)`;
   const ran = `${countedEntries(entries)} ran${known === 0 ? "" : ` (${grouped(known)} known)`}`;
   const parts = [
     ...(entries === 0 ? [] : [`${ran}${nearRuns === 0 ? "" : near}${unknown}`]),
+    ...(verified === undefined || entries === known ? [] : [`${grouped(verified)} verified`]),
     ...(refused.length === 0 ? [] : [`${countedEntries(refused.length)} cannot run`]),
     ...(skipped === undefined ? [] : [`${countedEntries(skipped.entries)} skipped because of ${skipped.by}`]),
     ...(inOtherShards === undefined ? [] : [`${countedEntries(inOtherShards)} in other shards`]),
@@ -120,6 +129,10 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
       known === undefined || repro === null
         ? []
         : `corpus: ${kind} is known only with faults. If the known bug needs none: ${keep({ repro, known })}`,
+    ),
+    ...(corpus?.drifted ?? []).map(
+      ({ scenario, id, lost }) =>
+        `corpus: entry ${id} of ${scenario} may no longer test its bug. Its failure came after the ${lost.join(" and the ")}, which neither the entry nor a variation reaches now. To find out, store the bug's patch and verify the entry: ${command(`keep ${id} --bug FILE`)}`,
     ),
     ...suspended.map(
       ({ scenario, id }) => `corpus: entry ${id} of ${scenario} meets a known failure, which may hide its own bug`,

@@ -238,13 +238,13 @@ function knownLines({ failureKinds = [], scenarios }: CampaignReport): string[] 
     });
 }
 
-function notInjectedLine({ name, plans: { faults, unstruck } }: ScenarioReport): string[] {
+function notInjectedLine({ name, plans: { faults, unstruck, missed } }: ScenarioReport): string[] {
   const reasons = Object.entries(unstruck).map(
     ([code, count]) => `${count}: ${MISS_REASONS[code as MissCode] ?? code}`,
   );
   const count = Object.values(unstruck).reduce((sum, each) => sum + each, 0);
-  // If no planned fault was injected at all, the verdict line already gives the reasons.
-  return count === 0 || count === faults
+  // If some fault was injected in no run, the verdict already gives the reason.
+  return count === 0 || count === faults || missed !== undefined
     ? []
     : [`${name}: ${count} of ${counted(faults, "planned fault")} not injected (${reasons.join(", ")})`];
 }

@@ -69,8 +69,9 @@ function job(
 }
 
 test("the workflow for pull requests holds, and fails with an annotation once the snapshots are empty", () => {
-  const [campaign, ...more] = linesOf("ci.md");
+  const [campaign, verification, ...more] = linesOf("ci.md");
   expect(more).toEqual([]);
+  expect(job(verification!).code).toBe(0);
   const held = job(campaign!);
   expect(held.code, held.log).toBe(0);
   expect(held.summary).toContain("## Seedbed: held");
@@ -99,7 +100,7 @@ test("the workflow for pull requests holds, and fails with an annotation once th
 
 test("the workflow of the night runs four shards and merges them", () => {
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true, force: true });
-  const [install, campaign, again, rotate, merge, save, ...more] = linesOf("corpus-and-nightly.md");
+  const [install, campaign, again, rotate, merge, save, verification, ...more] = linesOf("corpus-and-nightly.md");
   expect([install, again, more]).toEqual(["npm ci", "npm ci", []]);
   for (const shard of [0, 1, 2, 3]) {
     const { code, log } = job(campaign!, shard);
@@ -109,7 +110,7 @@ test("the workflow of the night runs four shards and merges them", () => {
   const whole = job(merge!);
   expect(whole.code, whole.log).toBe(0);
   expect(whole.summary).toMatch(/^\| register \| 1[23] \| 0 \| 0 \|/m);
-  expect(job(save!).code).toBe(0);
+  expect([job(save!).code, job(verification!).code]).toEqual([0, 0]);
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true });
   const hasBaseline = (night: number): boolean => {
     expect(job(`GITHUB_RUN_ID=${night}; ${rotate}`).code).toBe(0);

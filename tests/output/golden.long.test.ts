@@ -108,7 +108,7 @@ describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty, s
     fs.writeFileSync(plan, JSON.stringify(late));
     const text = await run(`campaign ${correct} --seeds 2 --base golden --workers 1 --plan ${plan}`, 2);
     await golden(`${name}-unknown`, text.replaceAll(plan, "plan.json"));
-    expect(text).toMatch(/\nunknown: none of the 2 faults planned for \S+ was injected.*$/);
+    expect(text).toMatch(/\nunknown: faults\[0\] \(pause\) of the plan was injected in no run of .*$/);
   });
 
   test("a failure has one description, and commands take its number", async () => {

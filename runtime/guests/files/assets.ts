@@ -19,6 +19,7 @@ import { isInPackages } from "../../files/paths.ts";
 import { touch } from "../project/touched.ts";
 import { resolveLinks } from "./links.ts";
 import { parentOf } from "./paths.ts";
+import { overlaidText } from "../../loader/overlay.mjs";
 import { noteRead } from "../../loader/read-files.mjs";
 import { forgettable } from "../../user-code/reload.ts";
 
@@ -71,7 +72,7 @@ export class Assets {
   read(file: string): Uint8Array | undefined {
     const entry = this.#entryOf(file);
     if (entry === null || entry.isDirectory) return undefined;
-    const bytes = contents.get(entry.real) ?? runAs(null, () => new Uint8Array(fs.readFileSync(entry.real)));
+    const bytes = contents.get(entry.real) ?? runAs(null, () => bytesOf(entry.real));
     contents.set(entry.real, bytes);
     touch(entry.real);
     if (!isInPackages(file)) this.note(bytes);
@@ -189,4 +190,9 @@ function entryAt(real: string | null): Entry | null {
   const status = real === null ? undefined : fs.statSync(real, { throwIfNoEntry: false });
   if (status === undefined || !(status.isFile() || status.isDirectory())) return null;
   return { real: real!, size: status.isFile() ? status.size : 0, isDirectory: status.isDirectory() };
+}
+
+function bytesOf(file: string): Uint8Array {
+  const text = overlaidText(file);
+  return new Uint8Array(text === undefined ? fs.readFileSync(file) : Buffer.from(text));
 }

@@ -1,0 +1,104 @@
+/**
+ * Reads the patch that brings back the bug of a corpus entry (docs/campaigns/ci.md). A patch is applied only
+ * in memory, so it cannot change a file of the user.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { ancestorsOf } from "../../runtime/files/paths.ts";
+import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
+import { portable } from "../../runtime/sources/sources.ts";
+import { applyExactly, applyLoosely, type FilePatch, type Hunk, PatchError, parsePatch, reversed } from "./patch.ts";
+
+/** A patch whose files were found in a project. */
+export type EntryPatch = {
+  /** The patch with its description, and with paths that are relative to the project. */
+  readonly text: string;
+  /** The patched text of each file, by its real path. Empty if `isApplied`. */
+  readonly patched: ReadonlyMap<string, string>;
+  /** True if the project's files already contain the patch's changes. */
+  readonly isApplied: boolean;
+};
+
+type Target = { readonly file: string; readonly hunks: readonly Hunk[]; readonly patched: string | null };
+
+const READING = { bytesMax: 64 * MIB, escapesInvalidBytes: true };
+const NO_FILE = "/dev/null";
+
+/**
+ * Reads the patch in `file`, and applies it in memory to the project in the folder `project`. Throws UsageError if the
+ * file is not readable text, and PatchError if the patch does not apply.
+ */
+export function readEntryPatch(file: string, project: string): EntryPatch {
+  const text = stripVTControlCharacters(readTextFile(file, READING));
+  const home = path.resolve(project);
+  // A file that the patch deletes may stay, because the patch also removes its imports.
+  const changes = parsePatch(text).filter(({ to }) => to !== NO_FILE);
+  if (changes.length === 0) throw new PatchError("it only deletes files");
+  const patched = new Map<string, string>();
+  const targets = changes.map((change) => {
+    const target = targetOf(change, home, (each) => patched.get(fs.realpathSync(each)) ?? readTextFile(each, READING));
+    if (target.patched !== null) patched.set(fs.realpathSync(target.file), target.patched);
+    return target;
+  });
+  const applied = targets.find((target) => target.patched === null);
+  if (applied !== undefined && patched.size > 0)
+    throw new PatchError(`${path.relative(".", applied.file)} already has its changes, and its other files do not`);
+  const description = text.slice(0, text.search(/^(diff |Index: |--- )/m));
+  const sections = targets.flatMap(({ file, hunks }) => {
+    const name = portable(path.relative(home, file));
+    return [`--- a/${name}`, `+++ b/${name}`, ...hunks.flatMap(({ header, lines }) => [header, ...lines])];
+  });
+  return { text: `${description}${sections.join("\n")}\n`, patched, isApplied: applied !== undefined };
+}
+
+/** Returns the file that a change is meant for, with its patched text, or with null if it already has the change. */
+function targetOf(change: FilePatch, home: string, read: (file: string) => string): Target {
+  const { hunks } = change;
+  const files = filesNamedIn(change, home);
+  const ways = [
+    (name: string, text: string): string => applyExactly(name, text, hunks),
+    (name: string, text: string): null => {
+      applyExactly(name, text, hunks.map(reversed));
+      return null;
+    },
+    (name: string, text: string): string => applyLoosely(name, text, hunks),
+  ];
+  let misfit: unknown;
+  for (const apply of ways)
+    for (const file of files)
+      try {
+        return { file, hunks, patched: apply(path.relative(".", file), read(file)) };
+      } catch (error) {
+        if (!(error instanceof PatchError || error instanceof UsageError)) throw error;
+        if (file === files[0]) misfit = error;
+      }
+  throw misfit;
+}
+
+/**
+ * Returns the existing files that the names of a change may mean, the likeliest first. Git's names have a prefix, and are
+ * relative to the repository. Those of `diff -u` are relative to where it ran, and one of the two names a copy.
+ */
+function filesNamedIn({ from, to }: FilePatch, home: string): string[] {
+  if (from === NO_FILE) throw new PatchError(`it creates ${quoted(to)}. Put that code into a file that exists`);
+  if (to.endsWith(".go"))
+    throw new PatchError(`it changes ${quoted(to)}, and patches of Go programs are not supported`);
+  const folders = foldersUpToRoot(home);
+  const names = [to, from].flatMap((name) => [name.replace(/^[^/\\.][^/\\]*[/\\]/, ""), name]);
+  const ordered = /^[ab]\//.test(to) ? names : [to, from, ...names];
+  const places = ordered.flatMap((name) => [...folders, "."].map((folder) => path.resolve(folder, name)));
+  const inside = [...new Set(places)].filter((place) => ancestorsOf(place).includes(folders.at(-1)!));
+  const files = inside.filter((place) => fs.existsSync(place) && fs.statSync(place).isFile());
+  if (files.length > 0) return files;
+  throw new PatchError(`there is no file ${quoted(to.replace(/^[ab]\//, ""))} in the project`);
+}
+
+/** Returns `home` and the folders above it, up to the root of its repository, or else of its outermost package. */
+function foldersUpToRoot(home: string): string[] {
+  const all = ancestorsOf(home);
+  const repository = all.findIndex((folder) => fs.existsSync(path.join(folder, ".git")));
+  const outermost = all.findLastIndex((folder) => fs.existsSync(path.join(folder, "package.json")));
+  return all.slice(0, 1 + (repository >= 0 ? repository : Math.max(0, outermost)));
+}

@@ -1,0 +1,214 @@
+/**
+ * Checks that a corpus entry still finds its bug (docs/campaigns/ci.md). Workers with the bug's patch execute the
+ * recorded runs, then their variations, and then fresh seeds. A failure counts only if the same run lacks it without the
+ * patch.
+ */
+import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
+import { runsEpisodes } from "../../run/episodes/episodes.ts";
+import type { RunInput } from "../../run/result.ts";
+import { UsageError } from "../../runtime/command/errors.ts";
+import type { Cataloged } from "../catalog.ts";
+import { recordedRunsOf } from "../corpus/attempts.ts";
+import { withKept } from "../corpus/edit.ts";
+import { corpusIdOf, shortId } from "../corpus/file.ts";
+import { isOwnKind } from "../corpus/known-failures.ts";
+import { costOf, NEIGHBOURS_DEFAULT, neighbourOf, neighboursWithin, type Origin } from "../corpus/neighbours.ts";
+import { isKindOf, namesOf } from "../failures/kinds.ts";
+import { failureRepro, Provenance, type Repro } from "../failures/repro.ts";
+import { describeKinds, formerKindsOf, kindsOf } from "../failures/signature.ts";
+import type { BatchRunner, RunsAs } from "../shrink/batch-runner.ts";
+import { failingOf } from "../shrink/failing.ts";
+import { everyPass } from "../shrink/passes.ts";
+import { keptFirst } from "../shrink/recorded.ts";
+import { shrink } from "../shrink/shrink.ts";
+import { episodeRuns } from "../summary/episodes.ts";
+import { recordedAs } from "../workers/job.ts";
+import type { PoolResult } from "../workers/pool.ts";
+import type { FailureDetails } from "../workers/protocol.ts";
+import { batchesOf } from "./batches.ts";
+
+/** A run that fails only with the patch, and its kind of failure. */
+type Found = { readonly kind: string; readonly details: FailureDetails };
+
+export type Finding =
+  /** A recorded run fails with the entry's kind. */
+  | { readonly status: "live"; readonly kind: string }
+  /**
+   * Only another run finds the bug, or the bug now has another kind. `isCaught` is true if an ordinary campaign
+   * executes that run for the entry.
+   */
+  | (Found & { readonly status: "moved"; readonly by: "entry" | "variation" | "seed"; readonly isCaught: boolean })
+  /** A recorded run also fails without the patch. */
+  | { readonly status: "failing"; readonly kind: string }
+  /** No run finds the bug. `others` are the errors and the unrelated kinds of failure that the runs had. */
+  | { readonly status: "dead"; readonly runs: number; readonly others: readonly string[] };
+
+export type VerifyOptions = {
+  /** The workers with the patch, and those without it. */
+  readonly patched: BatchRunner;
+  readonly unpatched: BatchRunner;
+  readonly seedsMax: number;
+  /** The time after which no variation or seed starts. Shrinking gets the same time again. */
+  readonly timeLimitMs: number;
+  readonly signal: AbortSignal;
+};
+
+/** Matches the properties that any mistake in a patch violates, such as a reference to a renamed variable. */
+const OF_ANY_ERROR = /error|crash-loop/;
+const RUNS_PER_WORKER = 2;
+
+export class EntryVerifier {
+  readonly #repro: Repro;
+  readonly #entry: Cataloged;
+  readonly #as: RunsAs;
+  readonly #options: VerifyOptions;
+  readonly #untilMs: number;
+  readonly #others: Set<string> = new Set();
+  #runs = 0;
+
+  constructor(repro: Repro, entry: Cataloged, options: VerifyOptions) {
+    this.#repro = repro;
+    this.#entry = entry;
+    this.#as = recordedAs(repro, entry);
+    this.#options = options;
+    this.#untilMs = performance.now() + options.timeLimitMs;
+  }
+
+  async verify(): Promise<Finding> {
+    const recorded = recordedRunsOf(this.#repro).filter(({ input }) => this.#fits(input));
+    const results = await this.#run(recorded.map(({ input }) => input));
+    const failures = results.flatMap((result) => this.#failureIn(result) ?? []);
+    for (const failure of failures)
+      if (await this.#failsUnpatched(failure)) return { status: "failing", kind: failure.kind };
+    const own = failures.find(({ kind, details }) => this.#isOwn(kind, details));
+    if (own !== undefined) return { status: "live", kind: own.kind };
+    if (failures[0] !== undefined) return { status: "moved", by: "entry", isCaught: true, ...failures[0] };
+    const origins = recorded.flatMap((run, i) => {
+      const result = results[i];
+      return result?.type === "done" ? { ...run, ...costOf(result.summary) } : [];
+    });
+    const finding = (await this.#inVariations(origins)) ?? (await this.#inSeeds(origins));
+    return finding ?? { status: "dead", runs: this.#runs, others: [...this.#others] };
+  }
+
+  /** Shrinks a run that finds the bug, and returns the entry that has both runs. */
+  async renewed(found: Found): Promise<Repro> {
+    const { patched, timeLimitMs } = this.#options;
+    const provenance = new Provenance();
+    const reproOf = (details: FailureDetails): Repro => ({
+      ...failureRepro(this.#as, details, provenance),
+      file: this.#repro.file,
+    });
+    const full = withKept(reproOf(found.details), { bug: this.#repro.kept?.bug });
+    const failing = failingOf(found.details);
+    if (failing === null) return full;
+    const limits = { untilMs: performance.now() + timeLimitMs, endsEarly: true, pass: everyPass(this.#entry.scenario) };
+    const kinds = keptFirst(kindsOf(found.details), found.kind);
+    const { smallest, record } = await shrink(patched, this.#as, failing, kinds, limits);
+    if (await this.#failsUnpatched({ ...found, details: smallest.details })) return full;
+    return withKept(
+      { ...reproOf(smallest.details), shrunk: record },
+      { ...full.kept, other: full.input, otherReached: full.reached },
+    );
+  }
+
+  async #inVariations(origins: readonly Origin[]): Promise<Finding | null> {
+    const { scenario } = this.#entry;
+    if (origins.length === 0 || runsEpisodes(scenario, this.#repro.input.seed)) return null;
+    const inputs = Array.from({ length: NEIGHBOURS_DEFAULT }, (_, number) => neighbourOf(origins, number, scenario));
+    // Leave half of the time to the seeds.
+    const { found, results } = await this.#search(inputs, this.#untilMs - this.#options.timeLimitMs / 2);
+    if (found === null) return null;
+    return { status: "moved", by: "variation", isCaught: results.length < neighboursWithin(origins, 0), ...found };
+  }
+
+  /** Tries the seeds of an ordinary campaign, in turns with seeds that have the settings of the full recorded run. */
+  async #inSeeds(origins: readonly Origin[]): Promise<Finding | null> {
+    const { scenario } = this.#entry;
+    const moved = (found: Found): Finding => ({ status: "moved", by: "seed", isCaught: false, ...found });
+    if (runsEpisodes(scenario, this.#repro.input.seed)) {
+      const { found } = await this.#search(episodeRuns([this.#entry], undefined).map(({ input }) => input));
+      return found && moved(found);
+    }
+    const base = `verify-${shortId(corpusIdOf(this.#repro))}`;
+    const choices = [{}, ...origins.filter(({ isShrunk }) => !isShrunk).map(({ input }) => input.settings)];
+    const sources = choices.map((settings, i) => ({
+      nextBatch: batchesOf({ settings }, scenario, `${base}-${i}`, undefined),
+      last: [] as readonly (PoolResult | undefined)[],
+    }));
+    for (let left = this.#options.seedsMax, turn = 0; left > 0 && this.#hasTime(this.#untilMs); turn++) {
+      const source = sources[turn % sources.length]!;
+      const summaries = source.last.map((result) => (result?.type === "done" ? result.summary : undefined));
+      const inputs = source.nextBatch(left, summaries);
+      const { found, results } = await this.#search(inputs);
+      if (found !== null) return moved(found);
+      if (turn === 0 && results.every((result) => result?.type === "error")) break;
+      source.last = results;
+      left -= inputs.length;
+    }
+    return null;
+  }
+
+  /** Runs the inputs in their order until one finds the bug. `results` are those of the runs before it. */
+  async #search(
+    inputs: readonly RunInput[],
+    untilMs: number = this.#untilMs,
+  ): Promise<{ found: Found | null; results: (PoolResult | undefined)[] }> {
+    const results: (PoolResult | undefined)[] = [];
+    const size = RUNS_PER_WORKER * this.#options.patched.workers;
+    while (results.length < inputs.length && this.#hasTime(untilMs))
+      for (const result of await this.#run(inputs.slice(results.length, results.length + size))) {
+        const found = this.#failureIn(result);
+        if (found !== null && !(await this.#failsUnpatched(found))) return { found, results };
+        if (found !== null) this.#others.add(`${found.kind} (also without the patch)`);
+        results.push(result);
+      }
+    return { found: null, results };
+  }
+
+  #hasTime(untilMs: number): boolean {
+    return performance.now() < untilMs && !this.#options.signal.aborted;
+  }
+
+  #run(inputs: readonly RunInput[]): Promise<readonly (PoolResult | undefined)[]> {
+    this.#runs += inputs.length;
+    return this.#options.patched.run(this.#as, inputs);
+  }
+
+  /** Returns a run's failure if it has the entry's kind, or at least violates the entry's property. */
+  #failureIn(result: PoolResult | undefined): Found | null {
+    if (result?.type === "error") this.#others.add(result.message.split("\n")[0]!);
+    if (result?.type === "killed") this.#others.add(result.reason);
+    if (result?.type !== "done" || result.details === null) return null;
+    const { details } = result;
+    const property = this.#repro.property ?? "";
+    const kinds = describeKinds(details);
+    const kind =
+      kinds.find((each) => this.#isOwn(each, details)) ??
+      kinds.find((each) => isKindOf(each, property) && !OF_ANY_ERROR.test(property));
+    if (kind !== undefined) return { kind, details };
+    for (const other of kinds) this.#others.add(other);
+    return null;
+  }
+
+  #isOwn(kind: string, details: FailureDetails): boolean {
+    return namesOf(formerKindsOf(details), kind).some((name) => isOwnKind(this.#repro, name));
+  }
+
+  async #failsUnpatched({ kind, details }: Found): Promise<boolean> {
+    const [result] = await this.#options.unpatched.run(this.#as, [details.result.input]);
+    return result?.type === "done" && result.details !== null && describeKinds(result.details).includes(kind);
+  }
+
+  /** Returns false for a recorded run that the scenario no longer accepts. A fresh seed can then replace it. */
+  #fits(input: RunInput): boolean {
+    try {
+      demandInput(this.#entry.scenario, input, reproPlaces("the entry"));
+      return true;
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      this.#others.add(error.message);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,50 @@
+/** Keeps the files in corpus/bugs/: the patches that bring back the bugs of entries. Entries may share a patch. */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { readTextFile } from "../store/document.ts";
+import { hashJson } from "../failures/repro.ts";
+import { writeWhole } from "../store/store.ts";
+import { corpusFiles, entriesIn, hasRepros, shortId, writing } from "./file.ts";
+
+const PATCHES_FOLDER = "bugs";
+const NAME_LENGTH_MAX = 80;
+
+/** Returns the path of the patch `name` of an entry in the file `corpus`. */
+export function patchFile(corpus: string, name: string): string {
+  return path.join(path.dirname(corpus), PATCHES_FOLDER, name);
+}
+
+/** Returns the folder to which the paths in the patches of the file `corpus` are relative. */
+export function patchedFolder(corpus: string): string {
+  return path.dirname(path.dirname(corpus));
+}
+
+/**
+ * Stores a patch for entries of the file `corpus`, and returns its name. That is the name of the user's file `given`,
+ * with a hash if another patch already has it.
+ */
+export function storePatch(corpus: string, given: string, text: string): string {
+  const stem = path
+    .parse(given)
+    .name.replace(/[^\w-]+/g, "-")
+    .slice(0, NAME_LENGTH_MAX);
+  const plain = patchFile(corpus, `${stem}.patch`);
+  const isFree = !fs.existsSync(plain) || path.resolve(plain) === path.resolve(given) || readTextFile(plain) === text;
+  const file = isFree ? plain : patchFile(corpus, `${stem}-${shortId(hashJson(text))}.patch`);
+  writing(file, () => {
+    fs.mkdirSync(path.dirname(file), { recursive: true });
+    writeWhole(file, text);
+  });
+  return path.basename(file);
+}
+
+/** Deletes the patch `name`, unless an entry in the folder of the file `corpus` still has it. */
+export function releasePatch(corpus: string, name: string | undefined): void {
+  if (name === undefined) return;
+  const files = corpusFiles([path.dirname(corpus)]).filter(hasRepros);
+  if (files.some((each) => entriesIn(each).some(({ repro }) => repro.kept?.bug === name))) return;
+  const file = patchFile(corpus, name);
+  if (!fs.existsSync(file)) return;
+  fs.rmSync(file);
+  if (fs.readdirSync(path.dirname(file)).length === 0) fs.rmdirSync(path.dirname(file));
+}

@@ -1,0 +1,27 @@
+/** Finds the faults of a hand-written plan that no run injected. Such a plan no longer tests what it was written for. */
+import { compareText } from "../../checkers/values.ts";
+import type { Unstruck } from "../../nemesis/index.ts";
+import type { RunLine } from "../store/run-line.ts";
+
+export class MissedFaults {
+  /** The faults that every run with a plan has missed. Null before the first such run. */
+  #missed: readonly Unstruck[] | null = null;
+
+  add({ isCorpus, planned = 0, missed = [] }: RunLine): void {
+    if (isCorpus || planned === 0) return;
+    this.#missed = (this.#missed ?? missed).flatMap((before) => {
+      const again = missed.find(({ index, kind }) => index === before.index && kind === before.kind);
+      return again === undefined ? [] : [before, again].sort(compareReasons)[0]!;
+    });
+  }
+
+  report(): { readonly missed?: readonly Unstruck[] } {
+    return this.#missed?.length ? { missed: this.#missed } : {};
+  }
+}
+
+/** Sorts first the reason from the run that came closest to the fault, or else from the run that saw the most names. */
+function compareReasons(x: Unstruck, y: Unstruck): number {
+  const isFar = ({ code }: Unstruck): number => Number(code === "point-never-reached");
+  return isFar(x) - isFar(y) || y.reason.length - x.reason.length || compareText(x.reason, y.reason);
+}

@@ -1,0 +1,120 @@
+/** The cycle of a regression test: a campaign fails, the failure is kept, its bug is fixed, and the entry is verified. */
+import { execSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { expect, test } from "vitest";
+import { inProcess } from "./in-process.ts";
+import { temporaryFolder } from "./seedbed.ts";
+
+/** A run writes one value below 20, and the check fails if the library returns another. */
+const scenario = (client) => `import { guestClient } from "seedbed/guests";
+import { invoke } from "./client.cjs";
+export const echo = {
+  name: "echo", title: "a library echoes values",
+  settings: { nodes: { kind: "choice", of: [1], about: "nodes" }, chaosUs: { kind: "choice", of: [100000], about: "length" } },
+  faults: { kinds: [] },
+  node: () => () => {},
+  client: ${client},
+  acceptedGaps: ["overlap", "reads"],
+  operations: (random) => [{ process: 0, afterUs: 1000, f: "write", value: random.below(20) }],
+  checks: [{
+    name: "echoes",
+    check: ({ history }) => {
+      const evidence = { property: "echoes", lines: ["wrong"], kinds: ["wrong value"], proof: [] };
+      const isWrong = history.some(({ value }) => value < 0);
+      return { checker: "echoes", operations: 1, ...(isWrong ? { kind: "invalid", evidence } : { kind: "valid" }) };
+    },
+  }],
+};
+`;
+const CLIENT = `const library = require("library");
+exports.invoke = async ({ value }, host) => ({ type: "ok", value: library.echo(value, host) });
+`;
+const BUG = "    value = -1;\n";
+const library = (condition, bug = "") => `exports.echo = (value, host) => {
+  if (${condition}) {
+    host?.mark?.("rare");
+${bug}  }
+  return value;
+};
+`;
+
+/** Creates a project in a subfolder of its repository. Its library has the bug, and is linked into node_modules. */
+function project(client) {
+  const root = temporaryFolder();
+  const cwd = path.join(root, "app");
+  const write = (file, text) => {
+    fs.mkdirSync(path.dirname(path.join(cwd, file)), { recursive: true });
+    fs.writeFileSync(path.join(cwd, file), text);
+  };
+  write("package.json", "{}");
+  write("echo.mjs", scenario(client));
+  write("client.cjs", CLIENT);
+  write("library/index.js", library("value >= 15", BUG));
+  fs.mkdirSync(path.join(cwd, "node_modules"));
+  fs.symlinkSync(path.join(cwd, "library"), path.join(cwd, "node_modules/library"));
+  execSync("git init -q && git add . && git -c user.name=t -c user.email=t@example.com commit -qm first", {
+    cwd: root,
+  });
+  const tool = async (line, code = 0) => {
+    const result = await inProcess(line.split(" "), { cwd });
+    expect(result.code, result.stdout + result.stderr).toBe(code);
+    return result.stdout + (code === 64 ? result.stderr : "");
+  };
+  const id = async () => JSON.parse(await tool("corpus list --json"))[0].id;
+  return { cwd, write, tool, id };
+}
+
+const CAMPAIGN = "campaign echo.mjs --base b -j 1 --shrink-attempts 5";
+const VERIFY = "corpus verify -j 1 --seeds 64";
+
+test("an entry is live, moves, is renewed, dies and goes stale, and the sources never change", async () => {
+  const { cwd, write, tool, id } = project("(host) => ({ invoke: (operation) => invoke(operation, host) })");
+  await tool(`${CAMPAIGN} --seeds 30 --bail`, 1);
+  await tool("keep 1 --known open");
+  expect(await tool(VERIFY, 4)).toContain("1 known and not fixed yet, nothing to verify");
+
+  write("library/index.js", library("value >= 15"));
+  const [, offer] = /seedbed (keep .*)/.exec(await tool(`corpus fixed ${await id()}`));
+  write("library/index.js", library("value < 5"));
+  expect(await tool(`${CAMPAIGN} --seeds 1`)).toMatch(/0 verified.*may no longer test its bug.*the mark rare, which/s);
+  write("library/index.js", library("value >= 15"));
+  await tool(offer);
+  expect(await tool(VERIFY)).toMatch(/^live: .*\(echoes: wrong value\)\n1 entry: 1 live\n$/);
+  expect(await tool(`${CAMPAIGN} --seeds 1`)).toContain("100 variations of it; 1 verified\n");
+
+  write("library/index.js", library("value < 5"));
+  expect(await tool(VERIFY, 2)).toMatch(/^moved: .*only a fresh seed finds the bug.*\n.*--renew\n/);
+  expect(await tool("corpus list")).toContain("(not verified)");
+  expect(await tool(`${VERIFY} --renew --time-limit 20s`)).toContain(`is now ${await id()}`);
+  expect(await tool(VERIFY)).toContain("1 live");
+  expect(fs.readFileSync(path.join(cwd, "library/index.js"), "utf8")).toBe(library("value < 5"));
+
+  write("library/index.js", library("value > 100"));
+  expect(await tool(`${VERIFY} --renew`, 2)).toMatch(/^dead: .*none of 166 runs/);
+  write("library/index.js", library("value < 5").replace("return value", "return -1"));
+  expect(await tool(VERIFY, 1)).toMatch(/^failing: .*also fails without/);
+  write("library/index.js", "exports.echo = (value) => value;\n");
+  expect(await tool(VERIFY, 2)).toMatch(/^stale: .*does not apply.*\n.*keep \w+ --bug FILE/);
+  await tool(`corpus remove ${await id()}`);
+  expect(fs.existsSync(path.join(cwd, "corpus/bugs"))).toBe(false);
+});
+
+test("a bug in a hard-linked package of an unmodified program is verified, and its fix is refused as a patch", async () => {
+  const { cwd, write, tool } = project('guestClient("./client.cjs")');
+  const installed = path.join(cwd, "node_modules/library/index.js");
+  fs.rmSync(path.dirname(installed));
+  fs.mkdirSync(path.dirname(installed));
+  fs.linkSync(path.join(cwd, "library/index.js"), installed);
+  await tool(`${CAMPAIGN} --seeds 30 --bail`, 1);
+
+  write("buggy.js", library("value >= 15", BUG));
+  write("library/index.js", library("value >= 15"));
+  const file = "node_modules/library/index.js";
+  execSync(`diff -u buggy.js ${file} > fix.patch; diff -u ${file} buggy.js > bug.patch; rm buggy.js`, { cwd });
+  expect(await tool("keep 1 --bug fix.patch", 64)).toContain("If it is the fix, give its reverse");
+  expect(fs.existsSync(path.join(cwd, "corpus"))).toBe(false);
+  await tool("keep 1 --bug bug.patch");
+  expect(await tool(VERIFY)).toContain("1 entry: 1 live");
+  expect(fs.readFileSync(installed, "utf8")).toBe(library("value >= 15"));
+});
