@@ -105,7 +105,7 @@ test.each([
   expect.fail("the loss never had an effect");
 });
 
-test.each(["voter-appended", "voter-committed"])("a leader that stops at %s alone stays down", async (state) => {
+test.each(["joint-appended", "final-committed"])("a leader that stops at %s alone stays down", async (state) => {
   const isAtState = ({ layer, when }) => layer === "lost-leader" && when.name === state;
   let hosts = [];
   const watch = (control, ...rest) => {

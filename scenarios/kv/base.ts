@@ -28,6 +28,7 @@ import { firstPositionOf, raftOptions } from "../raft/options.ts";
 import { type Strays, sendStrays } from "../raft/strays.ts";
 import { replicaClient, replicaNode, watchReplicas } from "../raft/replica/replica.ts";
 import { kvResources } from "./resources.ts";
+import { RestoreDrill, restoreDrillOf } from "./restore-drill.ts";
 import { has, KV_SETTINGS, type KvContext, type KvSettingsOverride } from "./settings.ts";
 import { withSoleCandidates } from "./sole-candidates.ts";
 import { withStoreMonitor } from "./store-watch.ts";
@@ -131,6 +132,7 @@ export function kvScenario(variant: KvVariant): Scenario {
         operate(host, context, createKvAdmin(host, store));
         groupOperatorOf(context)?.start(host, store);
       }
+      if (host.name === clients.at(-1)) restoreDrillOf(context)?.start(host, store);
       if (settings.hasStrays && host.name === clients.at(-1)) sendStrays(host, straysOf(host, context, store));
       if (features.hasStorageDrills && host.name === clients.at(-1)) drillStorage(host);
       const isLoyal =
@@ -193,7 +195,9 @@ export function kvScenario(variant: KvVariant): Scenario {
       const watchGroup = isReplica ? watchReplicas : (variant.watch ?? watchFeatures);
       const isSpare = (host: string): boolean => operator?.ledger.isSpare(host) === true;
       const watched = watchGroup(control, context, watchOptions, features, isSpare);
-      const group = operator?.withRepair(watched) ?? watched;
+      const operated = operator?.withRepair(watched) ?? watched;
+      const drill = has(context.settings, "hasRestores") ? new RestoreDrill(control, context) : null;
+      const group = drill?.withDeadline(operated) ?? operated;
       const cut = variant.hasLastingChains ? withLongCuts(group, control, context, watchOptions) : group;
       const watch = withSoleCandidates(cut, control, context);
       return isReplica ? watch : withStoreMonitor(watch, control, watchOptions);
@@ -269,6 +273,7 @@ function storeNode(context: KvContext, store: KvOptions, { proxy }: KvVariant): 
     if (firstPosition !== undefined && given.boot.isClusterFirst)
       await orExit(given, () => formatOldFolder(given, context.nodes, firstPosition));
     const host = (await groupOperatorOf(context)?.prepareServer(given)) ?? given;
+    restoreDrillOf(context)?.servers.operate(given);
     if (proxy === undefined) await server(host);
     else proxy.onServing(host, await startServer(host, settingsOf(store)));
   };

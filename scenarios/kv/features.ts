@@ -6,6 +6,7 @@ import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { listenTo, watchMonitors } from "../../run/monitors.ts";
 import type { Eventually, ScenarioContext, Specification, Watch, WatchOptions } from "../../run/scenario.ts";
+import type { Setting } from "../../run/settings.ts";
 import type { Control } from "../../sim/control.ts";
 import { type Feature, feature } from "../features.ts";
 import { membershipSpecification } from "../raft/membership-specification.ts";
@@ -82,6 +83,21 @@ export const DATA_FEATURES: { readonly [name in "hasUntidyData" | "hasOldLog" | 
     hasCheckQuorum: [true],
     healing: ["all"],
   }),
+};
+
+/** The settings of the drill that restores a backup (restore-drill.ts), which only the scenario `kv` draws. */
+export const RESTORE_SETTINGS: { readonly [name in "hasRestores" | "restoresNear"]: Setting } = {
+  hasRestores: feature(150_000, "a backup is restored as a second store on three nodes", {
+    isReplica: [false],
+    nodes: [3, 4, 5, 6, 7],
+    healing: ["all"],
+  }),
+  restoresNear: {
+    kind: "choice",
+    of: ["nothing", "nothing", "nothing", "snapshot", "snapshot", "snapshot", "sessions"],
+    inOlderRepros: "nothing",
+    about: "with hasRestores: the limit that the store crosses after a second restore",
+  },
 };
 
 const FOUNDERS = 3;

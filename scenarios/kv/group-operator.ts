@@ -30,6 +30,8 @@ const POLL_US = 50_000;
 const TIMEOUT_US = 700_000;
 const MISTAKE_PER_MILLION = 120_000;
 const ERASE_PER_MILLION = 600_000;
+const PATIENCE_PER_MILLION = 800_000;
+const VOTERS_WANTED = 5;
 const BACKUP_PER_MILLION = 100_000;
 /** Highest member id that may be assigned during the faults. Trace validation supports 16 members. */
 const IDS_MAX = 10;
@@ -131,8 +133,7 @@ export class GroupOperator {
   async #takeTurn(host: Host, admin: KvAdmin, random: Random): Promise<void> {
     const { ledger } = this;
     const isMember = (name: string): boolean => ledger.staying.some((seat) => seat.name === name);
-    const outsiders = ledger.nodes.filter((name) => ledger.isSpare(name) || !ledger.isSound(name));
-    const name = random.pick(outsiders.length > 0 && random.chance(700_000) ? outsiders : ledger.nodes);
+    const name = this.#chooseServer(random);
     if (random.chance(BACKUP_PER_MILLION)) return await this.#checkBackup(host, admin, name);
     const role = (await admin.status(name))?.role;
     if (!ledger.isUnderFaults()) return;
@@ -142,10 +143,27 @@ export class GroupOperator {
       return void this.#folderChanges.set(name, { kind: "erase" });
     // A folder that is about to be erased must not get a new member.
     if (this.#folderChanges.has(name)) return;
+    // Mostly let a change complete, because a removal at every turn would keep the group small.
+    const isSettled = ledger.voters.length >= VOTERS_WANTED && !ledger.staying.some((it) => ledger.isSpare(it.name));
+    if (isMember(name) && role !== "waiting" && !isSettled && random.chance(PATIENCE_PER_MILLION)) return;
     const sensible = isMember(name) ? (role === "waiting" ? "replace" : "remove") : "add";
     const kind = random.chance(MISTAKE_PER_MILLION) ? random.pick(["add", "remove", "replace"] as const) : sensible;
     if (kind === "remove" ? ledger.canSpare(name) : ledger.newest.roster.nextId <= IDS_MAX)
       await this.#change(host, admin, { kind, name });
+  }
+
+  /**
+   * Chooses the server of the next call. Only the replacement of a disk is a joint change, and only a group of five
+   * voters can spare one. The operator therefore prefers to grow the group to that size, and then turns to its voters.
+   */
+  #chooseServer(random: Random): string {
+    const { ledger } = this;
+    const members = ledger.staying.map(({ name }) => name);
+    const lacksDisk = (name: string): boolean => ledger.isSpare(name) || !ledger.isSound(name);
+    const lost = members.filter(lacksDisk);
+    const outsiders = ledger.nodes.filter((name) => !members.includes(name));
+    const preferred = lost.length > 0 ? lost : members.length < VOTERS_WANTED ? outsiders : members;
+    return random.pick(preferred.length > 0 && random.chance(800_000) ? preferred : ledger.nodes);
   }
 
   async #change(host: Host, admin: KvAdmin, { kind, name }: Request): Promise<void> {

@@ -4,7 +4,7 @@ import { withOutsiders, withStorms } from "../features.ts";
 import { lossesInModes, lossFeatures } from "../last-losses.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
-import { DATA_FEATURES, KV_FEATURES, REPLICA_FEATURES } from "./features.ts";
+import { DATA_FEATURES, KV_FEATURES, REPLICA_FEATURES, RESTORE_SETTINGS } from "./features.ts";
 import { losesLeader } from "./lost-leader.ts";
 import { FREQUENT_INPUT_CHECKS, KV_SETTINGS } from "./settings.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -17,6 +17,8 @@ const underAllFaults = kvScenario({
     losesLeader: losesLeader(120_000, {
       ...KV_FEATURES.hasMembershipChanges.requires,
       hasMembershipChanges: [true],
+      // A joint change replaces a lost disk, so only five voters can lose their leader in it.
+      nodes: [5, 6, 7],
       storm: ["none"],
     }),
     ...REPLICA_FEATURES,
@@ -24,6 +26,7 @@ const underAllFaults = kvScenario({
     ...DATA_FEATURES,
     // There is no feature for wiped disks: a wiped member stays out of the group, so there is no recovery to test.
     ...lossFeatures({ kill: 40_000, "power-loss": 40_000, "disk-rot": 40_000 }),
+    ...RESTORE_SETTINGS,
     ...FREQUENT_INPUT_CHECKS,
     transport: { ...KV_SETTINGS.transport, isCovered: true },
     isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },

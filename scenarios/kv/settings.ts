@@ -91,6 +91,6 @@ export const LASTING_SESSIONS = {
 } as const;
 
 /** Returns true if the run has the named feature. It is false in scenarios that do not define that setting. */
-export function has(settings: object, name: "hasUntidyData" | "isReplica" | "losesLeader"): boolean {
+export function has(settings: object, name: "hasRestores" | "hasUntidyData" | "isReplica" | "losesLeader"): boolean {
   return (settings as ScenarioContext["settings"])[name] === true;
 }

@@ -5,9 +5,10 @@
 import type { Random } from "../../../sim/random.ts";
 import { withVersion } from "../../../systems/kit/sealed.ts";
 import { encode, TEXT } from "../../../systems/kit/shape.ts";
-import { encodeBackup } from "../../../systems/raft/replica/backup.ts";
-import { wrap } from "../../../systems/raft/replica/envelope.ts";
+import { decodeBackup, encodeBackup } from "../../../systems/raft/replica/backup.ts";
+import { unwrap, wrap } from "../../../systems/raft/replica/envelope.ts";
 import { RESTORED_RECORD } from "../../../systems/raft/replica/group-record.ts";
+import { Sessions } from "../../../systems/raft/replica/sessions.ts";
 import { storeOutcome } from "../../../systems/raft/replica/stored-outcome.ts";
 import { jsonState } from "../../../systems/raft/replica-json.ts";
 
@@ -36,4 +37,15 @@ export function backupOf({ clients, result }: Crowd, state: object): Uint8Array 
   const sessions = Array.from({ length: clients }, (_, number) => [`c${number}`, session]);
   const part = { name: "sessions", save: () => encode(withVersion(1, TEXT), JSON.stringify([sessions, []])) };
   return encodeBackup(wrap([RESTORED_RECORD, part], jsonState().encode(state)));
+}
+
+/** Returns a KV store's backup with further clients, which have written later than its own, and with higher numbers. */
+export function withCrowd(backup: Uint8Array, clients: number): Uint8Array {
+  const { sections, state } = unwrap(decodeBackup(backup).state);
+  const sessions = new Sessions(1);
+  sessions.load(sections.find(({ name }) => name === sessions.name)?.bytes ?? null);
+  const sequence = sessions.highest + 1_000;
+  for (let number = 0; number < clients; number++) sessions.record(String(number), sequence, { result: true });
+  const others = sections.flatMap(({ name, bytes }) => (name === sessions.name ? [] : { name, save: () => bytes }));
+  return encodeBackup(wrap([...others, sessions], state));
 }

@@ -7,12 +7,14 @@
  *
  * The counter has its own port and folders, and is hidden from the monitors of Raft, which support only one group.
  */
-import type { Disk, Host } from "../../../sim/host.ts";
+import type { Eventually } from "../../../run/scenario.ts";
+import type { Host } from "../../../sim/host.ts";
 import { Random } from "../../../sim/random.ts";
 import { orExit } from "../../../systems/kit/files.ts";
 import { type ApplyContext, backUpFolder, type RaftOptions, startReplica } from "../../../systems/raft/index.ts";
 import { raftOptionsOf } from "../../../systems/raft/replica/options.ts";
 import { resultOf } from "../../../systems/raft/replica/outcome.ts";
+import { hiddenHosts } from "../hidden-host.ts";
 import { applyOnce, type Command, type Counter, CounterClient, type Id, type State } from "./counter.ts";
 import { backupOf, type Crowd, drawCrowd } from "./crowd.ts";
 import { checkProblem } from "./health.ts";
@@ -67,8 +69,7 @@ const RUNS_PER_MILLION = 350_000;
 const CROWD_PER_MILLION = 150_000;
 const CROWD_GENERATIONS_MAX = 2;
 const PAUSE_US_MAX = 150_000;
-/** A prefix for the names of the counter's files, so that monitors do not mistake them for the store's log. */
-const PREFIX = "counter-";
+const FOUNDED_US_MAX = 20_000_000;
 
 const histories: WeakMap<KvContext, History> = new WeakMap();
 
@@ -82,7 +83,7 @@ export function founderOf(host: Host): string {
 
 /**
  * Starts a task that runs this host's replica of a test counter, in the runs that have such a counter. The task ends
- * when fault injection does.
+ * after the faults, once the last group has served a read.
  */
 export function operateGenerations(host: Host, context: KvContext): void {
   const members = context.nodes.slice(0, MEMBERS);
@@ -91,6 +92,27 @@ export function operateGenerations(host: Host, context: KvContext): void {
   const history = histories.get(context) ?? { generations: [firstGeneration(random)], running: new Map(), issued: [] };
   histories.set(context, history);
   host.spawn("generations", () => new CounterOperator(host, context, history).work());
+}
+
+/** The liveness condition that the founding or the restore of the counter's last group ends, wherever it was interrupted. */
+export function lastGenerationServes(context: KvContext): Eventually {
+  const pending = (): string | null => {
+    const { generations, running } = histories.get(context)!;
+    const { number, restore } = generations.at(-1)!;
+    if (!isAwaited(context)) return running.size === 0 ? null : "a replica of the counter has not stopped";
+    return `generation ${number} of the counter, which is ${restore === null ? "new" : "restored"}, serves no read`;
+  };
+  const applies = (): boolean => histories.has(context) && canRecover(context);
+  return { name: "replica-founds", withinUs: FOUNDED_US_MAX, applies, pending };
+}
+
+function canRecover(context: KvContext): boolean {
+  const { nodes, settings } = context;
+  return settings.healing === "all" && nodes.slice(0, MEMBERS).every((name) => ledgerOf(context).isSound(name));
+}
+
+function isAwaited(context: KvContext): boolean {
+  return histories.get(context)!.generations.at(-1)!.readers.size === 0 && canRecover(context);
 }
 
 function firstGeneration(random: Random): Generation {
@@ -111,7 +133,7 @@ class CounterOperator {
   readonly #history: History;
   readonly #members: readonly string[];
   readonly #random: Random;
-  readonly #disk: Disk;
+  readonly #hiddenHost: (isClusterFirst: boolean) => Host;
   readonly #client: CounterClient;
 
   constructor(host: Host, context: KvContext, history: History) {
@@ -120,20 +142,24 @@ class CounterOperator {
     this.#history = history;
     this.#members = context.nodes.slice(0, MEMBERS);
     this.#random = new Random(String(context.settings.transferDraw), `generations/${founderOf(host)}`);
-    this.#disk = withPrefixedNames(host.disk);
+    this.#hiddenHost = hiddenHosts(host, "Counter");
     this.#client = new CounterClient(host, this.#random, history.issued);
   }
 
   async work(): Promise<void> {
     const { name } = this.#host;
     this.#history.running.delete(name);
-    for (; ledgerOf(this.#context).isUnderFaults(); await this.#pause()) {
+    for (; this.#isWorking(); await this.#pause()) {
       const generation = this.#generationToRun();
       if (generation === null) continue;
       this.#history.running.set(name, generation);
       await this.#run(generation);
       this.#history.running.delete(name);
     }
+  }
+
+  #isWorking(): boolean {
+    return ledgerOf(this.#context).isUnderFaults() || isAwaited(this.#context);
   }
 
   /**
@@ -152,7 +178,7 @@ class CounterOperator {
   async #run(generation: Generation): Promise<void> {
     const { name } = this.#host;
     const { settings } = this.#context;
-    const host = hiddenHost(this.#host, this.#disk, !generation.started.has(name));
+    const host = this.#hiddenHost(!generation.started.has(name));
     const { number, version } = generation;
     const machine = {
       folder: `/counter-${number}`,
@@ -180,7 +206,7 @@ class CounterOperator {
       timeoutUs: 2 * settings.electionTimeoutUsMin,
     });
     generation.started.add(name);
-    const isCurrent = (): boolean => ledgerOf(this.#context).isUnderFaults() && this.#generationToRun() === generation;
+    const isCurrent = (): boolean => this.#isWorking() && this.#generationToRun() === generation;
     for (; isCurrent() && this.#random.chance(970_000); await this.#pause()) {
       checkProblem(host, replica.status());
       if (replica.status().group !== null) generation.founded.add(name);
@@ -252,7 +278,8 @@ class CounterOperator {
     const { generations } = this.#history;
     const isFounded = generation.founded.size >= MEMBERS - 1;
     const countMax = generation.crowd === null ? GENERATIONS_MAX : CROWD_GENERATIONS_MAX;
-    return generation === generations.at(-1) && isFounded && generations.length < countMax;
+    const isLast = generations.length >= countMax || !ledgerOf(this.#context).isUnderFaults();
+    return generation === generations.at(-1) && isFounded && !isLast;
   }
 
   #foundNext(previous: Generation, restore: Uint8Array | null, count: number): void {
@@ -273,38 +300,4 @@ class CounterOperator {
   #pause(): Promise<void> {
     return this.#host.timers.sleep(this.#random.between(1, PAUSE_US_MAX));
   }
-}
-
-/** Returns a view of the host that has this disk and this `isClusterFirst`, and publishes nothing to monitors. */
-function hiddenHost(host: Host, disk: Disk, isClusterFirst: boolean): Host {
-  const nothing = (): void => undefined;
-  return overriding(host, {
-    disk,
-    boot: { ...host.boot, isClusterFirst },
-    observe: nothing,
-    channel: () => ({ hasSubscribers: false, publish: nothing }),
-    mark: (name) => (name === "raft.foreign-disk-refused" ? host.mark(name) : undefined),
-    log: (message, ...rest) => host.log(`Counter: ${message}`, ...rest),
-  });
-}
-
-function withPrefixedNames(disk: Disk): Disk {
-  const stored = (path: string): string => path.replace(/^(\/[^/]+\/)/, `$1${PREFIX}`);
-  return overriding(disk, {
-    open: (path, options) => disk.open(stored(path), options),
-    rename: (from, to) => disk.rename(stored(from), stored(to)),
-    unlink: (path) => disk.unlink(stored(path)),
-    list: async (path) => (await disk.list(path)).map((name) => name.slice(PREFIX.length)),
-  });
-}
-
-/** Returns an object that has the members of `overrides`, and otherwise those of `target`. */
-function overriding<T extends object>(target: T, overrides: Partial<T>): T {
-  return new Proxy(overrides as T, {
-    get: (own, key) => {
-      if (Object.hasOwn(own, key)) return Reflect.get(own, key);
-      const value: unknown = Reflect.get(target, key);
-      return typeof value === "function" ? value.bind(target) : value;
-    },
-  });
 }

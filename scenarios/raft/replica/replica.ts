@@ -12,7 +12,7 @@ import { ReplicaError } from "../../../systems/raft/index.ts";
 import { type KvFeatures, watchFeatures } from "../../kv/features.ts";
 import { watchHealth } from "./health.ts";
 import { ledgerOf, openLedger } from "./ledger.ts";
-import { founderOf, operateGenerations } from "./generations.ts";
+import { founderOf, lastGenerationServes, operateGenerations } from "./generations.ts";
 import type { CheckedReplica } from "./model.ts";
 import { withObligations } from "./obligations.ts";
 import { operateReplica } from "./operator.ts";
@@ -158,5 +158,6 @@ export function watchReplicas(control: Control, context: KvContext, options: Wat
   const isSpare = (host: string): boolean => ledger.isSpare(host);
   const watch = watchFeatures(control, { ...context, settings }, options, settings as KvFeatures, isSpare);
   const silently = [...(watch.silently ?? []), snapshotsTaken(control, ledger, context.settings)];
-  return withObligations({ ...watch, silently }, control, ledger, options);
+  const eventually = [...(watch.eventually ?? []), lastGenerationServes(context)];
+  return withObligations({ ...watch, silently, eventually }, control, ledger, options);
 }

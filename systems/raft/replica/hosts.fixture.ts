@@ -15,6 +15,7 @@ export type Options = Partial<ReplicaOptions<State, number, number> & JoinOption
 };
 
 export const THREE: readonly string[] = ["n1", "n2", "n3"];
+const FIVE: readonly string[] = [...THREE, "n4", "n5"];
 export const COUNTER = {
   port: 7000,
   initial: (): State => ({ total: 0 }),
@@ -57,7 +58,7 @@ export class Hosts {
   readonly #hosts: Map<string, Host> = new Map();
   readonly #options: Map<string, Options> = new Map();
 
-  constructor(control: Control, common: Options) {
+  constructor(control: Control, common: Options, names: readonly string[] = FIVE) {
     this.control = control;
     control.isSupervising = false;
     const program = async (host: Host): Promise<void> => {
@@ -65,7 +66,7 @@ export class Hosts {
       const { start = startReplica, ...options } = { ...COUNTER, ...common, ...this.#options.get(host.name) };
       this.counters.set(host.name, await start(host, options as ReplicaOptions<State, number, number>));
     };
-    for (const name of [...THREE, "n4", "n5"]) control.addHost({ name, program });
+    for (const name of names) control.addHost({ name, program });
   }
 
   async wait(seconds: number): Promise<void> {
@@ -147,10 +148,11 @@ export function withHosts(
   common: Options,
   body: (hosts: Hosts) => Promise<void>,
   seed: string = "hosts",
+  names: readonly string[] = FIVE,
 ): Promise<void> {
   return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
     const control = new Control({ seed, engine });
-    await body(new Hosts(control, common));
+    await body(new Hosts(control, common, names));
     const { uncaught, violations } = control.world.properties;
     if (uncaught.length + violations.length > 0) throw new Error(JSON.stringify([...uncaught, ...violations]));
   });

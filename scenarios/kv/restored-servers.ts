@@ -1,0 +1,70 @@
+/** Runs the servers of a restored KV store on the first three nodes, beside those of the store that a run tests. */
+import type { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
+import { stoppableHost } from "../../systems/kit/nested-host.ts";
+import { type KvOptions, kvServer } from "../../systems/kv/index.ts";
+import { hiddenHosts } from "../raft/hidden-host.ts";
+
+/** A restored store, and the hosts that have formatted a folder for it. */
+type Founded = { readonly options: KvOptions; readonly started: Set<string> };
+
+/** The interval at which each party of a drill looks for its next step. */
+export const POLL_US = 50_000;
+
+export class RestoredServers {
+  readonly names: readonly string[];
+  readonly #control: Control;
+  /** The store whose servers should run. It is "retired" once no further store follows. */
+  #store: Founded | "stopped" | "retired" = "stopped";
+  #count = 0;
+  /** For each host that has started a server and not stopped it, the number of that boot. */
+  readonly #running: Map<string, number> = new Map();
+
+  constructor(control: Control, nodes: readonly string[]) {
+    this.#control = control;
+    this.names = nodes.slice(0, 3);
+  }
+
+  /** Founds a store in new folders. */
+  found(options: KvOptions): void {
+    if (this.#store === "retired") return;
+    this.#store = { options: { ...options, folder: `/restored-${++this.#count}` }, started: new Set() };
+  }
+
+  stop(): void {
+    if (this.#store !== "retired") this.#store = "stopped";
+  }
+
+  retire(): void {
+    this.#store = "retired";
+  }
+
+  isAnyRunning(): boolean {
+    const control = this.#control;
+    return [...this.#running].some(
+      ([name, boot]) => control.stateOf(name) !== "down" && control.host(name).incarnationNumber === boot,
+    );
+  }
+
+  /** Starts the task that runs this host's server of the current store. Call it at each boot of a node. */
+  operate(host: Host): void {
+    if (!this.names.includes(host.name)) return;
+    host.spawn("restored-server", async () => {
+      for (let store = this.#store; store !== "retired"; store = this.#store)
+        await (store === "stopped" ? host.timers.sleep(POLL_US) : this.#serve(host, store));
+    });
+  }
+
+  async #serve(host: Host, store: Founded): Promise<void> {
+    const { name, boot, timers } = host;
+    const server = stoppableHost(host, boot);
+    this.#running.set(name, boot.incarnation);
+    server.host.spawn("restored-start", async () => {
+      await kvServer(store.options)(hiddenHosts(server.host, "Restored store")(!store.started.has(name)));
+      store.started.add(name);
+    });
+    while (this.#store === store) await timers.sleep(POLL_US);
+    await server.end();
+    this.#running.delete(name);
+  }
+}
