@@ -52,7 +52,7 @@ test.each(["does not wait for its sync", "writes a second later"])("they show a 
   const found = await failuresOf(subject, { hasJointCrashes: true });
   const usual = await failuresOf(subject, { hasJointCrashes: false });
   for (const reason of found) expect(reason).toContain("is on no replica");
-  expect(found.length).toBeGreaterThan(usual.length + 2);
+  expect(found.length).toBeGreaterThan(2 * usual.length + 2);
 });
 
 test("a correct server holds, and so does a late write that the guarantee allows", async () => {

@@ -133,6 +133,7 @@ export const PATTERNS: readonly Pattern[] = [
     needs: (it) => it.hasJointCrashes && !it.isLong,
     draw: drawLayer("joint-crashes", jointCrashes),
     displaces: ({ kind }) => kind === "kill" || kind === "power-loss",
+    isKept: true,
   },
   BROKER_FAULTS,
   { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds !== undefined, draw: drawFavoured },
