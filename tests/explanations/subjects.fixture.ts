@@ -19,23 +19,27 @@ export type Subject = () => Promise<{ readonly scenario: Scenario; readonly exec
 /** A copy of the sources costs seconds, so these bugs share one. Each stored input reaches only its own bug. */
 const PATCHED = "PUB-09 RAFT-2 RAFT-6 PUB-25 RCRDT-4 RCRDT-7 DECL-1 CTX-1 DUR-2 ACK-1 PUB-27 L4LB-8".split(" ");
 /** A replica refuses a correct state in which an actor has spent all its rights. */
-const REFUSAL = `+++ b/systems/crdt/types/bounded-counter.ts
+const REFUSAL = `--- a/systems/crdt/types/bounded-counter.ts
++++ b/systems/crdt/types/bounded-counter.ts
 @@
 -      if (rightsOf(joined, actor) < 0) {
 +      if (rightsOf(joined, actor) <= 0) {
 `;
 /** A list encodes a wrong right neighbour, and a keyed replica loads only the first record of each object. */
-const STORAGE = `+++ b/systems/crdt/lists/origin-encoding.ts
+const STORAGE = `--- a/systems/crdt/lists/origin-encoding.ts
++++ b/systems/crdt/lists/origin-encoding.ts
 @@
 -  return own !== undefined && own.rightActor === run.rightActor && own.rightCounter === run.rightCounter
 +  return own !== undefined && own.rightActor === run.rightActor
+--- a/systems/crdt/replication/object-store.ts
 +++ b/systems/crdt/replication/object-store.ts
 @@
 -  type.merge(object.state, decodeState(type, record.bytes));
 +  if (!objects.has(record.key)) type.merge(object.state, decodeState(type, record.bytes));
 `;
 /** The snapshots of a grow-only counter are empty. */
-const SNAPSHOT = `+++ b/systems/crdt/replication/contents.ts
+const SNAPSHOT = `--- a/systems/crdt/replication/contents.ts
++++ b/systems/crdt/replication/contents.ts
 @@
 -    snapshot: () => [encodeRecord(stateRecord(type, state, seen))],
 +    snapshot: () => [encodeRecord(stateRecord(type, type.name === "g-counter" ? type.create() : state, seen))],
