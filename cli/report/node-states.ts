@@ -5,6 +5,7 @@
 import type { Recording, Report } from "../../explain/reruns/recording.ts";
 import type { NodeState } from "../../run/result.ts";
 import type { PlainData } from "../../sim/host.ts";
+import { STATE } from "../../sim/channel.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { grouped, table } from "./style.ts";
 import { describeRecord } from "../../explain/trace/describe.ts";
@@ -52,9 +53,13 @@ function observedIn(records: readonly TraceRecord[]): NodeReport["observed"] {
   for (const { action, timeUs, data } of records) {
     if (action === "host.boot") observed = {};
     if (action !== "host.observe") continue;
-    const { observed: kind, ...fields } = data!; // every observation record has data that names its kind
+    const { observed: kind, $removed, ...changed } = data!; // every observation record has data that names its kind
     const name = String(kind);
-    observed[name] = { timeUs, fields: { ...observed[name]?.fields, ...fields } };
+    // The nested values of an exposed state are recorded by their paths. `withNested` adds them in a shorter form.
+    const isKept = ([field, value]: [string, unknown]): boolean =>
+      name !== STATE || !(/[.[]/.test(field) || Object(value) === value || Object($removed).includes?.(field));
+    const fields = Object.entries({ ...observed[name]?.fields, ...changed }).filter(isKept);
+    observed[name] = { timeUs, fields: Object.fromEntries(fields) };
   }
   return observed;
 }

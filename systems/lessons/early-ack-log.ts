@@ -18,6 +18,7 @@ export function earlyAckLog(): Program {
     const file = await host.disk.open(PATH, { create: true });
     await host.disk.syncDir("/");
     const items = await readItems(file);
+    host.observe("state", () => ({ items }));
     const syncNowAndThen = async (): Promise<void> => {
       for (;;) {
         await host.timers.sleep(SYNC_EVERY_US);

@@ -18,6 +18,7 @@ export function staleReadReplica(nodes: readonly string[]): Program {
   return (host) => {
     let value: string | null = null;
     let version = 0;
+    host.observe("state", () => ({ value, version }));
     const peers = nodes.filter((node) => node !== host.name);
     const copy = async (asker: Asker, next: { value: string; version: number }): Promise<number> => {
       const copies = peers.map((peer) =>

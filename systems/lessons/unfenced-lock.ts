@@ -63,6 +63,7 @@ export function counterStorage(hasFencing: boolean): Program {
   return (host) => {
     let counter = 0;
     let fence = 0;
+    host.observe("state", () => ({ counter, fence }));
     openAsker(host, STORAGE_PORT, ({ type, version = 0, token = 0 }, _from, answer) => {
       if (hasFencing && token < fence) {
         host.mark("lesson.fenced-off");

@@ -18,6 +18,7 @@ export function wallClockLockServer(): Program {
   return (host) => {
     let holder: string | null = null;
     let untilUs = 0;
+    host.observe("state", () => ({ holder, untilUs }));
     openAsker(host, PORT, (message, from, answer) => {
       const nowUs = host.clock.wallUs();
       if (message.type === "acquire" && (holder === null || nowUs >= untilUs)) {
