@@ -6,6 +6,7 @@ import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/k
 import { isSpared, type Spared, sparedHostsOf } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/draw/timing.ts";
 import { type FaultPolicy, namedKindsOf, policyOf } from "../definition/fault-policy.ts";
+import type { RunClass } from "../definition/run-class.ts";
 import type { Settings } from "../settings.ts";
 import { type Part, targetsOf } from "./part.ts";
 import { CONDITIONS } from "../../nemesis/draw/fitted/conditions.ts";
@@ -63,7 +64,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     points: unite<Partial<Points>>(policies.map(({ points = {} }) => points)),
     episodes: some("episodes") && ((settings) => unite<FaultChains>(each(settings, (it, own) => it.episodes?.(own)))),
     timing: some("timing") && ((settings) => unite<Timing>(each(settings, (it, own) => it.timing?.(own)))),
-    hasShares: some("hasShares"),
+    classes: some("classes") && composeClasses(parts),
     hasActions: some("hasActions"),
     learnsTiming: some("learnsTiming"),
     conditions: some("conditions") && conditions,
@@ -81,6 +82,12 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
  */
 export function merged<T>(fields: { readonly [Field in keyof Required<T>]: T[Field] | undefined }): T {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
+}
+
+/** Merges the parts' classes by name, so that a run has the same class in each part that has it. */
+function composeClasses(parts: readonly Part[]): RunClass[] {
+  const all = parts.flatMap((part) => part.classes());
+  return [...new Set(all.map(({ name }) => name))].map((name) => unite(all.filter((each) => each.name === name)));
 }
 
 function byHost(spared: Spared): { [host: string]: FaultKind[] } {

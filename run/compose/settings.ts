@@ -4,7 +4,7 @@
  */
 import { showValue, suggestion } from "../../nemesis/issue.ts";
 import { isGiven } from "../definition/optional-parts.ts";
-import { COMMON_SETTINGS, type Setting, type SettingsSpec, type SettingValue } from "../settings.ts";
+import { COMMON_SETTINGS, canDraw, type Setting, type SettingsSpec, type SettingValue } from "../settings.ts";
 import type { Part } from "./part.ts";
 
 /** Merges the settings of all parts. `overrides` replace what the parts declare. */
@@ -48,7 +48,7 @@ function valuesOf(setting: Setting): readonly SettingValue[] {
   if (setting.kind === "choice") return setting.of;
   if (setting.kind === "integer")
     return Array.from({ length: setting.max - setting.min + 1 }, (_, i) => setting.min + i);
-  return [true, false].filter((value) => setting.truePerMillion !== (value ? 0 : 1_000_000));
+  return [true, false].filter((value) => canDraw(setting, value));
 }
 
 function multiplied(clients: Setting, partCount: number): Setting {

@@ -6,6 +6,7 @@ import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { AddedKinds, Spared } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/draw/timing.ts";
+import type { RunClass } from "./run-class.ts";
 import type { Settings, SettingsSpec } from "../settings.ts";
 
 /** The field `faults` of a scenario, from which plans are generated. docs/simulation/faults.md lists the kinds. */
@@ -93,10 +94,10 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   /** If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */
   readonly hasActions?: boolean;
   /**
-   * If true, each class of runs (small, full, long and so on) gets a fixed share of a campaign's events. Set by ready
+   * The classes of runs (small, full, long and so on), each with its share of a campaign's events. Set by ready
    * workloads.
    */
-  readonly hasShares?: boolean;
+  readonly classes?: readonly RunClass[];
   /**
    * The fault kinds that any part of a composition names. A warning lists those that the composition lacks. Set by
    * `compose`.

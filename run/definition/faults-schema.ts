@@ -40,7 +40,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   selfQuarantined: kinds.optional(),
   mayRefuseDamage: z.boolean().optional(),
   favouredKinds: kinds.optional(),
-  hasShares: z.boolean().optional(),
+  classes: z.array(z.looseObject({})).optional(),
   hasActions: z.boolean().optional(),
   impliedKinds: z.strictObject({ nodes: kinds, clients: kinds }).optional(),
   addedKinds: z.looseObject({}).optional(),

@@ -39,7 +39,6 @@ const setting = z.discriminatedUnion("kind", [
     inProfile: z.boolean().optional(),
     inRuns: z.record(runNumber, z.boolean()).optional(),
     isCovered: z.boolean().optional(),
-    size: z.int().min(1).optional(),
     requires: z.record(text, choices).optional(),
     ...about,
   }),

@@ -2,16 +2,15 @@
  * Draws chaos phases that are longer than usual, so that a run can include a rare timer, a long outage or a grace
  * period.
  */
+import { CHANCES } from "../../nemesis/draw/fitted/chances.ts";
+import type { RunClass } from "../definition/run-class.ts";
 import { extensionsUs, LONG_RUN_TIMES, longRunUs } from "../../nemesis/draw/fitted/conditions.ts";
 import { Random } from "../../sim/random.ts";
 import type { Scenario } from "../scenario.ts";
 import { COMMON_SETTINGS, type Setting } from "../settings.ts";
 
-/**
- * Probabilities per million. `extendedRun`: a fault condition extends the chaos phase. `longRun`: a run that is not
- * extended lasts several times as long as usual.
- */
-export type LongChances = { readonly extendedRun: number; readonly longRun: number };
+/** A kind of longer chaos phase, with its length for one seed. */
+export type LongerChaos = { readonly kind: NonNullable<RunClass["chaos"]>; readonly us: number };
 
 /** Returns the setting `chaosUs` if runs may exceed its range, or null if the scenario has declared a binding range. */
 export function flexibleChaos({ settings }: Scenario): Extract<Setting, { readonly kind: "integer" }> | null {
@@ -19,35 +18,35 @@ export function flexibleChaos({ settings }: Scenario): Extract<Setting, { readon
   return usual.kind === "integer" && (usual.isExtensible || usual === COMMON_SETTINGS.chaosUs) ? usual : null;
 }
 
-/**
- * Draws a longer chaos phase for a seed: `extendedUs` if a fault condition extends it, or else `longUs` for a long run.
- * The result is empty for a usual run.
- */
-export function drawLongerChaos(
-  scenario: Scenario,
-  seed: string,
-  chances: LongChances,
-): { extendedUs?: number; longUs?: number } {
+/** Draws whether a seed of a scenario without classes gets a longer chaos phase. Undefined for a usual run. */
+export function drawLongerChaos(scenario: Scenario, seed: string): LongerChaos | undefined {
   const ofExtension = new Random(seed, "extension");
   const ofLongRun = new Random(seed, "long-run");
   const { extendedUs, longUs } = lengthsOf(scenario, ofLongRun.between(LONG_RUN_TIMES.min, LONG_RUN_TIMES.max));
-  if (extendedUs.length > 0 && ofExtension.chance(chances.extendedRun))
-    return { extendedUs: ofExtension.pick(extendedUs) };
-  return longUs !== null && ofLongRun.chance(chances.longRun) ? { longUs } : {};
+  if (extendedUs.length > 0 && ofExtension.chance(CHANCES.extendedRun))
+    return { kind: "extended", us: ofExtension.pick(extendedUs) };
+  return longUs !== null && ofLongRun.chance(CHANCES.longRun) ? { kind: "long", us: longUs } : undefined;
 }
 
 /**
- * Returns the mean length of an extended and of a long chaos phase, as multiples of the usual length. Omits a kind that
- * the scenario cannot have.
+ * Returns the length that a longer chaos phase of this kind has for the seed, and its mean over all seeds as a multiple
+ * of the usual length. Null if the scenario cannot have that kind.
  */
-export function meanLongerChaos(scenario: Scenario): { readonly [Sort in keyof LongChances]?: number } {
-  const usualUs = flexibleChaos(scenario)?.max ?? 1;
-  const { extendedUs, longUs } = lengthsOf(scenario, (LONG_RUN_TIMES.min + LONG_RUN_TIMES.max) / 2);
-  const meanUs = extendedUs.reduce((sum, us) => sum + us / extendedUs.length, 0);
-  return {
-    ...(meanUs > 0 && { extendedRun: meanUs / usualUs }),
-    ...(longUs !== null && { longRun: longUs / usualUs }),
+export function longerChaosOf(
+  scenario: Scenario,
+  seed: string,
+  kind: LongerChaos["kind"],
+): { readonly us: number; readonly meanStretch: number } | null {
+  const random = new Random(seed, `${kind}-run`);
+  const lengthsUs = (times: number): number[] => {
+    const { extendedUs, longUs } = lengthsOf(scenario, times);
+    return kind === "extended" ? extendedUs : longUs === null ? [] : [longUs];
   };
+  const own = lengthsUs(random.between(LONG_RUN_TIMES.min, LONG_RUN_TIMES.max));
+  const mean = lengthsUs((LONG_RUN_TIMES.min + LONG_RUN_TIMES.max) / 2);
+  if (own.length === 0 || mean.length === 0) return null;
+  const meanUs = mean.reduce((sum, us) => sum + us / mean.length, 0);
+  return { us: random.pick(own), meanStretch: meanUs / flexibleChaos(scenario)!.max }; // only such a range has lengths
 }
 
 function lengthsOf(scenario: Scenario, times: number): { extendedUs: number[]; longUs: number | null } {

@@ -75,7 +75,7 @@ export function meanLoad({ settings = {} }: Scenario, loadMax: number = 1): numb
 
 /**
  * Makes smaller run sizes more likely, by repeating them in the setting's `of`, so that each original entry gets about
- * the same number of events. It applies to a scenario's own `isSize` settings. A workload uses shares.ts instead.
+ * the same number of events. It applies to a scenario's own `isSize` settings. A workload has classes.ts instead.
  */
 export function withWeightedSizes(scenario: Scenario, profile: Profile): Scenario {
   const load = meanLoad(scenario, profile.loadMax);

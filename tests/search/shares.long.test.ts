@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { learnTiming } from "../../run/execute.ts";
 import { fittedSettings } from "../../run/fitted/draws.ts";
-import { SHARES } from "../../run/fitted/shares.ts";
 import { costOf } from "../../run/fitted/sizes.ts";
 import { patternsOf, resolveInput } from "../../run/resolve.ts";
 import { toy } from "../../workloads/toys.fixture.ts";
@@ -13,6 +12,9 @@ const SYSTEMS = {
   lock: () => planted("lease"),
   queue: async () => learnTiming(await toy("queue")),
 };
+
+/** The percentages that the manual promises. */
+const SHARES = { small: 55, full: 20, long: 15, bulk: 10, withoutFaults: 5 };
 
 const seeds = (count) => Array.from({ length: count }, (_, i) => `shares-${i}`);
 
@@ -28,7 +30,7 @@ function sharesOf(runs) {
 function classesOf(scenario, seed) {
   const { runSize, loadFactor, hasBulk, hasFaults, chaosUs } = fittedSettings(scenario, { seed }, false);
   const stretch = Math.max(1, chaosUs / scenario.settings.chaosUs.max);
-  const load = hasBulk ? scenario.settings.hasBulk.size / runSize : loadFactor;
+  const load = hasBulk ? scenario.faults.classes.find(({ name }) => name === "bulk").cost.load : loadFactor;
   const ofFullSize = stretch > 1 ? "long" : "full";
   const ofSize = runSize < 100 ? "small" : ofFullSize;
   const names = [hasBulk ? "bulk" : ofSize, ...(hasFaults ? [] : ["withoutFaults"])];

@@ -1,0 +1,76 @@
+/**
+ * Draws the class of a run from a scenario's table of classes. Runs differ tenfold in cost, so the probability of a
+ * class is proportional to its share of a campaign's events divided by its cost, which the profile predicts.
+ */
+import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
+import { Random } from "../../sim/random.ts";
+import type { RunClass } from "../definition/run-class.ts";
+import type { Scenario } from "../scenario.ts";
+import { canDraw, drawnSetting, type SettingValue, settingsOfRun, settingsSpec } from "../settings.ts";
+import { longerChaosOf } from "./longer-chaos.ts";
+import { costOf, meanLoad } from "./sizes.ts";
+
+type Values = { readonly [name: string]: unknown };
+
+/** A class as one seed would get it. If it has a longer chaos phase, its settings include the seed's `chaosUs`. */
+type Candidate = RunClass & { readonly events: number };
+
+/** Scales the weights of classes to integers. */
+const RESOLUTION = 10_000;
+
+/**
+ * Returns the class of a seed's run, among those that agree with the `fixed` settings. Undefined if none does. Fixing
+ * a setting to the value that it would get anyway does not change the result.
+ */
+export function classOf(scenario: Scenario, profile: Profile, seed: string, fixed: Values): RunClass | undefined {
+  const agreesWith = (values: Values) => (each: RunClass) =>
+    Object.entries(each.settings).every(([name, own]) => String(values[name] ?? own) === String(own));
+  const allowed = ranked(new Random(seed, "class"), candidatesOf(scenario, profile, seed)).filter(agreesWith(fixed));
+  // A campaign chooses its runs without faults before it has a profile, so the class must not give them faults.
+  const wanted = { hasFaults: drawnSetting(scenario, seed, "hasFaults"), ...settingsOfRun(scenario, seed), ...fixed };
+  return allowed.find(agreesWith(wanted)) ?? allowed[0];
+}
+
+/** Returns the classes that the scenario can have. A test that redeclares a setting may rule some out. */
+function candidatesOf(scenario: Scenario, profile: Profile, seed: string): Candidate[] {
+  const { classes = [] } = scenario.faults;
+  const spec = settingsSpec(scenario);
+  const largest = Math.max(...classes.map(({ cost }) => cost.size));
+  const isDrawable = ([name, value]: [string, SettingValue]): boolean => name in spec && canDraw(spec[name]!, value);
+  return classes.flatMap((each) => {
+    const { size, load = size < largest ? 1 : meanLoad(scenario, profile.loadMax) } = each.cost;
+    const longer = each.chaos && longerChaosOf(scenario, seed, each.chaos);
+    if (longer === null || !Object.entries(each.settings).every(isDrawable)) return [];
+    const settings = { ...each.settings, ...(longer && { chaosUs: longer.us }) };
+    return { ...each, settings, events: costOf(profile, size, load, longer?.meanStretch) };
+  });
+}
+
+/**
+ * Draws all classes in turn, each by its weight. Those that get no share come last, because the first runs of a
+ * campaign and `--set` can still ask for them.
+ */
+function ranked(random: Random, candidates: readonly Candidate[]): Candidate[] {
+  const shares = sharesOf(candidates);
+  const left = new Map([...shares].map(([each, share]) => [each, Math.ceil((RESOLUTION * share) / each.events)]));
+  const order: Candidate[] = [];
+  while (left.size > 0) {
+    let point = random.below([...left.values()].reduce((sum, weight) => sum + weight));
+    const [drawn] = [...left].find(([, weight]) => (point -= weight) < 0)!; // the point is below the sum
+    left.delete(drawn);
+    order.push(drawn);
+  }
+  return [...order, ...candidates.filter((each) => !shares.has(each))];
+}
+
+/** Returns the share of each class that is worth its cost. The classes of one group divide the group's share. */
+function sharesOf(candidates: readonly Candidate[]): Map<Candidate, number> {
+  const [usual] = candidates;
+  const kept = candidates.filter(({ events, costMax = Infinity }) => events <= costMax * usual!.events);
+  const sizeOf = (group: string): number => kept.filter((each) => each.group === group).length;
+  const shares = new Map(kept.map((each) => [each, each.share / (each.group === undefined ? 1 : sizeOf(each.group))]));
+  const costly = candidates.filter((each) => !shares.has(each) && sizeOf(each.group ?? each.name) === 0);
+  for (const share of new Map(costly.map(({ name, group = name, share }) => [group, share])).values())
+    shares.set(usual!, (shares.get(usual!) ?? 0) + share);
+  return shares;
+}

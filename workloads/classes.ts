@@ -1,0 +1,98 @@
+/** The classes of a ready workload's runs, and the runs with which every campaign begins. */
+import type { RunClass } from "../run/definition/run-class.ts";
+import { COMMON_SETTINGS, type Setting, type SettingsSpec } from "../run/settings.ts";
+import type { RunSizes } from "./load.ts";
+
+/**
+ * Returns the table of classes. `bulkSize` is the number of operations in a run with a bulk, in percent of the usual
+ * number, or undefined if no seed draws a bulk.
+ */
+export function classesOf({ small, medium, full }: RunSizes, bulkSize: number | undefined): RunClass[] {
+  const ofSize = (size: number, own: RunClass["settings"] = {}): Pick<RunClass, "cost" | "settings"> => ({
+    cost: { size },
+    settings: { runSize: size, ...(bulkSize !== undefined && { hasBulk: false }), hasUnreliableNetwork: false, ...own },
+  });
+  const bulk = (size: number): RunClass => ({
+    name: "bulk",
+    share: 10,
+    ...ofSize(full, { hasBulk: true }),
+    cost: { size: full, load: size / full },
+  });
+  return [
+    { name: "full", share: 20, ...ofSize(full) },
+    { name: "small", group: "small", share: 55, costMax: 0.5, ...ofSize(small) },
+    { name: "medium", group: "small", share: 55, costMax: 0.5, ...ofSize(medium) },
+    { name: "long", group: "long", share: 15, chaos: "long", ...ofSize(full) },
+    { name: "extended", group: "long", share: 15, chaos: "extended", ...ofSize(full) },
+    ...(bulkSize === undefined ? [] : [bulk(bulkSize)]),
+    { name: "unreliable", share: 11, ...ofSize(medium, { hasUnreliableNetwork: true, hasFaults: true }) },
+  ];
+}
+
+/** A run that every campaign has: the number at the end of its seed, its class, and further settings. */
+type FirstRun = { readonly run: number; readonly class?: string; readonly settings?: RunClass["settings"] };
+
+const CALM = { hasFaults: false, healing: "all" };
+
+/**
+ * A campaign begins with small runs, whose failures come early and are easy to read. Only a run without faults can
+ * treat every error or hang as a failure, and a short campaign would often draw no such run. So four of the first 20
+ * runs have no faults, each with a different kind of concurrency. The first of them has no bursts of calls, which would
+ * excuse a timeout. Fewer than one seed in a hundred may draw a bulk, so a usual campaign would otherwise have none.
+ */
+const FIRST_RUNS: readonly FirstRun[] = [
+  { run: 0, class: "small", settings: { startsOnDemand: false } },
+  { run: 1, class: "small", settings: { startsOnDemand: true } },
+  {
+    run: 2,
+    class: "medium",
+    settings: { ...CALM, hasBursts: false, isOpenLoop: false, hasVolleys: true, startsOnDemand: false },
+  },
+  { run: 3, class: "small" },
+  { run: 4, class: "small" },
+  { run: 5, class: "medium" },
+  { run: 6, class: "small" },
+  { run: 7, class: "medium", settings: { ...CALM, hasBursts: true, hasOneWriter: false, startsOnDemand: true } },
+  { run: 8, class: "small" },
+  { run: 9, class: "full" },
+  { run: 12, class: "full", settings: { ...CALM, hasBursts: true, isOpenLoop: true } },
+  { run: 14, class: "unreliable" },
+  { run: 17, settings: { ...CALM, hasUnreliableNetwork: false, startsOnDemand: true } },
+  { run: 30, class: "bulk" },
+];
+
+/** Returns the workload's settings, with those that only classes use, and with the values of the first runs. */
+export function withClassSettings(classes: readonly RunClass[], sizes: RunSizes, settings: SettingsSpec): SettingsSpec {
+  const { hasFaults } = COMMON_SETTINGS;
+  const all = { hasFaults, ...settings, hasUnreliableNetwork: unreliableSetting(sizes, settings) };
+  const fixedIn = (first: FirstRun): RunClass["settings"] => ({
+    ...classes.find(({ name }) => name === first.class)?.settings,
+    ...first.settings,
+  });
+  const withFirstRuns = ([name, setting]: [string, Setting]): [string, Setting] => {
+    const values = FIRST_RUNS.flatMap((first) => (name in fixedIn(first) ? [[first.run, fixedIn(first)[name]]] : []));
+    return [name, values.length === 0 ? setting : ({ ...setting, inRuns: Object.fromEntries(values) } as Setting)];
+  };
+  return Object.fromEntries(Object.entries<Setting>(all).map(withFirstRuns));
+}
+
+/** Declares the setting of runs that are short and dense, and whose only faults are a very unreliable network. */
+function unreliableSetting({ medium }: RunSizes, settings: SettingsSpec): Setting {
+  return {
+    kind: "boolean",
+    truePerMillion: 100_000,
+    inOlderRepros: false,
+    inProfile: false,
+    requires: {
+      hasFaults: [true],
+      healing: ["all"],
+      runSize: [medium],
+      // Require that the setting `storm` is not given. This kind of run has no other faults, so it must not be drawn if
+      // `--set` asks for a storm of faults.
+      storm: [],
+      ...("hasVolleys" in settings && { hasVolleys: [true] }),
+      ...("hasBulk" in settings && { hasBulk: [false] }),
+    },
+    about: "in place of other faults, many messages are late or lost, in a short run with overlapping calls",
+  };
+}
