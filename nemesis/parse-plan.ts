@@ -7,6 +7,7 @@ import type { z } from "zod";
 import { hostsOf } from "./reach.ts";
 import { OPERATIONS } from "../sim/disk/service-queue.ts";
 import { BUSIEST } from "./execute/busiest.ts";
+import { isAfterReads } from "./execute/endings.ts";
 import { describeIssue, fieldsAt, formatPath, showValue as show, suggestion, valueAt as at } from "./issue.ts";
 import { checkFields, PLAN_KINDS, type FaultKind, familyOf, isFaultKind } from "./kinds/registry.ts";
 import type { Fault, Plan } from "./plan.ts";
@@ -179,6 +180,8 @@ function checkFault(fault: Fault, path: string, context: PlanContext, complain: 
 /** The valid names for a disk trigger: an operation, or with "-done", the moment after that operation. */
 const DISK_POINTS: readonly string[] = OPERATIONS.flatMap((name) => [name, `${name}-done`]);
 
+const CLIENT_POINTS: readonly string[] = ["write", "final-reads"];
+
 function checkNames(fault: Fault, path: string, context: PlanContext, complain: Complain): void {
   const known = [...context.hosts, ...context.targets, ...BUILT_IN_TARGETS];
   const checkEntry = (entry: string, where: string): void => {
@@ -217,6 +220,10 @@ function checkNames(fault: Fault, path: string, context: PlanContext, complain: 
     const next = suggestion(when.name, DISK_POINTS, "Operations");
     complain(`${path}.when.name`, `no disk operation ${show(when.name)}.`, next);
   }
+  if (when?.on === "clients" && !CLIENT_POINTS.includes(when.name))
+    complain(`${path}.when.name`, `no point ${show(when.name)}.`, suggestion(when.name, CLIENT_POINTS, "Points"));
+  if (isAfterReads(fault) && fault.kind !== "kill" && fault.kind !== "power-loss")
+    complain(`${path}.kind`, `${show(fault.kind)} cannot follow the final reads.`, 'Use "kill" or "power-loss".');
   const target = when?.target;
   if (target !== undefined) {
     checkEntry(target, `${path}.when.target`);

@@ -339,8 +339,16 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
    * `floors.catchUpUsMax` lets the run continue them.
    */
   readonly operations: (random: Random, context: ScenarioContext<S>) => readonly PlannedOperation[];
-  /** The operations that each client must complete after healing. If absent, liveness is not checked. */
-  readonly livenessOperations?: (process: number, context: ScenarioContext<S>) => readonly PlannedOperation[];
+  /**
+   * The operations that each client must complete after healing. If absent, liveness is not checked. With
+   * `faults.coldStarts` they may be repeated, and `round` then counts the cold starts so far, for values that must be
+   * unique.
+   */
+  readonly livenessOperations?: (
+    process: number,
+    context: ScenarioContext<S>,
+    round?: number,
+  ) => readonly PlannedOperation[];
   /** Final reads, which show the checks what data survived. */
   readonly finalOperations?: (context: ScenarioContext<S>) => readonly PlannedOperation[];
   /** The faults that the system must survive. */

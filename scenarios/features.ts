@@ -114,7 +114,8 @@ export function withOtherProgram(
     node: (host, context) => ask((it, own) => it.node(host, own))(context),
     client: (host, context) => ask((it, own) => it.client(host, own))(context),
     operations: (random, context) => ask((it, own) => it.operations(random, own))(context),
-    livenessOperations: (process, context) => ask((it, own) => it.livenessOperations?.(process, own) ?? [])(context),
+    livenessOperations: (process, context, round) =>
+      ask((it, own) => it.livenessOperations?.(process, own, round) ?? [])(context),
     finalOperations: ask((it, own) => it.finalOperations?.(own) ?? []),
     network: ask((it, own) => it.network?.(own) ?? { link: linkOf(own.settings) }),
     faults: {

@@ -119,6 +119,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     lastWrites: LAST_WRITES,
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
+    coldStarts: !isCache && { readsFirst: true },
     // The entries of a cache expire.
     measuresTime: isCache,
     usualCalls: OPERATIONS,
@@ -212,6 +213,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     renew: renewed,
     bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
+    coldStarts: { readsFirst: true },
     usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
     invoker: (participant) => {
@@ -226,7 +228,9 @@ export function set(definition: Definition<SetFunctions>): Scenario {
       operations: spreadWithReserve(OPERATIONS, (random, id) =>
         random.chance(700_000) ? { f: "add", value: `e${id}` } : READ,
       ),
-      livenessOperations: (process) => stepsOf(process, { f: "add", value: `last${process + 1}` }),
+      // The checker takes a repeated element for one that was read before it was added.
+      livenessOperations: (process, { clients }, round = 0) =>
+        stepsOf(process, { f: "add", value: `last${round * clients.length + process + 1}` }),
       finalOperations: (context) => byEach(context, READ),
       checks: [satisfies("set-full", { linearizable: true })],
       floors: floorsOf("add"),
@@ -273,6 +277,7 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
     signatures: { add: "amount", read: "" },
     lastWrites: { add: () => add(1) },
     killsParticipants: false,
+    coldStarts: { readsFirst: true },
     usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
     invoker:

@@ -97,6 +97,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     },
     conflicts: [ABORT],
     killsParticipants: false,
+    coldStarts: {},
     usualCalls: OPERATIONS / 2,
     loadMax: LOAD_MAX,
     renew: (micros) => (micros as Micro[]).map(([f, key, element]) => [f, key, element && Number(element) + 1_000_000]),

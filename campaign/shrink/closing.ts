@@ -3,6 +3,7 @@
  * the final state. They are not among the input's operations, so they are first moved into a longer chaos phase, where
  * the other passes can remove them.
  */
+import { isAfterReads } from "../../nemesis/execute/endings.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { Scenario } from "../../run/scenario.ts";
@@ -44,6 +45,8 @@ export function adoptingClosingCalls(
     details.verdicts.every(({ name, verdict }) => verdict.kind !== "invalid" || checks.some((it) => it.name === name));
   const adopt = trying("closing calls", (failing) => {
     const applies = floors?.writes !== undefined && failing.input.hasClosingCalls !== false && isOfCheck(failing);
+    // A cold start waits for the final reads, so they cannot move into the chaos phase.
+    if (failing.input.plan.faults.some(isAfterReads)) return [];
     if (!applies || closingCallsInProof(failing) === 0 || !isNeeded(failing)) return [];
     const all = closingCallsIn(failing);
     // Some checks still make their own final reads. Moving copies of those reads into the input can then change the

@@ -3,6 +3,7 @@
  * They try no faults at all, then only the items, keys and participants that the violation names, and then only the
  * faults that affected those.
  */
+import { isAfterReads } from "../../nemesis/execute/endings.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -130,7 +131,9 @@ const touchingFaults = trying("faults", (failing) => {
     return targets.length === 0 || targets.some((host) => hosts.has(host) || !/^c\d+$/.test(host));
   };
   const { faults } = input.plan;
-  const touching = faults.filter((fault) => startOf(fault) <= atUs + NEAR_US && isTouching(fault));
+  const touching = faults.filter(
+    (fault) => isAfterReads(fault) || (startOf(fault) <= atUs + NEAR_US && isTouching(fault)),
+  );
   const latest = touching.filter((fault) => startOf(fault) + fault.forUs >= atUs - NEAR_US);
   const selections = [latest, touching].filter(({ length }) => length > 0);
   return smaller(faults, selections).map((kept) => withFaults(input, kept));

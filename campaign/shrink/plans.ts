@@ -1,4 +1,6 @@
 /** Transforms fault plans for the shrinker: removes hosts, cuts time, and simplifies single faults. */
+import { COLD_US } from "../../nemesis/draw/cold-starts.ts";
+import { isAfterReads } from "../../nemesis/execute/endings.ts";
 import type { Fault, Plan } from "../../nemesis/index.ts";
 
 /**
@@ -84,6 +86,7 @@ const PICKS_MAX = 4;
 export function milderFaults(fault: Fault): readonly Fault[] {
   const milder: Fault[] = [];
   const { forUs } = fault;
+  if (isAfterReads(fault)) return forUs > COLD_US ? [{ ...fault, forUs: COLD_US }] : [];
   if (fault.kind === "upgrade" && (fault.how ?? "stop") !== "stop") milder.push({ ...fault, how: "stop" });
   if (fault.kind === "clean-close" && fault.keepsPerMille) milder.push({ ...fault, keepsPerMille: 0 });
   const isOfConnections = fault.kind === "reset" || fault.kind === "clean-close" || fault.kind === "blackhole";

@@ -3,6 +3,7 @@
  * its recorded time, and every draw comes from the last failing run, so a removal changes little else. At the end, the
  * tape is dropped or thinned.
  */
+import { isAfterReads } from "../../nemesis/execute/endings.ts";
 import type { Fault } from "../../nemesis/index.ts";
 import type { WholeInput } from "../../run/resolve.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
@@ -55,7 +56,7 @@ function pinnedForms(failing: Failing): WholeInput[] {
     [injected.map(timed), triggered].map((faults) => ({
       ...withFaults(
         endingAt(input, untilUs),
-        faults.filter((fault) => startOf(fault) <= untilUs),
+        faults.filter((fault) => isAfterReads(fault) || startOf(fault) <= untilUs),
       ),
       workload: joined(calls.filter(({ atUs }) => atUs <= untilUs)),
     })),
@@ -117,7 +118,8 @@ export function idleTimes(isCoarse: boolean): Pass {
   const ending = trying("time", (failing) => {
     const { input } = failing;
     const endUs = chaosEndUs(input.settings);
-    const startsUs = [...input.workload.map(({ atUs = 0 }) => atUs), ...input.plan.faults.map(startOf)];
+    const faults = input.plan.faults.filter((fault) => !isAfterReads(fault));
+    const startsUs = [...input.workload.map(({ atUs = 0 }) => atUs), ...faults.map(startOf)];
     const lastUs = failedUs(failing) < endUs ? failedUs(failing) : startsUs.reduce((x, y) => Math.max(x, y), 0);
     return AFTERMATHS_US.map((us) => endingAt(input, lastUs + us)).filter(
       ({ settings }) => endUs - chaosEndUs(settings) >= leastUs(input),

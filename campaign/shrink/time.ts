@@ -1,6 +1,7 @@
 /**
  * Shrinking passes that cut time from a run: its end, its beginning, or everything but the moments before its failure.
  */
+import { isAfterReads } from "../../nemesis/execute/endings.ts";
 import { remainingOperations } from "../../run/clients/catch-up.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { WholeInput } from "../../run/resolve.ts";
@@ -43,7 +44,8 @@ export const untilFailure: Pass = trying("time", (failing) =>
     const late = new Set(remainingOperations(input.workload, history, Number(input.settings["clients"])));
     const workload = input.workload.filter((each) => !late.has(each));
     const last = input.plan.faults.findLastIndex(({ struck }) => struck !== undefined && struck.timeUs <= untilUs);
-    const cut = withFaults(withSettings(input, { chaosUs }), input.plan.faults.slice(0, last + 1));
+    const faults = input.plan.faults.filter((fault, i) => i <= last || (isAfterReads(fault) && fault.struck));
+    const cut = withFaults(withSettings(input, { chaosUs }), faults);
     return workload.length < input.workload.length ? [{ ...cut, workload }] : [];
   }),
 );

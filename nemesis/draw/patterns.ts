@@ -19,6 +19,7 @@ import {
 } from "./chains.ts";
 import { childFaults } from "./child-faults.ts";
 import { onClients } from "./client-faults.ts";
+import { coldStarts, suddenEnd } from "./cold-starts.ts";
 import { drawLongCut } from "./cut-patterns.ts";
 import { CONDITION_DRAWS, type Condition, drawExtended, isConditionOn } from "./fitted/conditions.ts";
 import { lateMessages, lateWithRetries, minorityFailover } from "./fitted/late.ts";
@@ -34,7 +35,7 @@ import {
 } from "./lasting-chains.ts";
 import { jobKills } from "./job-kills.ts";
 import { drawRollout } from "./rollout.ts";
-import { type Stage, whileBusy } from "./stage.ts";
+import { type Draw, type Stage, whileBusy } from "./stage.ts";
 import { jointCrashes } from "./storms/joint-crashes.ts";
 import type { Layer } from "./storms/rounds.ts";
 import { lateRequests, lostReplies, noise } from "./storms/silences.ts";
@@ -176,8 +177,20 @@ export const PATTERNS: readonly Pattern[] = [
   // `faults.episodes.lastLoss`. This row follows all patterns whose faults must end before the loss.
   { name: "last-loss", draw: drawLastLoss, endsEarlier: true },
 
+  // The endings of `faults.coldStarts`. A sudden end would cut short a run that was made for one purpose.
+  {
+    name: "sudden-end",
+    needs: (it) => it.endings?.endsSuddenly && !it.isLong && !it.isExtended && it.episodes?.lastLoss === undefined,
+    draw: labelled("sudden-end", suddenEnd),
+  },
+  { name: "cold-start", needs: (it) => it.endings?.hasColdStart, draw: labelled("cold-start", coldStarts) },
+
   ROLLOUT,
 ];
+
+function labelled(layer: string, draw: Draw): Draw {
+  return (random, stage) => draw(random, stage).map((fault) => ({ ...fault, layer }));
+}
 
 function isLearnedMesh(stage: Stage): boolean {
   return stage.isLearned && isMesh(stage);

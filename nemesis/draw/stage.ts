@@ -8,6 +8,7 @@ import type { FaultKind } from "../kinds/registry.ts";
 import type { Fault } from "../plan.ts";
 import type { Spared } from "../reach.ts";
 import type { FaultChains } from "./chains.ts";
+import type { Endings } from "./cold-starts.ts";
 import type { Fitting } from "./fitted/fitted.ts";
 import { type Cluster, isWrite, profileOf } from "./fitted/hosts.ts";
 import { CLIENTS, type Profile } from "./fitted/profile.ts";
@@ -68,6 +69,8 @@ export type GenerateOptions = {
   readonly storm?: Storm;
   /** True if this is one of the runs whose chaos phase is several times as long as usual. */
   readonly isLong?: boolean;
+  /** The crashes of all hosts with which this run ends. Default: none. */
+  readonly endings?: Endings;
 };
 
 /**

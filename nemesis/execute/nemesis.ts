@@ -10,6 +10,8 @@ import { assertInvariant } from "../../sim/invariant.ts";
 import { TargetSelector } from "./target-selector.ts";
 import type { BudgetOptions } from "./budget.ts";
 import { BUSIEST, namesBusiest } from "./busiest.ts";
+import { isAfterReads } from "./endings.ts";
+import type { Incarnation } from "../../sim/kernel.ts";
 import type { Hosts, Where } from "../kinds/record.ts";
 import type { FaultKind } from "../kinds/registry.ts";
 import type { Fault, Plan } from "../plan.ts";
@@ -95,7 +97,7 @@ export class Nemesis {
   start(onPoint?: PointListener, delayUs = 0): void {
     const stage = this.#stage;
     this.#hasStarted = true;
-    for (const execution of this.#executions.filter(({ fault }) => fault.step === undefined)) {
+    for (const execution of this.#executions.filter(({ fault }) => fault.step === undefined && !isAfterReads(fault))) {
       if (delayUs !== 0) execution.fault = delayed(execution.fault, delayUs);
       this.#schedule(execution);
     }
@@ -114,6 +116,36 @@ export class Nemesis {
       this.#triggers.offer(on, name, incarnation, stage.nowUs(), sender);
       if (on === "message") this.#triggers.offerNamed(name, stage.nameAtPoint?.(), incarnation, stage.nowUs(), sender);
     });
+  }
+
+  /** Reports to the triggers that a write of this client's boot was acknowledged. */
+  acknowledged(client: Incarnation | null): void {
+    if (!this.#isOver) this.#triggers.offer("clients", "write", client, this.#stage.nowUs());
+  }
+
+  /** Injects the faults that wait for the final reads with this count, on those of their hosts that are running. */
+  injectAfterReads(count: number): void {
+    for (const execution of this.#executions) {
+      const { struck: _, ...fault } = execution.fault;
+      if (!isAfterReads(fault) || fault.when?.count !== count) continue;
+      // The recorded time and hosts depend on everything before, so they are resolved again.
+      execution.fault = fault;
+      const where = this.#selector.at(execution, null);
+      if (where === null) this.#miss(execution, { code: "no-target", reason: "its hosts were down" });
+      else this.#execute(execution, where, null);
+    }
+  }
+
+  /** Ends the active faults that have followed the final reads, if `isEnded` accepts them. */
+  healAfterReads(isEnded: (fault: Fault) => boolean): void {
+    for (const execution of this.#executions)
+      if (execution.state === "active" && isEnded(execution.fault)) this.#heal(execution);
+  }
+
+  /** Boots a host that `healAll` has kept down. */
+  release(host: string): void {
+    this.#stage.release?.(host);
+    this.#stage.revive(host);
   }
 
   /** True once `healAll` has been called. */
@@ -158,7 +190,8 @@ export class Nemesis {
     for (const name of options.keepDown ?? []) this.#stage.keepDown(name);
     for (const execution of this.#executions) {
       if (execution.state === "active") this.#heal(execution);
-      else if (execution.state === "waiting") this.#miss(execution, this.#whyWaiting(execution));
+      else if (execution.state === "waiting" && !isAfterReads(execution.fault))
+        this.#miss(execution, this.#whyWaiting(execution));
     }
     assertInvariant(!this.#executions.some(({ state }) => state === "active"), "no fault is active after healing");
     for (const name of [...this.#hosts.nodes, ...this.#hosts.clients]) this.#stage.revive(name);
@@ -206,6 +239,7 @@ export class Nemesis {
 
   #whyWaiting(execution: FaultExecution): Miss {
     const { when } = execution.fault;
+    if (isAfterReads(execution.fault)) return { code: "after-end", reason: "the run ended before its final reads" };
     if (when === undefined || this.#fired.has(execution))
       return whyNotInjected(execution, this.#stage.nowUs(), this.#hasStarted);
     return whyNotFired(execution, when, this.#triggers.reached(when.on), this.#counted.get(execution)?.() ?? 0);

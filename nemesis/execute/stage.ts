@@ -54,8 +54,10 @@ export type FaultStage = {
   strike(fault: Fault, where: Where, active: ActiveFault, start?: StartFault): () => void;
   /** Resumes or boots a host, unless it is kept down. */
   revive(host: string): void;
-  /** Kills a host for the rest of the run. */
+  /** Kills a host for the rest of the run, or until `release`. */
   keepDown(host: string): void;
+  /** Allows `revive` to boot a host that was kept down. Absent where runs have no cold starts. */
+  release?(host: string): void;
   /** Drops everything that a host sends, for the rest of the run. */
   quarantine(host: string): void;
   /** Registers a listener for the points (messages, disk operations, marks, and so on) that triggers can wait for. */
@@ -132,6 +134,7 @@ export function simulatedStage(control: Control, { nodes, clients }: Hosts): Fau
       control.host(host).isHeldDown = true;
       control.kill(host, KEPT_DOWN);
     },
+    release: (host) => void cluster.keptDown.delete(host),
     quarantine: (host) => {
       control.quarantined.add(host);
       const pairs = pairsBetween([host], [...nodes, ...clients]);

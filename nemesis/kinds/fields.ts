@@ -32,10 +32,10 @@ export type LinkEntry = string;
 
 /** A trigger: injects the fault at the `count`-th occurrence of the named point. */
 export type When = {
-  readonly on: "disk" | "message" | "mark" | "state" | "observation" | "command" | "code";
+  readonly on: "disk" | "message" | "mark" | "state" | "observation" | "command" | "code" | "clients";
   /**
    * The name of the point to wait for: a disk operation ("sync"), a message type ("vote"), a mark, a state, a kind of
-   * observation, a command or a place in the code.
+   * observation, a command, a place in the code, or for the clients "write" or "final-reads".
    */
   readonly name: string;
   /** The hosts on which occurrences of the trigger's point count. Default: all nodes. */
@@ -54,7 +54,7 @@ export type When = {
 };
 
 const when = z.strictObject({
-  on: z.enum(["disk", "message", "mark", "state", "observation", "command", "code"]),
+  on: z.enum(["disk", "message", "mark", "state", "observation", "command", "code", "clients"]),
   name,
   target: name.exactOptional(),
   count,

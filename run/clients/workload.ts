@@ -87,6 +87,11 @@ export class Workload {
     this.#offerShared();
   }
 
+  /** True if the client's host stays down. */
+  isRetired(place: number): boolean {
+    return this.#slots[place]!.isRetired === true;
+  }
+
   /** Starts a new phase by replacing each client's queue with its share of `operations`. */
   assign(operations: readonly PlannedOperation[], options: Assignment): void {
     this.#deadlineUs = options.deadlineUs;

@@ -69,6 +69,8 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     learnsTiming: some("learnsTiming"),
     conditions: some("conditions") && conditions,
     storms: every("storms"),
+    // The parts need not agree on their replicas, so all nodes boot again.
+    coldStarts: every("coldStarts") && { readsFirst: policies.every((it) => it.coldStarts?.readsFirst) },
     // Neither field is merged: the composition learns its own timing profile, and `compose` builds the variant by
     // calling this function with `values`.
     profile: undefined,

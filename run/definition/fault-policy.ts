@@ -6,6 +6,7 @@ import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import type { AddedKinds, Spared } from "../../nemesis/reach.ts";
 import type { Timing } from "../../nemesis/draw/timing.ts";
+import type { ColdStarts } from "../cold-start/settings.ts";
 import type { RunClass } from "./run-class.ts";
 import type { Settings, SettingsSpec } from "../settings.ts";
 
@@ -69,6 +70,12 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    * (docs/simulation/nemesis.md). It adds the settings `storm`, `hasNoise` and `hasLostReplies`. Default: false.
    */
   readonly storms?: boolean;
+  /**
+   * If set, some runs end with a restart of every host that may crash, after which the clients repeat their liveness
+   * and final operations (docs/simulation/nemesis.md). It adds the settings `hasColdStart` and `endsSuddenly`. Default:
+   * no such runs.
+   */
+  readonly coldStarts?: ColdStarts;
   /**
    * Returns the fields of this policy to override in a run with these settings, such as the fault kinds that a feature
    * survives.

@@ -50,6 +50,9 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   timing: z.union([z.literal("auto"), anyFunction], 'expected "auto" or a function').optional(),
   conditions: z.array(z.enum(CONDITIONS)).optional(),
   storms: z.boolean().optional(),
+  coldStarts: z
+    .strictObject({ replicas: z.union([z.literal(true), texts]).optional(), readsFirst: z.boolean().optional() })
+    .optional(),
   killsClients: z.boolean().optional(),
   childKillsPerMillion: z.int().min(0).max(1_000_000).optional(),
   intensityPerMille: z.int().min(0).max(1_000_000).optional(),

@@ -44,7 +44,7 @@ function outcomeOf(run: Run): RunOutcome {
   const ending = { stuck, findings: findingsOf(run), history: workload.history, windows: nemesis.windows() };
   const decision = decideRun(run, ending);
   const hasFailed = decision.verdict === "failed";
-  const keptDown = run.keptDown && hasFailed ? [{ ...run.keptDown, endUs: control.nowUs }] : [];
+  const keptDown = run.keptDown && hasFailed ? [{ endUs: control.nowUs, ...run.keptDown }] : [];
   return {
     result: resultOf(run, decision, ending),
     history: ending.history,

@@ -82,6 +82,7 @@ function balancerScenario(variant: {
       // disk loses or corrupts.
       selfQuarantined: UNDETECTABLE_KINDS,
       intensityPerMille: 1_500,
+      coldStarts: {},
       points: {
         disk: CORE_DISK_POINTS,
         message: ["syn", "syn-ack", "ask", "answer", "fin"],

@@ -150,7 +150,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
       return { invoke: (operation) => process.invoke(operation) };
     },
     operations: (random, context) => planned(random, context, typeOf(context)),
-    livenessOperations: (process, context) => livenessOf(process, context, typeOf(context)),
+    livenessOperations: (process, context, round) => livenessOf(process, context, typeOf(context), round),
     finalOperations: (context) => [
       agreement(0, context),
       ...survivorsOf(context).map((at) => ({ process: 0, afterUs: 0, f: "final", value: { at } })),
@@ -218,10 +218,15 @@ function nodeOf(process: number, nodes: readonly string[]): string {
  * Plans one client's operations after healing: an update, a read of the same replica, a wait until the replicas agree,
  * and a second read.
  */
-function livenessOf(process: number, context: CrdtContext, type: CrdtType<SettingsSpec>): PlannedOperation[] {
+function livenessOf(
+  process: number,
+  context: CrdtContext,
+  type: CrdtType<SettingsSpec>,
+  round = 0,
+): PlannedOperation[] {
   const at = nodeOf(process, survivorsOf(context));
   return [
-    plannedAt(process, at, type.always(100_000 + process)),
+    plannedAt(process, at, type.always(100_000 + round * context.clients.length + process)),
     plannedAt(process, at, { f: "read" }),
     agreement(process, context),
     plannedAt(process, at, { f: "read" }),

@@ -41,6 +41,7 @@ export function faultsOf(family: CrdtFamily<SettingsSpec>): FaultsDefinition<Crd
     selfQuarantined: UNDETECTABLE_KINDS,
     killsClients: true,
     storms: true,
+    coldStarts: {},
     intensityPerMille: 2000,
     points: unite(Object.values(POINTS)),
     variant: (settings) => ({ points: POINTS[family.types[settings.type]!.kind.isKeyed ? "keyed" : settings.mode] }),

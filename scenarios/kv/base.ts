@@ -171,6 +171,7 @@ export function kvScenario(variant: KvVariant): Scenario {
       selfQuarantined: ["wipe"],
       intensityPerMille: variant.intensityPerMille ?? 1000,
       storms: variant.storms ?? false,
+      coldStarts: { readsFirst: true },
       points: POINTS,
       episodes: (settings) => ({
         ...episodesOf(settings, variant),

@@ -125,6 +125,7 @@ export function membershipScenario(variant: MembershipVariant): Scenario {
       // The map has no quorums, so any number of nodes may lose their disks, along with the data that only they had.
       lastingHarmMax: ({ nodes }) => nodes,
       selfQuarantined: variant.kinds,
+      coldStarts: {},
       intensityPerMille: variant.intensityPerMille ?? 1000,
       points: {
         disk: CORE_DISK_POINTS,

@@ -6,6 +6,7 @@ import { withDefaults } from "../../checkers/verdict.ts";
 import { isThenable } from "../../nemesis/issue.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import type { Check } from "../../run/scenario.ts";
+import type { FinalSpan } from "./calls.ts";
 import type { RecordedCall, WorkloadDefinition } from "./definition.ts";
 
 type Assertion = NonNullable<WorkloadDefinition["assert"]>;
@@ -21,8 +22,8 @@ type Failure = {
 
 export function asserting(assert: Assertion): Check {
   const name = "assert";
-  const check: Check["check"] = ({ history, clients, witness: finalUs, isTraced }) => {
-    if (typeof finalUs !== "number") return unknownVerdict(name, 0, "the assertion needs the workload's own watch");
+  const check: Check["check"] = ({ history, clients, witness, isTraced }) => {
+    if (!Array.isArray(witness)) return unknownVerdict(name, 0, "the assertion needs the workload's own watch");
     const operations = pairOperations(history);
     const all = operations.map(
       ({ f, input, output, process, isPending, callUs, returnUs }): RecordedCall => ({
@@ -33,11 +34,12 @@ export function asserting(assert: Assertion): Check {
         endUs: isPending ? Infinity : returnUs,
       }),
     );
-    const calls = all.filter(({ startUs }) => startUs < finalUs);
-    const finals = all.slice(calls.length);
-    const failure = failureOf(assert, calls, finals);
-    if (failure === null) return validVerdict(name, all.length);
-    const { error, message } = failure;
+    const [failure] = roundsOf(all, witness).flatMap(({ calls, finals }) => {
+      const found = failureOf(assert, calls, finals);
+      return found === null ? [] : { ...found, calls, finals };
+    });
+    if (failure === undefined) return validVerdict(name, all.length);
+    const { error, message, calls, finals } = failure;
     // A TypeError or ReferenceError is a bug in the assertion itself, not a failure of the system.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error;
     const verdict = invalidVerdict(name, all.length, message.split("\n").filter(Boolean).slice(0, 10));
@@ -50,6 +52,21 @@ export function asserting(assert: Assertion): Check {
     return withDefaults(verdict, blamed ? { entry: operations[all.indexOf(blamed)]!.return } : {});
   };
   return { name, needsFinal: true, check };
+}
+
+/**
+ * Returns the arguments of the assertion for each period of final reads. An assertion may add up its final reads, so
+ * those after a cold start are checked separately.
+ */
+function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Pick<Failure, "calls" | "finals">[] {
+  if (spans.length === 0) return [{ calls: all, finals: [] }];
+  const isIn = (call: RecordedCall, { startUs, endUs }: FinalSpan): boolean =>
+    call.startUs >= startUs && call.startUs < endUs;
+  const others = all.filter((call) => !spans.some((span) => isIn(call, span)));
+  return spans.map((span) => ({
+    calls: others.filter(({ startUs }) => startUs < span.startUs),
+    finals: all.filter((call) => isIn(call, span)),
+  }));
 }
 
 /**

@@ -1,0 +1,79 @@
+/**
+ * Draws the endings in which every host that may crash does so at the same instant. A host that survives can answer
+ * from its memory, or send its data again, and so hide that the disks have lost it. After a cold start, only what is on
+ * a disk remains.
+ */
+import type { Random } from "../../sim/random.ts";
+import type { Fault, When } from "../plan.ts";
+import { isAllowed, isWrite, profileOf } from "./fitted/hosts.ts";
+import type { Draw, Stage } from "./stage.ts";
+
+/** The endings that a run gets. */
+export type Endings = {
+  readonly hasColdStart: boolean;
+  readonly endsSuddenly: boolean;
+  /** The nodes of which any minority may stay down after a cold start. Empty if all must run. */
+  readonly replicas: readonly string[];
+};
+
+/** How long the hosts of a cold start are down, so that the messages in flight are lost. */
+export const COLD_US = 300_000;
+/** The duration of the crash that keeps a minority down. The next cold start ends it earlier. */
+const MINORITY_US = 3_600_000_000;
+/** A sudden end begins within the last `share` of the clients' work, and at most `usMax` before its end. */
+const SUDDEN = { share: 1 / 3, usMax: 3_000_000 };
+/** A run does not end suddenly if its hosts would then be down for longer than this. */
+const OUTAGE_US_MAX = 30_000_000;
+
+/** Draws one cold start after the final reads, or one for each of several minorities that together have all replicas. */
+export const coldStarts: Draw = (random, stage) => {
+  const hosts = crashingHosts(stage);
+  return minoritiesOf(random, stage.endings?.replicas ?? [], hosts).flatMap((minority, i) => {
+    const when: When = { on: "clients", name: "final-reads", count: i + 1 };
+    const others = hosts.filter((host) => !minority.includes(host));
+    return [...crashes(stage, others, when, COLD_US), ...crashes(stage, minority, when, MINORITY_US)];
+  });
+};
+
+/** Draws a crash right after an acknowledged write, which lasts until healing, so that no retry repairs that write. */
+export const suddenEnd: Draw = (random, stage) => {
+  const { startUs, busyUntilUs, endUs, clients } = stage;
+  const earliestUs = Math.min(SUDDEN.usMax, Math.ceil(SUDDEN.share * (busyUntilUs - startUs)));
+  const afterUs = busyUntilUs - random.between(earliestUs >> 1, earliestUs);
+  if (afterUs >= endUs || endUs - afterUs > OUTAGE_US_MAX) return [];
+  const target = clients.length > 0 ? "clients" : "all";
+  const when: When = { on: "clients", name: "write", target, count: 1, afterUs, delayUs: 0 };
+  return crashes(stage, crashingHosts(stage), when, endUs - afterUs);
+};
+
+/**
+ * Returns the hosts that may crash. It returns none if no node could keep data through a cold start, because such a
+ * system has nothing to show afterwards.
+ */
+function crashingHosts(stage: Stage): string[] {
+  const hosts = [...stage.nodes, ...stage.clients].filter((host) => crashOf(stage, host) !== undefined);
+  const mayKeepData = (node: string): boolean => !hosts.includes(node) || profileOf(stage, node).points.some(isWrite);
+  return !stage.isLearned || stage.nodes.some(mayKeepData) ? hosts : [];
+}
+
+/** Returns the hardest crash that the scenario allows for a host. */
+function crashOf(stage: Stage, host: string): "power-loss" | "kill" | undefined {
+  return (["power-loss", "kill"] as const).find((kind) => isAllowed(stage, kind, host));
+}
+
+function crashes(stage: Stage, all: readonly string[], when: When, forUs: number): Fault[] {
+  return (["power-loss", "kill"] as const).flatMap((kind) => {
+    const hosts = all.filter((host) => crashOf(stage, host) === kind);
+    return hosts.length === 0 ? [] : { kind, hosts, when, forUs };
+  });
+}
+
+/** Divides the replicas that may crash into minorities. If no replica may stay down, the only minority is empty. */
+function minoritiesOf(random: Random, replicas: readonly string[], crashing: readonly string[]): string[][] {
+  const size = (replicas.length - 1) >> 1;
+  const left = random.shuffle(replicas.filter((host) => crashing.includes(host)));
+  if (size < 1 || left.length === 0) return [[]];
+  const count = Math.ceil(left.length / size);
+  // The last minority is filled up from the first.
+  return Array.from({ length: count }, (_, i) => [...new Set([...left, ...left].slice(i * size, (i + 1) * size))]);
+}
