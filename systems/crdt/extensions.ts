@@ -7,13 +7,24 @@
  * an `ExtendedReader` accepts markers, so standalone types refuse them.
  */
 import { recognizeCopies } from "../../sim/copies.ts";
-import { ByteReader, type ByteWriter } from "../kit/bytes.ts";
+import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { NameTable } from "../kit/name-table.ts";
 
 /** A reader that accepts the markers of documents. */
 export class ExtendedReader extends ByteReader {
   static {
     recognizeCopies(ExtendedReader, "ExtendedReader");
   }
+
+  /**
+   * One lasting instance of each class that encoding uses only briefly. Without any instance, a full garbage collection
+   * drops the class's layout, and V8 must compile all code that edits a document again.
+   */
+  static readonly residents: readonly object[] = [
+    new ExtendedReader(new Uint8Array()),
+    new ByteWriter(),
+    new NameTable(),
+  ];
 
   readonly #bytes: Uint8Array;
 

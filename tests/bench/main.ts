@@ -11,6 +11,7 @@ import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
 import { benchDocumentSync } from "./crdt/document-sync.ts";
 import { benchDocuments } from "./crdt/documents.ts";
+import { benchDocumentGrowth } from "./crdt/growth.ts";
 import { benchCrdtScale } from "./crdt/scale.ts";
 import { benchEngines } from "./engines.ts";
 import { benchExplanations } from "./explanations.ts";
@@ -75,6 +76,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["tla", benchTla],
   ["crdt-documents", benchDocuments],
   ["crdt-sync", benchDocumentSync],
+  ["crdt-growth", benchDocumentGrowth],
   ["crdt", benchCrdt],
   ["crdt-scale", benchCrdtScale],
   ["engines", benchEngines],

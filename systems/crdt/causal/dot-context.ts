@@ -16,8 +16,8 @@ import { demandActor, refuse } from "../arguments.ts";
 export class DotContext {
   // Invariant: #actors is strictly ascending. #ranges[i] is [low, high, low, high, …] with low <= high, and each low is
   // at least two above the previous high, because adjacent intervals are merged.
-  readonly #actors: Actor[] = [];
-  readonly #ranges: number[][] = [];
+  #actors: Actor[] = [];
+  #ranges: number[][] = [];
 
   /** True if the context contains no dots. */
   get isEmpty(): boolean {
@@ -95,6 +95,12 @@ export class DotContext {
 
   /** Adds the dots from `low` to `high`, inclusive. Returns true if the actor's gapless prefix grew. */
   addRange(actor: Actor, low: number, high: number): boolean {
+    if (this.#actors.length === 0) {
+      // Most contexts have one actor, and adding it to the empty arrays would reserve room for 17.
+      this.#actors = [actor];
+      this.#ranges = [[low, high]];
+      return low === 1;
+    }
     const at = this.#find(actor);
     if (this.#actors[at] !== actor) {
       this.#actors.splice(at, 0, actor);

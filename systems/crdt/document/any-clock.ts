@@ -8,11 +8,19 @@ import { crdtRecord, isRecord } from "../types/record.ts";
 import type { Violation } from "../violation.ts";
 import { isContainer, withInner } from "./container.ts";
 
+/** Caches the results of `withAnyClock`, so that all documents of a type share one schema. */
+const VARIANTS = new WeakMap<CrdtType<unknown, unknown>, CrdtType<unknown, unknown>>();
+
 /**
  * Returns a variant of `type` whose `lwwRegister`s, at any depth, accept timestamps from the future and can overwrite
  * them.
  */
 export function withAnyClock(type: CrdtType<unknown, unknown>): CrdtType<unknown, unknown> {
+  if (!VARIANTS.has(type)) VARIANTS.set(type, variantOf(type));
+  return VARIANTS.get(type)!;
+}
+
+function variantOf(type: CrdtType<unknown, unknown>): CrdtType<unknown, unknown> {
   if (isContainer(type)) return withInner(type, withAnyClock(type.inner));
   if (isRecord(type)) {
     const fields = Object.entries(type.fields).map(([name, inner]) => [name, withAnyClock(inner)] as const);

@@ -29,6 +29,11 @@ export class ChangeLog {
     }
   }
 
+  /** True if the log has exactly `count` updates, which have at most `bytesMax` bytes together. */
+  holdsAll(count: number, bytesMax: number): boolean {
+    return this.#changes.length - this.#evicted === count && this.#bytes <= bytesMax;
+  }
+
   /**
    * Returns the updates in version `ours` that version `theirs` lacks, in causal order. Returns null if the log no
    * longer has all of them.

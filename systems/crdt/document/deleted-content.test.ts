@@ -178,10 +178,15 @@ test.each([
   });
   const copy = follow(peer);
   writer.subscribe(({ changes }) => peer.receive(changes));
-  const list = Object.getPrototypeOf(fields.cards.create());
-  const spies = [vi.spyOn(text, "merge"), vi.spyOn(list, "dropIndex"), vi.spyOn(list, "ids")];
+  // The first merge after a load copies the list for the draft, and builds its order.
+  for (const call of ["add", "delete"]) first(writer.fields.cards).tags[call]("b");
+  const list = fields.cards.create();
+  // Building the order again reads all slots.
+  const reads = vi.spyOn(Object.getPrototypeOf(list.slots), "runs");
+  const spies = [vi.spyOn(text, "merge"), vi.spyOn(Object.getPrototypeOf(list), "ids")];
   writer.update(edit);
   const counts = spies.map(({ mock }) => mock.calls.length);
+  counts.push(reads.mock.contexts.filter(({ length }) => length > 40).length);
   vi.restoreAllMocks();
   expect([counts, copy, peer.read()]).toEqual([[0, 0, 0], writer.read(), writer.read()]);
 });

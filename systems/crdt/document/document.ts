@@ -106,6 +106,8 @@ type Call = {
  * state delta would be smaller.
  */
 const FEW_BYTES = 256;
+/** While a document's own updates are all that it has, and fit this size, copying it is cheaper than keeping a draft. */
+const TINY_BYTES = 512;
 const NO_RECORD = crdtRecord({});
 const ONLY_FORMAT_2 =
   "Documents write only format 2, and still load stored bytes of format 1. Bring all devices to Seedbed 0.11.0 or " +
@@ -143,7 +145,8 @@ export class CrdtDocument<F extends RecordFields> {
   readonly #states: States;
   readonly #log: ChangeLog;
   readonly #history: History = new History();
-  readonly #waiting: Waiting = new Waiting();
+  /** Null until something has to wait, which saves memory in the many documents where nothing ever does. */
+  #waiting: Waiting | null = null;
   readonly #listeners: Listeners = new Listeners();
   readonly #recorders: Set<Recorder> = new Set();
 
@@ -263,6 +266,7 @@ export class CrdtDocument<F extends RecordFields> {
       call.footprint = footprintOf(this.#shape, committed.state, draft, ops);
     this.#commit(changeOf(this.#schema, version.next(this.#actor), needs, ops), call);
     this.#notify(call);
+    if (version.size === 1 && this.#log.holdsAll(version.get(this.#actor), TINY_BYTES)) this.#states.dropDraft();
     return result;
   }
 
@@ -314,7 +318,7 @@ export class CrdtDocument<F extends RecordFields> {
   /** Returns the whole document with the changes that still wait, for `load` or `receive`. */
   save(): Uint8Array {
     const { committed } = this.#states;
-    return encodeDelta(this.#schema, this.#history.whole(committed), this.#waiting.encode(this.#schema));
+    return encodeDelta(this.#schema, this.#history.whole(committed), this.#waiting?.encode(this.#schema));
   }
 
   /**
@@ -350,17 +354,18 @@ export class CrdtDocument<F extends RecordFields> {
   #take({ schema, changes, snapshot, early, waiting }: Message, call: Call): void {
     const { version } = this.#states.committed;
     this.#adopt(schema);
-    if (early !== undefined) this.#waiting.addState(early, version);
+    if (early !== undefined) (this.#waiting ??= new Waiting()).addState(early, version);
     if (snapshot !== undefined && !version.covers(snapshot.version)) this.#merge(snapshot, call);
     for (const change of changes) {
       if (isDeliverable(change, version)) this.#apply(change, call);
-      else if (!version.has(change.actor, change.sequence)) this.#waiting.updates.add(change);
+      else if (!version.has(change.actor, change.sequence)) (this.#waiting ??= new Waiting()).updates.add(change);
     }
     for (const message of waiting ?? []) this.#take(message, call);
   }
 
   /** Applies the waiting updates and partial states whose dependencies have arrived. */
   #release(call: Call): void {
+    if (this.#waiting === null) return;
     const { version } = this.#states.committed;
     const { updates } = this.#waiting;
     while (!this.#waiting.isEmpty) {
@@ -411,7 +416,7 @@ export class CrdtDocument<F extends RecordFields> {
 
   #apply(update: Received, call: Call): void {
     const change = completed(this.#schema, update);
-    this.#states.attempt([], () => change.ops.forEach(this.#states.stage, this.#states));
+    this.#states.stageAll(change.ops);
     this.#commit(change, call);
   }
 

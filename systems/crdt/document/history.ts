@@ -59,7 +59,7 @@ export class History {
   since(shape: Shape, ours: Snapshot, theirs: Clock): Delta {
     const actors = this.#actorsSince(ours, theirs);
     if (actors === null) return this.whole(ours);
-    const marks = this.#marks.since(theirs) ?? new Marks();
+    const marks = this.#marks.since(theirs, true) ?? new Marks();
     return { ...actors, marks, state: cut(shape, ours.state, marks) as RecordState };
   }
 

@@ -3,7 +3,7 @@
  * application bundles their code only if it uses them.
  */
 import type { Actor } from "../causal/clock.ts";
-import type { Renaming } from "../undo/step.ts";
+import type { Renaming } from "../undo/renamed-dots.ts";
 import type { ValueKey } from "../value-codec.ts";
 import type { Follower } from "./listeners.ts";
 import type { Place } from "./place.ts";

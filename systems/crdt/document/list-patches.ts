@@ -3,6 +3,8 @@
  * repeated lines or surrogate pairs cannot produce a wrong patch.
  */
 import { equalStates } from "../crdt.ts";
+import { arrivedIn, deletedOnlyIn } from "../lists/origin-changes.ts";
+import type { OriginList } from "../lists/origin-list.ts";
 import type { DotRange } from "../lists/origin-run.ts";
 import type { Span } from "../lists/span.ts";
 import { copyOut } from "../value-codec.ts";
@@ -33,12 +35,30 @@ export function watchList(shape: ListShape, list: ListState, op: ListOp, out: Pa
 }
 
 /**
- * Writes to `out` the patches that turn the list `before` into `after`, which must be the result of a merge into
- * `before`.
+ * Writes to `out` the patches that turn the list `before` into `after`, which must be the result of merging
+ * `theirs` into `before`.
  */
-export function diffLists(shape: ListShape, before: ListState, after: ListState, out: PatchWriter): void {
+export function diffLists(
+  shape: ListShape,
+  before: ListState,
+  after: ListState,
+  out: PatchWriter,
+  theirs: ListState,
+): void {
   const { type } = shape;
-  if (shape.family !== "opaque")
+  if (shape.family === "origin") {
+    const [old, merged, delta] = [before, after, theirs] as [
+      OriginList<Content>,
+      OriginList<Content>,
+      OriginList<Content>,
+    ];
+    const deleted = visibleSpans(old, deletedOnlyIn(delta, old));
+    const inserted = visibleSpans(
+      merged,
+      arrivedIn(merged, (actor) => old.countOf(actor)),
+    );
+    write(shape, after, { deleted, inserted }, out);
+  } else if (shape.family === "identifier")
     write(shape, after, { deleted: onlyIn(before, after), inserted: onlyIn(after, before) }, out);
   else if (!equalStates(type, before, after)) out.splice(0, type.lengthOf(before), type.read(after));
 }

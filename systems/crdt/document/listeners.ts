@@ -53,33 +53,40 @@ type Delivery = {
 };
 
 export class Listeners {
-  readonly #subscribers: Set<(event: DocumentEvent) => void> = new Set();
-  readonly #observers: Set<Observer> = new Set();
-  readonly #followers: Set<Follower> = new Set();
+  // Each change of a list replaces it, so a delivery can keep the list without copying it.
+  #subscribers: readonly ((event: DocumentEvent) => void)[] = [];
+  #observers: readonly Observer[] = [];
+  #followers: readonly Follower[] = [];
   readonly #queue: Delivery[] = [];
 
   get hasSubscribers(): boolean {
-    return this.#subscribers.size > 0;
+    return this.#subscribers.length > 0;
   }
 
   get hasObservers(): boolean {
-    return this.#observers.size > 0 || this.#followers.size > 0;
+    return this.#observers.length > 0 || this.#followers.length > 0;
   }
 
   subscribe(listener: (event: DocumentEvent) => void): () => void {
-    this.#subscribers.add(demandFunction(listener));
-    return () => void this.#subscribers.delete(listener);
+    if (!this.#subscribers.includes(demandFunction(listener))) this.#subscribers = [...this.#subscribers, listener];
+    return () => {
+      this.#subscribers = this.#subscribers.filter((other) => other !== listener);
+    };
   }
 
   observe(listener: (event: PatchEvent) => void): () => void {
     const observer = { listener: demandFunction(listener) };
-    this.#observers.add(observer);
-    return () => void this.#observers.delete(observer);
+    this.#observers = [...this.#observers, observer];
+    return () => {
+      this.#observers = this.#observers.filter((other) => other !== observer);
+    };
   }
 
   follow(follower: Follower): () => void {
-    this.#followers.add(follower);
-    return () => void this.#followers.delete(follower);
+    this.#followers = [...this.#followers, follower];
+    return () => {
+      this.#followers = this.#followers.filter((other) => other !== follower);
+    };
   }
 
   /**
@@ -89,7 +96,7 @@ export class Listeners {
   notify(event: DocumentEvent | null, patched: PatchEvent | null): void {
     if (event === null && patched === null) return;
     if (patched !== null) for (const follower of this.#followers) follower(patched.patches);
-    if (this.#queue.push({ event, patched, observers: patched === null ? [] : [...this.#observers] }) > 1) return;
+    if (this.#queue.push({ event, patched, observers: patched === null ? [] : this.#observers }) > 1) return;
     const errors: unknown[] = [];
     for (const delivery of this.#queue) this.#deliver(delivery, errors);
     this.#queue.length = 0;
@@ -98,14 +105,16 @@ export class Listeners {
 
   #deliver({ event, patched, observers }: Delivery, errors: unknown[]): void {
     for (const observer of observers) {
-      if (!this.#observers.has(observer)) continue;
+      if (observers !== this.#observers && !this.#observers.includes(observer)) continue;
       // Every observer but the last gets a copy of the patches, because an observer may keep their values and modify
       // them later.
       const isLast = observer === observers.at(-1);
       call(observer.listener, isLast ? patched! : { ...patched!, patches: copyPlain(patched!.patches) }, errors);
     }
     if (event === null) return;
-    for (const listener of [...this.#subscribers]) if (this.#subscribers.has(listener)) call(listener, event, errors);
+    const subscribers = this.#subscribers;
+    for (const listener of subscribers)
+      if (subscribers === this.#subscribers || this.#subscribers.includes(listener)) call(listener, event, errors);
   }
 }
 

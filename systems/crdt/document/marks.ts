@@ -13,9 +13,11 @@ import type { MvOp } from "../types/mv-store.ts";
 import { erasureOf, type MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
+import { sortedKeys } from "../types/sorted-keys.ts";
 import { isStillErased } from "../types/table.ts";
-import { compareKeys, type ValueKey } from "../value-codec.ts";
+import type { ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
+import { RecentKeys } from "./recent-keys.ts";
 import type { ListOp, Shape } from "./shape.ts";
 
 /**
@@ -39,6 +41,8 @@ const SPAN_SHARE = 0.25;
  * too large to encode.
  */
 const BYTES_MAX = 1e12;
+/** A collection of plain values or records with up to this many changed keys is scanned, and has no `RecentKeys`. */
+const SCANNED_MAX = 16;
 
 /**
  * A node of the change index, a tree that mirrors a document's state. Each node records which updates changed one
@@ -50,6 +54,8 @@ export class Marks {
   /** Each actor's inserts, or its erasures in a map, in ascending order of `sequence`. */
   spans: Map<Actor, Span[]> | null = null;
   children: Map<ValueKey, Marks> | null = null;
+  /** The order in which the children changed. Null for a record, and for a collection that is cheap to scan. */
+  #recent: RecentKeys | null = null;
 
   /** Returns the lowest counter of the actor's recorded inserts, or Infinity if there are none. */
   firstCounter(actor: Actor): number {
@@ -102,20 +108,48 @@ export class Marks {
     if (edit.kind === "place") this.#insert(cause.dot, edit.op.dot.counter, SPAN_BYTES);
     const keys = edit.kind === "remove" ? ("keys" in edit ? edit.keys : edit.values) : [];
     if (edit.kind !== "remove") {
-      const key = "key" in edit ? edit.key : edit.value;
-      const entry = entries.get(idOf(key));
+      const id = idOf("key" in edit ? edit.key : edit.value);
+      const entry = entries.get(id);
       if (entry !== undefined) {
+        if (edit.kind === "place") return;
         if (edit.kind === "update")
-          this.#child(idOf(key)).record((shape as { inner: Shape }).inner, entry.value, edit.op, cause);
-        else if (edit.kind !== "place") this.#child(idOf(key)).changed.raiseTo(cause.dot);
+          this.#child(id).record((shape as { inner: Shape }).inner, entry.value, edit.op, cause);
+        else this.#child(id).changed.raiseTo(cause.dot);
+        if (this.#recent !== null) this.#recent.add(cause.dot, id, this.children!);
+        else if (this.#isLarge(shape)) this.#sortChildren();
         return;
       }
-      this.children?.delete(idOf(key));
+      this.children?.delete(id);
     }
     // The operation removed keys, or its key is no longer in the state. Drop those keys' child nodes, and record the
     // change on the collection itself.
     for (const key of keys) if (!entries.has(idOf(key))) this.children?.delete(idOf(key));
     this.changed.raiseTo(cause.dot);
+  }
+
+  /** True if this node is a collection whose scan would be slow. Small collections add up if they are nested. */
+  #isLarge(shape: Shape): boolean {
+    const size = this.children?.size ?? 0;
+    if (shape.kind === "causal") return this.#isLarge(shape.inner);
+    return shape.kind !== "record" && (size > SCANNED_MAX || (size > 1 && "inner" in shape && hasKeys(shape.inner)));
+  }
+
+  /** Builds `#recent` from all children. */
+  #sortChildren(): void {
+    this.#recent = new RecentKeys(null);
+    this.#addRecent(this);
+  }
+
+  /** Records in `#recent` the changes of the children of `news`, which must be later than those that it has. */
+  #addRecent(news: Marks): void {
+    const changes: { readonly dot: Dot; readonly id: ValueKey }[] = [];
+    for (const [id, child] of news.children ?? []) {
+      const updates = new Clock();
+      if (this.children!.has(id)) child.addUpdatesTo(updates);
+      for (const dot of updates.entries) changes.push({ dot, id });
+    }
+    changes.sort((a, b) => a.dot.counter - b.dot.counter);
+    for (const { dot, id } of changes) this.#recent!.add(dot, id, this.children!);
   }
 
   #child(id: ValueKey): Marks {
@@ -132,8 +166,11 @@ export class Marks {
     else this.spans!.set(actor, thinned([...spans!, { sequence, counter, bytes }]));
   }
 
-  /** Returns a copy of this change index with only the updates that `version` lacks, or null if there are none. */
-  since(version: Clock): Marks | null {
+  /**
+   * Returns a copy of this change index with only the updates that `version` lacks, or null if there are none. A decoded
+   * index is scanned if `version` lacks some of its updates. With `isRepeated`, that scan prepares for the next call.
+   */
+  since(version: Clock, isRepeated: boolean = false): Marks | null {
     let news: Marks | null = null;
     for (const dot of this.changed.entries)
       if (!version.has(dot.actor, dot.counter)) (news ??= new Marks()).changed.raiseTo(dot);
@@ -143,8 +180,10 @@ export class Marks {
       const later = spans.filter(({ sequence }) => sequence > have).map((span) => ({ ...span }));
       ((news ??= new Marks()).spans ??= new Map()).set(actor, later);
     }
-    for (const [id, child] of this.children ?? []) {
-      const below = child.since(version);
+    if (this.children === null) return news;
+    if (isRepeated && this.#recent?.reaches(version) === false) this.#sortChildren();
+    for (const id of this.#recent?.reaches(version) ? this.#recent.after(version) : this.children.keys()) {
+      const below = this.children.get(id)?.since(version, isRepeated) ?? null;
       if (below !== null) ((news ??= new Marks()).children ??= new Map()).set(id, below);
     }
     return news;
@@ -162,6 +201,8 @@ export class Marks {
       const part = partOf(shape, state, id);
       if (part !== null) this.#child(id).absorb(part.shape, part.state, child);
     }
+    if (this.#recent !== null) this.#addRecent(news);
+    else if (this.#isLarge(shape)) this.#sortChildren();
     // The nodes of removed keys are never encoded, so they are dropped only once they are the majority.
     const entries = entriesOf(shape, state);
     if (entries === null || (this.children?.size ?? 0) <= 2 * entries.size) return;
@@ -204,8 +245,17 @@ export class Marks {
       const part = partOf(shape, state, id)!;
       (marks.children ??= new Map()).set(id, Marks.read(reader, part.shape, part.state, version));
     }
+    if (marks.#isLarge(shape)) marks.#recent = new RecentKeys(version);
     return marks;
   }
+}
+
+/** True if a value of this shape is a collection with keys, or a record with such a collection at any depth. */
+function hasKeys(shape: Shape): boolean {
+  if (shape.kind === "causal") return hasKeys(shape.inner);
+  if (shape.kind !== "record") return "inner" in shape || shape.kind === "set";
+  for (const inner of shape.fields.values()) if (hasKeys(inner)) return true;
+  return false;
 }
 
 /** Returns the entries of a collection that has keys, or null for any other value. */
@@ -216,9 +266,9 @@ function entriesOf(shape: Shape, state: unknown): Entries | null {
 }
 
 /** Returns the field names of a record, or the keys of a collection, in sorted order. */
-function idsOf(shape: Shape, state: unknown): ValueKey[] {
-  if (shape.kind !== "record") return [...(entriesOf(shape, state)?.keys() ?? [])].sort(compareKeys);
-  return [...shape.fields.keys()].filter((field) => (state as RecordState)[field] !== undefined).sort();
+function idsOf(shape: Shape, state: unknown): readonly ValueKey[] {
+  if (shape.kind !== "record") return sortedKeys(entriesOf(shape, state) ?? new Map());
+  return shape.sortedFields.filter((field) => (state as RecordState)[field] !== undefined);
 }
 
 /** The shape of a value that has no parts, such as a set's member. */

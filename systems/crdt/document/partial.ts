@@ -54,14 +54,16 @@ export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Foot
     case "causal": {
       if (footprint !== undefined) return cutToFootprint(footprint, shape.inner, state, marks);
       const { seen, store } = state as Causal<unknown>;
-      const omitted: DotRange[] = [];
-      const omit: OmitDot = (actor, counter) => void omitted.push({ actor, counter, length: 1 });
+      const omitted = new Map<Actor, number[]>();
+      const omit: OmitDot = (actor, counter) =>
+        void (omitted.get(actor)?.push(counter) ?? omitted.set(actor, [counter]));
       const part = cutStore(shape.inner, store, marks, new Clock(), omit);
+      const gaps = new DotContext();
+      for (const [actor, counters] of omitted)
+        for (const counter of new Float64Array(counters).sort()) gaps.add(actor, counter);
       if (marks.spans === null)
-        seen.forEachRange(
-          (actor, _low, high) => isErasureActor(actor) && omitted.push({ actor, counter: 1, length: high }),
-        );
-      return { seen: without(seen, omitted), store: part };
+        seen.forEachRange((actor, _low, high) => isErasureActor(actor) && gaps.addRange(actor, 1, high));
+      return { seen: without(seen, gaps), store: part };
     }
     default:
       return state;
@@ -111,7 +113,10 @@ function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): Identifier
     const content = list.kind.slice(run.content, known, length);
     part.load({ ...run, counter: counter + known, digit: digit + known, length: length - known, content });
   }
-  part.seen.merge(without(list.seen, omitted));
+  const gaps = new DotContext();
+  omitted.sort((a, b) => a.counter - b.counter);
+  for (const { actor, counter, length } of omitted) gaps.addRange(actor, counter, counter + length - 1);
+  part.seen.merge(without(list.seen, gaps));
   return part;
 }
 
@@ -147,13 +152,10 @@ function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock, omit:
 }
 
 /**
- * Returns a causal context without the omitted dots. A merge removes each dot that the context has and the state lacks,
+ * Returns a causal context without the omitted dots, which are in `gaps`. A merge removes each dot that the context has and the state lacks,
  * so the result conveys all removals, and leaves the omitted values as they are.
  */
-function without(seen: DotContext, omitted: DotRange[]): DotContext {
-  const gaps = new DotContext();
-  omitted.sort((a, b) => a.counter - b.counter);
-  for (const { actor, counter, length } of omitted) gaps.addRange(actor, counter, counter + length - 1);
+function without(seen: DotContext, gaps: DotContext): DotContext {
   const rest = new DotContext();
   seen.forEachRange((actor, low, high) => {
     const bounds = [low - 1, ...gaps.within(actor, low, high), high + 1];

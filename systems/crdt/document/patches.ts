@@ -1,26 +1,32 @@
 /**
  * Computes the patches for a change of a document's state. `watch` follows one operation, and visits only the parts
- * that it touches. `diff` compares whole states, which is needed because a snapshot has no operations.
+ * that it touches. `diff` compares the states before and after a merge, because a snapshot has no operations.
  */
+import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
-import { RunTree, type TreeNode } from "../lists/run-tree.ts";
-import type { MapOp } from "../types/or-map.ts";
-import type { OrSetOp, OrSetStore } from "../types/or-set.ts";
+import { arrivedIn, deletedOnlyIn } from "../lists/origin-changes.ts";
+import { rankOf } from "../types/member-order.ts";
+import { entriesHolding, type MapOp } from "../types/or-map.ts";
+import { membersHolding, type OrSetOp, type OrSetStore } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import { generationOf, type TableOp } from "../types/table.ts";
 import { compareKeys, copyOut, type ValueKey } from "../value-codec.ts";
 import type { AnyTable } from "./container.ts";
 import { diffLists, watchList } from "./list-patches.ts";
+import { diffOrders } from "./order-patches.ts";
 import type { PatchWriter } from "./patch-list.ts";
 import type { AnyMap, ListOp, ListState, MapShape, MovableShape, SetShape, Shape, TableShape } from "./shape.ts";
 import { plainOf } from "./shape.ts";
 
 type AnyMovable = MovableList<unknown>;
 type AnySet = OrSetStore<unknown>;
-/** An item of a movable list as a run of one element, so that a `RunTree` can track its position. */
-type Item = { length: number; isLive: boolean; leaf: TreeNode<Item> | null };
+/**
+ * A merge into a dot store whose context was `seen`. It changes only what the store `theirs` names, and what has a live
+ * dot in `dots`. `theirs` is undefined if the merged state lacks this store.
+ */
+type StoreMerge = { readonly seen: DotContext; readonly theirs: unknown; readonly dots: DotContext };
 
 /**
  * Call this before applying `op` to `state`. Returns a function to call afterwards, which writes the operation's
@@ -55,24 +61,24 @@ export function watch(shape: Shape, state: unknown, op: unknown, out: PatchWrite
 
 /**
  * Writes to `out` the patches that turn the state `before` into `after`, which is the result of merging the whole or
- * partial state `theirs` into `before`. It skips the fields, items and keys of tables that `theirs` lacks.
+ * partial state `theirs` into `before`. It skips the parts that the merge cannot have changed.
  */
-export function diff(shape: Shape, before: unknown, after: unknown, out: PatchWriter, theirs?: unknown): void {
+export function diff(shape: Shape, before: unknown, after: unknown, out: PatchWriter, theirs: unknown): void {
   if (shape.kind === "record") {
     for (const [field, inner] of shape.fields) {
       const part = (theirs as RecordState)[field];
       if (part !== undefined)
         diff(inner, (before as RecordState)[field], (after as RecordState)[field], out.at(field), part);
     }
-  } else if (shape.kind === "causal")
-    diff(shape.inner, (before as Causal<unknown>).store, (after as Causal<unknown>).store, out);
-  else if (shape.kind === "list") diffLists(shape, before as ListState, after as ListState, out);
-  else if (shape.kind === "map" || shape.kind === "table")
-    diffKeys(shape, before, after, out, theirs as AnyTable | undefined);
+  } else if (shape.kind === "causal") {
+    const [old, merged, part] = [before, after, theirs] as [Causal<unknown>, Causal<unknown>, Causal<unknown>];
+    diffStores(shape.inner, old.store, merged.store, out, { seen: old.seen, theirs: part.store, dots: part.seen });
+  } else if (shape.kind === "list") diffLists(shape, before as ListState, after as ListState, out, theirs as ListState);
+  else if (shape.kind === "table") diffTables(shape, before as AnyTable, after as AnyTable, out, theirs as AnyTable);
   else if (shape.kind === "movable")
     diffMovables(shape, before as AnyMovable, after as AnyMovable, out, theirs as AnyMovable);
-  else if (shape.kind === "set") diffSets(shape, before as AnySet, after as AnySet, out);
-  else diffValues(shape, shape.read(before), shape.read(after), out);
+  else if (shape.kind === "counter" || shape.kind === "register")
+    diffValues(shape, shape.read(before), shape.read(after), out);
 }
 
 function diffValues(shape: Shape, before: unknown, after: unknown, out: PatchWriter): void {
@@ -109,35 +115,59 @@ function watchTable(shape: TableShape, table: AnyTable, op: TableOp<unknown, unk
   };
 }
 
-/** `theirs` is undefined for a map, because a merge can remove keys that the merged state does not name. */
-function diffKeys(
-  shape: MapShape | TableShape,
-  before: unknown,
-  after: unknown,
-  out: PatchWriter,
-  theirs?: AnyTable,
-): void {
-  const { type, codec, inner } = shape;
-  const named = theirs && [...theirs.values()].map(({ key }) => key);
-  const keysIn = (state: unknown): unknown[] =>
-    named?.filter((key) => type.get(state as never, key) !== undefined) ?? type.keys(state as never);
-  for (const key of keysIn(before)) if (type.get(after as never, key) === undefined) out.at(codec.keyOf(key)).remove();
-  for (const key of keysIn(after)) {
-    const old = type.get(before as never, key);
-    const value = type.get(after as never, key);
-    const id = codec.keyOf(key);
-    const generationIn = (table: unknown): number => generationOf((table as AnyTable).get(id));
-    const wasErased = shape.kind === "table" && generationIn(before) !== generationIn(after);
+function diffTables(shape: TableShape, before: AnyTable, after: AnyTable, out: PatchWriter, theirs: AnyTable): void {
+  const { type, inner } = shape;
+  for (const [id, { key }] of theirs)
+    if (type.get(before, key) !== undefined && type.get(after, key) === undefined) out.at(id).remove();
+  for (const [id, { key, value: part }] of theirs) {
+    const [old, value] = [type.get(before, key), type.get(after, key)];
+    if (value === undefined) continue;
+    const wasErased = generationOf(before.get(id)) !== generationOf(after.get(id));
     if (old === undefined || wasErased) out.at(id).set(plainOf(inner, value));
-    else diff(inner, old, value, out.at(id), theirs?.get(id)?.value);
+    else diff(inner, old, value, out.at(id), part);
   }
+}
+
+/** Like `diff`, for a dot store. */
+function diffStores(shape: Shape, before: unknown, after: unknown, out: PatchWriter, merge: StoreMerge): void {
+  if (shape.kind === "map") diffMaps(shape, before as AnyMap, after as AnyMap, out, merge);
+  else if (shape.kind === "set") diffSets(shape, before as AnySet, after as AnySet, out, merge);
+  else diff(shape, before, after, out, merge.theirs);
+}
+
+function diffMaps({ type, inner }: MapShape, before: AnyMap, after: AnyMap, out: PatchWriter, merge: StoreMerge): void {
+  const theirs = merge.theirs as AnyMap | undefined;
+  const holders = entriesHolding(type.store.nested!, before, merge.dots, merge.seen).map(([id]) => id);
+  const ids = [...new Set([...namedIn(theirs), ...holders])].sort(compareKeys);
+  const valueIn = ({ entries }: AnyMap, id: ValueKey): unknown =>
+    entries.get(id)?.updates.isEmpty === false ? entries.get(id)!.value : undefined;
+  const isReset = (id: ValueKey): boolean => theirs?.deferred.has(id) === true || before.deferred.has(id);
+  for (const id of ids) if (valueIn(before, id) !== undefined && valueIn(after, id) === undefined) out.at(id).remove();
+  for (const id of ids) {
+    const [old, value] = [valueIn(before, id), valueIn(after, id)];
+    if (value === undefined) continue;
+    if (old === undefined) out.at(id).set(plainOf(inner, value));
+    // A deferred remove of the key acts on the whole value, so every dot counts as named.
+    else
+      diffStores(inner, old, value, out.at(id), {
+        ...merge,
+        theirs: theirs?.entries.get(id)?.value,
+        ...(isReset(id) && { dots: merge.seen }),
+      });
+  }
+}
+
+/** Returns the keys or members that a merged store has, or has a deferred remove for. */
+function namedIn(store: AnyMap | AnySet | undefined): ValueKey[] {
+  return store === undefined ? [] : [...store.entries.keys(), ...store.deferred.keys()];
 }
 
 function watchMovable(shape: MovableShape, list: AnyMovable, op: MovableOp<unknown>, out: PatchWriter): () => void {
   const { type, inner } = shape;
   const id = op.key;
   const from = list.positionOf(id);
-  if (op.kind === "update" && from !== null) return watch(inner, type.get(list, id), op.op, out.atItem(from, id));
+  if (op.kind === "update" && from !== null)
+    return watch(inner, list.table.get(id)!.value, op.op, out.atItem(from, id));
   return () => {
     const to = list.positionOf(id);
     if (from !== null && to !== null) out.move({ from, to });
@@ -155,7 +185,9 @@ function diffMovables(
 ): void {
   const { type, inner } = shape;
   const named = [...theirs.table.keys()] as string[];
-  if (theirs.hasSlots || named.some((id) => before.has(id) !== after.has(id))) diffOrders(shape, before, after, out);
+  const erased = before.slotsIn(deletedOnlyIn(theirs.slots, before.slots));
+  const placed = after.slotsIn(arrivedIn(after.slots, (actor) => before.slots.countOf(actor)));
+  diffOrders(shape, { before, after }, new Set([...named, ...[...erased, ...placed].map(({ id }) => id)]), out);
   for (const id of named) {
     if (!before.has(id) || !after.has(id)) continue;
     const own = out.atItem(after.positionOf(id)!, id);
@@ -163,52 +195,26 @@ function diffMovables(
   }
 }
 
-/** Writes the patches that remove, move and insert items. */
-function diffOrders({ type, inner }: MovableShape, before: AnyMovable, after: AnyMovable, out: PatchWriter): void {
-  const order = new RunTree<Item>();
-  const items = new Map<string, Item>();
-  for (const id of before.ids()) {
-    if (!after.has(id)) out.splice(items.size, 1, [], []);
-    else order.insertAfter(order.last(), items.set(id, { length: 1, isLive: true, leaf: null }).get(id)!);
-  }
-  // Items whose slot (position marker) is unchanged are already in the right relative order. Move each other item to
-  // just after its new predecessor.
-  const ids = after.ids();
-  const kept = ids.filter((id) => before.has(id));
-  for (const [i, id] of kept.entries()) {
-    const old = before.slotOf(id)!.dot;
-    const { actor, counter } = after.slotOf(id)!.dot;
-    if (old.actor === actor && old.counter === counter) continue;
-    const item = items.get(id)!;
-    const from = order.positionOf(item);
-    order.remove(item);
-    order.insertAfter(i === 0 ? null : items.get(kept[i - 1]!)!, item);
-    out.move({ from, to: order.positionOf(item) });
-  }
-  for (const [position, id] of ids.entries())
-    if (!before.has(id)) out.splice(position, 0, [plainOf(inner, type.get(after, id))], [id]);
-}
-
 function watchSet({ codec }: SetShape, { entries }: AnySet, op: OrSetOp<unknown>, out: PatchWriter): () => void {
   const isAdd = op.kind === "add";
   const named = new Set((isAdd ? [op.value] : op.values).map((value) => codec.keyOf(value)));
   const ids = [...named].filter((id) => entries.has(id) !== isAdd).sort(compareKeys);
   return () => {
-    for (const id of ids.filter((each) => entries.has(each) === isAdd)) {
-      let position = 0;
-      for (const other of entries.keys()) if (compareKeys(other, id) < 0) position += 1;
-      out.splice(position, isAdd ? 0 : 1, isAdd ? [copyOut(codec, entries.get(id)!.value)] : []);
-    }
+    for (const id of ids.filter((each) => entries.has(each) === isAdd))
+      out.splice(rankOf(entries, id), isAdd ? 0 : 1, isAdd ? [copyOut(codec, entries.get(id)!.value)] : []);
   };
 }
 
-function diffSets({ codec }: SetShape, before: AnySet, after: AnySet, out: PatchWriter): void {
-  const ids: ValueKey[] = [...new Set([...before.entries.keys(), ...after.entries.keys()])].sort(compareKeys);
-  let position = 0;
-  for (const id of ids) {
+function diffSets({ codec }: SetShape, before: AnySet, after: AnySet, out: PatchWriter, merge: StoreMerge): void {
+  const changed = new Set<ValueKey>();
+  for (const ids of [namedIn(merge.theirs as AnySet | undefined), membersHolding(before, merge.dots, merge.seen)])
+    for (const id of ids) if (before.entries.has(id) !== after.entries.has(id)) changed.add(id);
+  let growth = 0;
+  for (const id of [...changed].sort(compareKeys)) {
     const entry = after.entries.get(id);
+    const position = rankOf(before.entries, id) + growth;
     if (entry === undefined) out.splice(position, 1, []);
-    else if (!before.entries.has(id)) out.splice(position, 0, [copyOut(codec, entry.value)]);
-    if (entry !== undefined) position += 1;
+    else out.splice(position, 0, [copyOut(codec, entry.value)]);
+    growth += entry === undefined ? -1 : 1;
   }
 }

@@ -5,6 +5,7 @@
 import type { Actor, Clock } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
+import type { MovableList } from "../lists/movable-state.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import { generationOf, inGeneration } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
@@ -130,7 +131,7 @@ export class Place implements Writer {
   /** True if the parent is a table or a movable list in which this value is deleted or was never added. */
   #isHidden(): boolean {
     const { shape } = this.parent!;
-    if (shape.kind !== "table" && shape.kind !== "movable") return false;
-    return shape.type.get(this.parent!.get<never>(), this.key as string) === undefined;
+    if (shape.kind === "movable") return !this.parent!.get<MovableList<unknown>>().has(this.key as string);
+    return shape.kind === "table" && shape.type.get(this.parent!.get(), this.key) === undefined;
   }
 }

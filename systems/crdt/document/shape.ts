@@ -35,6 +35,8 @@ export type Writer = { readonly actor: Actor; get<S>(): S; seen(): DotContext };
 export type RecordShape = {
   readonly kind: "record";
   readonly fields: ReadonlyMap<string, Shape>;
+  /** The names of the fields, sorted by UTF-16 code units. */
+  readonly sortedFields: readonly string[];
   /**
    * A template object with each field as an own property. Assigning to a copy of it then works even for a field named
    * "__proto__".
@@ -120,7 +122,12 @@ export function shapeOf(type: CrdtType<unknown, unknown>): Shape {
   const tag = type.signature[0]!;
   if (isRecord(type)) {
     const fields = Object.entries(type.fields).map(([field, inner]) => [field, shapeOf(inner)] as const);
-    return { kind: "record", fields: new Map(fields), blank: { ...type.fields } };
+    return {
+      kind: "record",
+      fields: new Map(fields),
+      sortedFields: Object.keys(type.fields).sort(),
+      blank: { ...type.fields },
+    };
   }
   if (isContainer(type)) {
     const inner = shapeOf(type.inner);

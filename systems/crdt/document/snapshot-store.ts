@@ -4,7 +4,11 @@ import type { CrdtDocument } from "./document.ts";
 import type { Editors, MapEditor, MovableListEditor, TableEditor } from "./editors.ts";
 import { internalsOf } from "./internals.ts";
 import { demandFunction } from "./listeners.ts";
-import { nextSnapshot, snapshotOf } from "./ui-snapshot.ts";
+import type { Place } from "./place.ts";
+import { addPatch, type Changes, nextSnapshot, noChanges, snapshotOf } from "./ui-snapshot.ts";
+
+/** After this many patches, the next snapshot is built although no caller has asked for it. This bounds the memory. */
+const PATCHES_MAX = 10_000;
 
 /** An item in the snapshot of a movable list. */
 export type ItemSnapshot<V> = {
@@ -61,7 +65,11 @@ type Frozen<T> =
  * ```
  */
 export class SnapshotStore<F extends RecordFields> {
+  readonly #root: Place;
   #snapshot: unknown;
+  /** The changes since `#snapshot`. They are applied on demand, so a burst of edits copies each array only once. */
+  #changes: Changes = noChanges();
+  #patchCount = 0;
   readonly #listeners: Set<{ readonly listener: () => void }> = new Set();
   readonly #stops: readonly (() => void)[];
 
@@ -75,10 +83,13 @@ export class SnapshotStore<F extends RecordFields> {
     if (internals === undefined) throw new TypeError("A snapshot store needs a CrdtDocument.");
     if (internals.isUpdating()) throw new TypeError("A snapshot store cannot be created inside an update.");
     const { shape } = internals.committed;
+    this.#root = internals.committed;
     this.#snapshot = snapshotOf(shape, internals.committed.get());
     this.#stops = [
       internals.follow((patches) => {
-        this.#snapshot = nextSnapshot(shape, internals.committed.get(), this.#snapshot, patches);
+        for (const patch of patches) addPatch(shape, this.#changes, patch);
+        this.#patchCount += patches.length;
+        if (this.#patchCount > PATCHES_MAX) this.#refresh();
       }),
       document.observe(() => this.#notify()),
     ];
@@ -88,7 +99,10 @@ export class SnapshotStore<F extends RecordFields> {
    * Returns the current snapshot, which is the same object until the document's value changes. It never has the edits
    * of an unfinished update, and it is already current when a listener of the document is called.
    */
-  readonly snapshot = (): SnapshotOf<RecordType<F>> => this.#snapshot as SnapshotOf<RecordType<F>>;
+  readonly snapshot = (): SnapshotOf<RecordType<F>> => {
+    this.#refresh();
+    return this.#snapshot as SnapshotOf<RecordType<F>>;
+  };
 
   /**
    * Calls the listener after each change of the snapshot, until the returned function is called. If the listener throws,
@@ -102,7 +116,15 @@ export class SnapshotStore<F extends RecordFields> {
 
   /** Stops following the document. The last snapshot stays available. */
   stop(): void {
+    this.#refresh();
     for (const stop of this.#stops) stop();
+  }
+
+  #refresh(): void {
+    if (this.#patchCount === 0) return;
+    this.#snapshot = nextSnapshot(this.#root.shape, this.#root.get(), this.#snapshot, this.#changes);
+    this.#changes = noChanges();
+    this.#patchCount = 0;
   }
 
   #notify(): void {

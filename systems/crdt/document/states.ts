@@ -8,7 +8,7 @@ import type { RecordOp, RecordState, RecordType } from "../types/record.ts";
 import { CrdtError } from "../violation.ts";
 import type { Change, Snapshot } from "./format.ts";
 import { widen } from "./schema.ts";
-import { reshare, unshare, unshareMerged } from "./unshare.ts";
+import { isShared, reshare, unshare, unshareMerged } from "./unshare.ts";
 
 /**
  * A callback that runs before an operation is applied to the committed state. The function that it returns runs
@@ -27,7 +27,7 @@ export class States {
   constructor(type: RecordType) {
     this.#type = type;
     this.committed = { version: new Clock(), heads: new Clock(), state: type.create() };
-    this.draft = type.create();
+    this.draft = { ...this.committed.state };
   }
 
   get isUpdating(): boolean {
@@ -67,6 +67,24 @@ export class States {
   stage(op: RecordOp): void {
     applyValidated(this.#type, this.#draftFor(op), op);
     this.#ops!.push(op);
+  }
+
+  /** Stages all operations of a received update, or throws CrdtError and stages none. Must be followed by `commit`. */
+  stageAll(ops: readonly RecordOp[]): void {
+    if (ops.length !== 1) {
+      this.attempt([], () => ops.forEach(this.stage, this));
+      return;
+    }
+    // A single valid operation needs no rollback, so the draft need not copy a shared part for it.
+    const op = ops[0]!;
+    const found = this.#type.validateOp(this.draft, op);
+    if (found !== null) throw new CrdtError(found);
+    if (!isShared(this.#type, this.draft, this.committed.state, op)) this.#type.apply(this.#draftFor(op), op);
+  }
+
+  /** Frees the draft's own copies. The next edit copies what it changes again. Must be called outside an update. */
+  dropDraft(): void {
+    Object.assign(this.draft, this.committed.state);
   }
 
   /**

@@ -1,5 +1,5 @@
 /**
- * Builds the immutable snapshot of a document's value, and derives the next snapshot from the patches of a change. A
+ * Builds the immutable snapshot of a document's value, and derives the next snapshot from the patches since then. A
  * new snapshot copies only the records and arrays on the paths of those patches, and shares everything else.
  */
 import type { Causal } from "../causal/dot-store.ts";
@@ -7,23 +7,27 @@ import type { MovableList } from "../lists/movable-state.ts";
 import type { RecordState } from "../types/record.ts";
 import { compareKeys, copyOut, type ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
-import { copyPlain, type Patch, type SplicePatch } from "./patch-list.ts";
+import { copyPlain, type MovePatch, type Patch, type SplicePatch } from "./patch-list.ts";
 import { type AnyMap, type MapShape, type MovableShape, plainOf, type Shape, type TableShape } from "./shape.ts";
 
 type Item = { readonly id: string; readonly value: unknown };
 type Entry = { readonly key: unknown; readonly value: unknown };
+type Splice = Omit<SplicePatch, "path" | "ids">;
+type Move = Pick<MovePatch, "from" | "to">;
 type KeyedShape = MapShape | TableShape;
 
 /** The patches of one value and of the values inside it. */
-type Changes = {
-  /** The patches whose path ends at this value, in order. */
-  readonly own: Patch[];
+export type Changes = {
+  /** True if a patch has set or removed the whole value. */
+  isReplaced: boolean;
+  /** The splices and moves whose path ends at this value, in order. */
+  readonly own: (Splice | Move)[];
   /** The changes of the inner values, by field, key or item id. */
   readonly inner: Map<ValueKey, Changes>;
 };
 
 /**
- * Maximum number of splices from one change that are applied to the snapshot of a text or list. Each splice shifts the
+ * Maximum number of splices that are applied to the snapshot of a text or list. Each splice shifts the
  * remaining elements, so beyond this number the snapshot is rebuilt from the state.
  */
 const SPLICES_MAX = 64;
@@ -55,36 +59,43 @@ export function snapshotOf(shape: Shape, state: unknown): unknown {
   }
 }
 
-/** Returns the snapshot of `state`, given the snapshot `before` and all patches that led from there to `state`. */
-export function nextSnapshot(shape: Shape, state: unknown, before: unknown, patches: readonly Patch[]): unknown {
-  const root: Changes = { own: [], inner: new Map() };
-  for (const patch of patches) changesAt(shape, root, patch).own.push(patch);
-  return update(shape, state, before, root);
+export function noChanges(): Changes {
+  return { isReplaced: false, own: [], inner: new Map() };
 }
 
-/** Returns the node of the tree `root` at a patch's path, and creates it if needed. Items are filed by their ids. */
-function changesAt(rootShape: Shape, root: Changes, { path, ids }: Patch): Changes {
+/**
+ * Adds a patch to the tree `root`, in which items are filed by their ids. It copies what it keeps, because observers get
+ * the same patch and may modify it.
+ */
+export function addPatch(rootShape: Shape, root: Changes, patch: Patch): void {
+  const { path, ids } = patch;
   let [shape, changes, idCount] = [rootShape, root, 0];
   for (const step of path) {
     if (shape.kind === "causal") shape = shape.inner;
     const name = shape.kind === "movable" ? ids![idCount++]! : step;
     shape = shape.kind === "record" ? shape.fields.get(step as string)! : (shape as KeyedShape | MovableShape).inner;
-    if (!changes.inner.has(name)) changes.inner.set(name, { own: [], inner: new Map() });
+    if (!changes.inner.has(name)) changes.inner.set(name, noChanges());
     changes = changes.inner.get(name)!;
   }
-  return changes;
+  if ("from" in patch) changes.own.push({ from: patch.from, to: patch.to });
+  else if ("position" in patch) {
+    const { position, deleteCount, insert, insertedIds } = patch;
+    // Inserted items are built from the state, so only their ids are needed.
+    const content = insertedIds ? { insert: [], insertedIds: [...insertedIds] } : { insert: copyPlain(insert) };
+    changes.own.push({ position, deleteCount, ...content });
+  } else changes.isReplaced = true;
 }
 
-function update(shape: Shape, state: unknown, before: unknown, changes: Changes): unknown {
-  const isReplaced = changes.own.some((patch) => !("position" in patch || "from" in patch));
-  if (isReplaced) return snapshotOf(shape, state);
+/** Returns the snapshot of `state`, given the snapshot `before` and all changes that led from there to `state`. */
+export function nextSnapshot(shape: Shape, state: unknown, before: unknown, changes: Changes): unknown {
+  if (changes.isReplaced) return snapshotOf(shape, state);
   switch (shape.kind) {
     case "causal":
-      return update(shape.inner, (state as Causal<unknown>).store, before, changes);
+      return nextSnapshot(shape.inner, (state as Causal<unknown>).store, before, changes);
     case "record": {
       const record = { ...(before as RecordState) };
       for (const [field, inner] of changes.inner as Map<string, Changes>)
-        record[field] = update(shape.fields.get(field)!, (state as RecordState)[field], record[field], inner);
+        record[field] = nextSnapshot(shape.fields.get(field)!, (state as RecordState)[field], record[field], inner);
       return Object.freeze(record);
     }
     case "movable":
@@ -93,7 +104,7 @@ function update(shape: Shape, state: unknown, before: unknown, changes: Changes)
     case "table":
       return updateEntries(shape, state, before as readonly Entry[], changes);
     default: {
-      const splices = changes.own as SplicePatch[];
+      const splices = changes.own as Splice[];
       if (splices.length > SPLICES_MAX) return snapshotOf(shape, state);
       if (typeof before === "string") return splices.reduce(spliceText, before);
       return updateArray(before as readonly unknown[], splices);
@@ -101,15 +112,14 @@ function update(shape: Shape, state: unknown, before: unknown, changes: Changes)
   }
 }
 
-function spliceText(text: string, { position, deleteCount, insert }: SplicePatch): string {
+function spliceText(text: string, { position, deleteCount, insert }: Splice): string {
   return text.slice(0, position) + insert + text.slice(position + deleteCount);
 }
 
-function updateArray(before: readonly unknown[], splices: readonly SplicePatch[]): readonly unknown[] {
+function updateArray(before: readonly unknown[], splices: readonly Splice[]): readonly unknown[] {
   // A spread copies a frozen array twenty times as fast as `slice` does.
   const values = [...before];
-  // The inserted values are copied, because observers get the same patches and may modify them.
-  for (const patch of splices) splice(values, patch, freezeDeeply(copyPlain(patch.insert as unknown[])));
+  for (const patch of splices) splice(values, patch, freezeDeeply(patch.insert as unknown[]));
   return Object.freeze(values);
 }
 
@@ -129,14 +139,14 @@ function updateItems(
     const state = type.get(list, id);
     const value = inserted.has(id)
       ? snapshotOf(inner, state)
-      : update(inner, state, (items[position] as Item).value, changes.inner.get(id)!);
+      : nextSnapshot(inner, state, (items[position] as Item).value, changes.inner.get(id)!);
     items[position] = Object.freeze({ id, value });
   }
   return Object.freeze(items as Item[]);
 }
 
 /** Returns the old items in the list's new order. The position of a new item holds a placeholder. */
-function reorder(list: MovableList<unknown>, before: readonly Item[], patches: readonly Patch[]): unknown[] {
+function reorder(list: MovableList<unknown>, before: readonly Item[], patches: Changes["own"]): unknown[] {
   if (patches.length > SPLICES_MAX) {
     const byId = new Map(before.map((item) => [item.id, item]));
     return list.ids().map((id) => byId.get(id));
@@ -144,7 +154,7 @@ function reorder(list: MovableList<unknown>, before: readonly Item[], patches: r
   const items: unknown[] = [...before];
   for (const patch of patches) {
     if ("from" in patch) items.splice(patch.to, 0, ...items.splice(patch.from, 1));
-    else if ("position" in patch) splice(items, patch, patch.insertedIds!);
+    else splice(items, patch, patch.insertedIds!);
   }
   return items;
 }
@@ -159,7 +169,7 @@ function updateEntries(shape: KeyedShape, state: unknown, before: readonly Entry
     const value = stored.has(name) ? type.get(state as never, key) : undefined;
     if (value === undefined) entries.splice(position, old === undefined ? 0 : 1);
     else if (old !== undefined)
-      entries[position] = Object.freeze({ key: old.key, value: update(inner, value, old.value, ofKey) });
+      entries[position] = Object.freeze({ key: old.key, value: nextSnapshot(inner, value, old.value, ofKey) });
     else {
       const entry = { key: freezeDeeply(copyOut(codec, key)), value: snapshotOf(inner, value) };
       entries.splice(position, 0, Object.freeze(entry));
@@ -188,7 +198,7 @@ function search({ codec }: KeyedShape, entries: readonly Entry[], name: ValueKey
 }
 
 /** Like `Array.prototype.splice`, but `insert` may have more values than a call can have arguments. */
-function splice(array: unknown[], { position, deleteCount }: SplicePatch, insert: readonly unknown[]): void {
+function splice(array: unknown[], { position, deleteCount }: Splice, insert: readonly unknown[]): void {
   const argumentsMax = 10_000;
   array.splice(position, deleteCount);
   for (let at = 0; at < insert.length; at += argumentsMax)

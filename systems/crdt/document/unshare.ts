@@ -1,5 +1,5 @@
 /**
- * Copy-on-write for a document's draft state. After a load or a rollback, the draft shares its parts with the committed
+ * Copy-on-write for a document's draft state. At first, and after a load or a rollback, the draft shares its parts with the committed
  * state. A part is copied when it is first changed, so neither a load nor a rollback copies the whole document.
  */
 import { type CrdtType, copyState } from "../crdt.ts";
@@ -31,6 +31,21 @@ export function unshare(type: AnyType, draft: unknown, committed: unknown, op: u
     edit.kind === "update" ? unshare(type.inner, value, other, edit.op) : value;
   unshareEntry(own, committed, idOf(type, edit.key), edit.kind === "presence", ofValue);
   return own;
+}
+
+/** True if the draft shares everything that `op` changes with `committed`, so that applying it there changes both. */
+export function isShared(type: AnyType, draft: unknown, committed: unknown, op: unknown): boolean {
+  if (draft === committed) return true;
+  if (isRecord(type)) {
+    const { field, op: inner } = op as RecordOp;
+    return isShared(type.fields[field]!, (draft as RecordState)[field], (committed as RecordState)[field], inner);
+  }
+  const edit = op as TableOp<unknown, unknown>;
+  if (!isContainer(type) || edit.kind !== "update") return false;
+  const id = idOf(type, edit.key);
+  const [entry, other] = [tableOf(draft).get(id), tableOf(committed).get(id)];
+  if (entry === undefined || other === undefined || generationOf(entry) !== generationOf(edit)) return false;
+  return isShared(type.inner, entry.value, other.value, edit.op);
 }
 
 /** Like `unshare`, for the parts that a merge of the whole or partial state `theirs` can change. */

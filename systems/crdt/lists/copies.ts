@@ -26,11 +26,11 @@ export class Copies {
     this.#lengthMax = Math.max(this.#lengthMax, copy.length);
   }
 
-  /** Returns the copies whose source range contains the element. */
-  of({ actor, counter }: Dot): Copy[] {
+  /** Returns the copies whose source range contains the element, or any of the `count` elements from there on. */
+  of({ actor, counter }: Dot, count: number = 1): Copy[] {
     const all = this.#bySource.get(actor) ?? [];
     const start = countWhile(all, ({ source }) => source.counter + this.#lengthMax <= counter);
-    const end = countWhile(all, ({ source }) => source.counter <= counter);
+    const end = countWhile(all, ({ source }) => source.counter < counter + count);
     return all.slice(start, end).filter(({ source, length }) => counter < source.counter + length);
   }
 

@@ -82,14 +82,7 @@ export function movableList(inner: AnyType): MovableListType<AnyType> {
     create,
     validateMerge: (list, other) =>
       list.slots.validateMerge(other.slots) ?? items.validateMerge(list.table, other.table),
-    merge: (list, other) => {
-      const ids = [...other.table.keys()] as string[];
-      const keepsOrder = !other.hasSlots && ids.every((id) => list.table.has(id));
-      list.slots.merge(other.slots);
-      items.merge(list.table, other.table);
-      if (keepsOrder) for (const id of ids) list.refresh(id);
-      else list.dropIndex();
-    },
+    merge: (list, other) => list.merge(other, () => items.merge(list.table, other.table)),
     validateOp: (list, op) => {
       if (op.kind !== "place") return list.isErased(op.key) ? null : items.validateOp(list.table, op);
       const isOwn = op.op.content.length === 1 && op.op.content[0]!.id === op.key;

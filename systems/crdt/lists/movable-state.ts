@@ -15,8 +15,9 @@ import { compareText } from "../../kit/text.ts";
 import type { Dot } from "../causal/clock.ts";
 import { effectiveEntries } from "../types/mv-store.ts";
 import type { CrdtTable } from "../types/table.ts";
+import { arrivedIn, deletedOnlyIn } from "./origin-changes.ts";
 import type { OriginList } from "./origin-list.ts";
-import type { ListInsert } from "./origin-run.ts";
+import type { DotRange, ListInsert } from "./origin-run.ts";
 import { RunTree, type TreeNode } from "./run-tree.ts";
 
 /**
@@ -40,6 +41,9 @@ type Index = {
   readonly former: Map<string, Dot[]>;
 };
 
+/** If a merge names more than this share of the items, building the index again is faster than updating it. */
+const LARGE_SHARE = 0.5;
+
 export class MovableList<S> {
   static {
     recognizeCopies(MovableList, "MovableList");
@@ -53,8 +57,8 @@ export class MovableList<S> {
    */
   readonly table: CrdtTable<string, S>;
   /**
-   * A cache of the items' current slots and visible order. It is null until first needed, and reset by a merge. An
-   * operation updates it in logarithmic time.
+   * A cache of the items' current slots and visible order. It is null until first needed, and reset by a large merge.
+   * An operation updates it in logarithmic time.
    */
   #index: Index | null = null;
 
@@ -66,12 +70,6 @@ export class MovableList<S> {
   /** The number of items in the list, not counting removed ones. */
   get length(): number {
     return this.#indexed().visible.live;
-  }
-
-  /** False for a delta that inserts, moves and erases no item. */
-  get hasSlots(): boolean {
-    const { slots } = this;
-    return slots.length > 0 || !slots.deleted.isEmpty || slots.pending().length > 0;
   }
 
   /** The ids of the present items in order. */
@@ -94,7 +92,8 @@ export class MovableList<S> {
   /** Returns the item's position in the list, or null if it is absent. */
   positionOf(id: string): number | null {
     const { items, visible } = this.#indexed();
-    return this.has(id) ? visible.positionOf(items.get(id)!) : null;
+    const item = items.get(id);
+    return item?.leaf ? visible.positionOf(item) : null;
   }
 
   /**
@@ -116,12 +115,52 @@ export class MovableList<S> {
     // Discard the index unless exactly one slot was placed. The insert may be a duplicate, be waiting for an earlier
     // slot, or have unblocked later ones.
     if (this.slots.length !== length + 1) this.#index = null;
+    this.#addSlot(itemOf(insert.content[0]!, insert.dot));
+    this.refresh(insert.content[0]!.id);
+  }
+
+  /** Adds a slot to the index. If it outranks its item's slot, the item leaves the visible order until `refresh`. */
+  #addSlot(item: Item): void {
     if (this.#index === null) return;
-    const item = itemOf(insert.content[0]!, insert.dot);
     const previous = this.#index.items.get(item.id);
     if (!takePlace(this.#index, item)) return;
     if (previous?.leaf) this.#index.visible.remove(previous);
-    this.refresh(item.id);
+  }
+
+  /** Merges another list, or a delta. `mergeItems` must merge the two tables. */
+  merge(other: MovableList<S>, mergeItems: () => void): void {
+    const { slots, table } = this;
+    const deleted = this.slotsIn(deletedOnlyIn(other.slots, slots));
+    const isLarge = other.table.size + deleted.length > table.size * LARGE_SHARE;
+    // Without erased items, an index is not needed for the merge, and can wait for its first use.
+    if (!isLarge && !(slots.deleted.isEmpty && other.slots.deleted.isEmpty)) this.#indexed();
+    const counts = slots.actors().map((actor) => slots.countOf(actor));
+    slots.merge(other.slots);
+    mergeItems();
+    if (isLarge || this.#index === null || !deleted.every(({ id }) => this.isErased(id))) {
+      this.#dropIndex();
+      return;
+    }
+    for (const { id } of deleted) this.erase(id);
+    const changed = new Set(other.table.keys() as Iterable<string>);
+    for (const item of this.slotsIn(arrivedIn(slots, (_actor, number) => counts[number] ?? 0))) {
+      changed.add(item.id);
+      if (this.isErased(item.id)) this.#deleteSlots([item.dot]);
+      else this.#addSlot(item);
+    }
+    for (const id of changed) {
+      if (this.isErased(id)) table.delete(id);
+      else this.refresh(id);
+    }
+  }
+
+  /** Returns the slots with these dots that have arrived and are not deleted. */
+  slotsIn(ranges: readonly DotRange[]): Item[] {
+    return ranges
+      .flatMap((range) => this.slots.spansOf(range))
+      .flatMap(
+        ({ actor, counter, content }) => content?.map((slot, i) => itemOf(slot, { actor, counter: counter + i })) ?? [],
+      );
   }
 
   /** Whether a document has erased the item. */
@@ -173,9 +212,9 @@ export class MovableList<S> {
 
   /**
    * Discards the cached visible order. Also deletes the slots and entries of erased items that a merge has brought back
-   * from a replica without the erasure. Call this after a merge that may have changed the slots or added entries.
+   * from a replica without the erasure.
    */
-  dropIndex(): void {
+  #dropIndex(): void {
     this.#index = null;
     if (this.slots.deleted.isEmpty) return;
     this.#deleteSlots(this.#liveSlots().flatMap(({ id, dot }) => (this.isErased(id) ? [dot] : [])));

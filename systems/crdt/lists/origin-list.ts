@@ -243,13 +243,13 @@ export class OriginList<C> {
     if (this.rule === "rga" ? right !== null || op.stamp < 1 : op.stamp !== 0) {
       return violation("inconsistent", `the insert does not belong to a list of rule ${this.rule}.`);
     }
-    const count = this.#countOf(dot.actor);
+    const count = this.countOf(dot.actor);
     if (dot.counter > count + 1) {
       return violation("missing-dots", `insert ${dot.counter} of "${dot.actor}" came before ${count + 1}.`);
     }
     if (dot.counter <= count) return this.#validateKnown(op);
     for (const origin of [left, right]) {
-      if (origin !== null && origin.counter > this.#countOf(origin.actor)) {
+      if (origin !== null && origin.counter > this.countOf(origin.actor)) {
         return violation("missing-dots", `the neighbour ${origin.counter} of "${origin.actor}" has not arrived.`);
       }
     }
@@ -649,7 +649,8 @@ export class OriginList<C> {
     return { actor: this.#actors[actor]!, counter };
   }
 
-  #countOf(actor: Actor): number {
+  /** Returns how many of the actor's elements have arrived, including deleted ones. */
+  countOf(actor: Actor): number {
     const number = this.#numberOf(actor);
     return number === undefined ? 0 : this.#counts[number]!;
   }
@@ -661,7 +662,7 @@ export class OriginList<C> {
   #nextCounter(actor: Actor): number {
     const last = this.#pending?.get(this.#numberOf(actor) ?? -1)?.at(-1);
     const waiting = last === undefined ? 0 : last.counter + last.length - 1;
-    return Math.max(this.#countOf(actor), waiting, this.#deleted.max(actor)) + 1;
+    return Math.max(this.countOf(actor), waiting, this.#deleted.max(actor)) + 1;
   }
 
   #stampOf(dot: Dot): number {
@@ -675,7 +676,7 @@ export class OriginList<C> {
       if (range.counter < 1 || range.length < 1)
         return violation("out-of-range", "a deleted range is empty or not positive.");
       const end = range.counter + range.length - 1;
-      if (end > this.#countOf(range.actor)) {
+      if (end > this.countOf(range.actor)) {
         return violation("missing-dots", `the delete of ${end} of "${range.actor}" came before its insert.`);
       }
     }

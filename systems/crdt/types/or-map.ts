@@ -33,6 +33,7 @@ import {
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import { readMarker, writeMarker } from "../extensions.ts";
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
+import { sortedKeys } from "./sorted-keys.ts";
 import { codecName } from "../arguments.ts";
 
 /**
@@ -96,8 +97,9 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
     return entry === undefined || entry.updates.isEmpty ? undefined : entry;
   };
   const keys = (map: MapStore<K, T>): K[] => {
-    const live = [...map.entries].filter(([, entry]) => !entry.updates.isEmpty);
-    return live.sort((a, b) => compareKeys(a[0], b[0])).map(([, entry]) => copyOut(codec, entry.key));
+    return sorted(map)
+      .filter(({ updates }) => !updates.isEmpty)
+      .map(({ key }) => copyOut(codec, key));
   };
   const type = causal(store);
   return {
@@ -290,19 +292,41 @@ function dropUnheld<K, T, O>(
   other: MapStore<K, T>,
   otherSeen: DotContext,
 ): void {
-  // A value's live dots are never newer than its key's newest updates. So a key can be skipped if those updates are
-  // older than every dot in `otherSeen`.
   const absent = nested.create();
-  const isTouched = (actor: Actor, counter: number): boolean => counter >= otherSeen.min(actor);
-  const holders = OWNERS.holdersOf(store.entries, { dots: otherSeen, seen }, ({ value }, visit) =>
-    nested.forEachLive(value as T, visit),
-  );
-  for (const [id, mine] of holders as MapStore<K, T>["entries"]) {
-    if (other.entries.has(id) || !mine.updates.some(isTouched)) continue;
+  for (const [id, mine] of entriesHolding(nested, store, otherSeen, seen)) {
+    if (other.entries.has(id)) continue;
     mine.updates.retain((actor, counter) => !otherSeen.has(actor, counter));
     nested.join(mine.value, seen, absent, otherSeen);
     if (mine.updates.isEmpty && nested.isEmpty(mine.value, seen)) store.entries.delete(id);
   }
+}
+
+/** Returns the entries that have a live dot in `dots`, at any depth. `seen` is the map's causal context. */
+export function entriesHolding<K, T, O>(
+  nested: DotStore<T, O>,
+  store: MapStore<K, T>,
+  dots: DotContext,
+  seen: DotContext,
+): [ValueKey, MapEntry<K, T>][] {
+  const candidates = OWNERS.holdersOf(store.entries, { dots, seen }, ({ value }, visit) =>
+    nested.forEachLive(value as T, visit),
+  ) as MapStore<K, T>["entries"];
+  const holders: [ValueKey, MapEntry<K, T>][] = [];
+  let isHeld = false;
+  const visit = (actor: Actor, counter: number): void => {
+    isHeld ||= dots.has(actor, counter);
+  };
+  // A value's live dots are never newer than its key's newest updates. So a key can be skipped if those updates are
+  // older than every dot in `dots`.
+  const isRecent = (actor: Actor, counter: number): boolean => counter >= dots.min(actor);
+  candidates.forEach((entry, id) => {
+    if (!entry.updates.some(isRecent)) return;
+    isHeld = false;
+    entry.updates.forEach(visit);
+    nested.forEachLive(entry.value, visit);
+    if (isHeld) holders.push([id, entry]);
+  });
+  return holders;
 }
 
 function entryOf<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: ValueKey, key: K): MapEntry<K, T> {
@@ -326,6 +350,10 @@ function dropIfEmpty<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id:
   if (entry?.updates.isEmpty === true && nested.isEmpty(entry.value, seen)) store.entries.delete(id);
 }
 
+function sorted<K, T>({ entries }: MapStore<K, T>): MapEntry<K, T>[] {
+  return sortedKeys(entries).map((id) => entries.get(id)!);
+}
+
 function write<K, T, O>(
   codec: ValueCodec<K>,
   nested: DotStore<T, O>,
@@ -333,12 +361,9 @@ function write<K, T, O>(
   store: MapStore<K, T>,
   seen: DotContext,
 ): void {
-  const kept: [ValueKey, MapEntry<K, T>][] = [];
-  for (const pair of store.entries)
-    if (!pair[1].updates.isEmpty || !nested.isEmpty(pair[1].value, seen)) kept.push(pair);
-  kept.sort((a, b) => compareKeys(a[0], b[0]));
+  const kept = sorted(store).filter(({ updates, value }) => !updates.isEmpty || !nested.isEmpty(value, seen));
   writer.uint(kept.length);
-  for (const [, entry] of kept) {
+  for (const entry of kept) {
     codec.write(writer, entry.key);
     entry.updates.write(writer);
     nested.write(writer, entry.value, seen);

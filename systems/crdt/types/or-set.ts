@@ -29,6 +29,8 @@ import {
   validateRemove,
 } from "../causal/dot-store.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
+import { noteMember } from "./member-order.ts";
+import { sortedKeys } from "./sorted-keys.ts";
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
 import { codecName } from "../arguments.ts";
 
@@ -187,6 +189,7 @@ function apply<T>(codec: ValueCodec<T>, store: OrSetStore<T>, seen: DotContext, 
   const entry = store.entries.get(id);
   if (entry === undefined) store.entries.set(id, { value: op.value, adds: Clock.of([op.dot]) });
   else entry.adds.raiseTo(op.dot);
+  noteMember(store.entries, id);
   OWNERS.update(store.entries, [id]);
 }
 
@@ -204,6 +207,7 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
     if (removed !== undefined) mine.adds.resetRemove(removed.clock);
     if (mine.adds.isEmpty) store.entries.delete(id);
     else shared += 1;
+    noteMember(store.entries, id);
   }
   OWNERS.update(store.entries, other.entries.keys());
   // The other side may have removed members that only this set still holds. Scan for them only if there are such
@@ -212,7 +216,7 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
     for (const [id, mine] of OWNERS.holdersOf(store.entries, { dots: otherSeen, seen })) {
       if (other.entries.has(id)) continue;
       mine.adds.retain((actor, counter) => !otherSeen.has(actor, counter));
-      if (mine.adds.isEmpty) store.entries.delete(id);
+      if (mine.adds.isEmpty) drop(store, id);
     }
   }
   for (const [id, { key, clock }] of other.deferred) {
@@ -225,11 +229,21 @@ function strip<T>(store: OrSetStore<T>, id: ValueKey, clock: Clock): void {
   const entry = store.entries.get(id);
   if (entry === undefined) return;
   entry.adds.resetRemove(clock);
-  if (entry.adds.isEmpty) store.entries.delete(id);
+  if (entry.adds.isEmpty) drop(store, id);
+}
+
+function drop<T>(store: OrSetStore<T>, id: ValueKey): void {
+  store.entries.delete(id);
+  noteMember(store.entries, id);
+}
+
+/** Returns members among which are all that have a live dot in `dots`. `seen` is the set's causal context. */
+export function membersHolding<T>(store: OrSetStore<T>, dots: DotContext, seen: DotContext): Iterable<ValueKey> {
+  return OWNERS.holdersOf(store.entries, { dots, seen }).keys();
 }
 
 function sorted<T>(store: OrSetStore<T>): [ValueKey, OrSetEntry<T>][] {
-  return [...store.entries].sort((a, b) => compareKeys(a[0], b[0]));
+  return sortedKeys(store.entries).map((id) => [id, store.entries.get(id)!]);
 }
 
 function read<T>(codec: ValueCodec<T>, reader: ByteReader, seen: DotContext): OrSetStore<T> {

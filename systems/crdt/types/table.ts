@@ -17,6 +17,7 @@ import { compareKeys, copyIn, copyOut, type ValueCodec, type ValueKey, validateV
 import { type Violation, violation } from "../violation.ts";
 import type { MvOp } from "./mv-store.ts";
 import { disableWinsFlag, type Flag } from "./registers.ts";
+import { sortedKeys } from "./sorted-keys.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
 export type StateOf<T extends AnyType> = ReturnType<T["create"]>;
@@ -131,7 +132,10 @@ export function crdtTable(codec: ValueCodec<unknown>, inner: AnyType): TableType
       const entry = table.get(codec.keyOf(key));
       return entry !== undefined && isPresent(entry) ? entry.value : undefined;
     },
-    keys: (table) => sorted(table).flatMap((entry) => (isPresent(entry) ? [copyOut(codec, entry.key)] : [])),
+    keys: (table) =>
+      sorted(table)
+        .filter(isPresent)
+        .map(({ key }) => copyOut(codec, key)),
   };
 }
 
@@ -187,7 +191,7 @@ function isPresent({ presence }: Entry): boolean {
 }
 
 function sorted(table: AnyTable): Entry[] {
-  return [...table.keys()].sort(compareKeys).map((id) => table.get(id)!);
+  return sortedKeys(table).map((id) => table.get(id)!);
 }
 
 function validateMerge(inner: AnyType, table: AnyTable, other: AnyTable): Violation | null {

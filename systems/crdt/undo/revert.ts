@@ -11,7 +11,8 @@ import { gCounter } from "../types/counters.ts";
 import type { MvEntry, MvOp, MvStore } from "../types/mv-store.ts";
 import { CANCELS, counter } from "../types/registers.ts";
 import { type Cell, cellOf, nameOf, ownClockOf } from "./cell.ts";
-import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Renaming, Step } from "./step.ts";
+import type { Renaming } from "./renamed-dots.ts";
+import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Step } from "./step.ts";
 import { isCreatedBy, isEmptyItem, liveParts, ownAdditions, partOf } from "./step.ts";
 
 /**
@@ -107,11 +108,11 @@ function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }
   const own: DotRange[] = [];
   inserted.forEachRange((actor, low, high) => own.push({ actor, counter: low, length: high - low + 1 }));
   const ranges = visibleSpans(list(), own);
-  if (ranges.length > 0) place.emit({ kind: "delete", ranges });
+  if (ranges.length > 0) place.emit({ kind: "delete", ranges: ranges.map(rangeOf) });
   for (const piece of deleted) {
     // A peer may have inserted between the deleted elements, so each contiguous span is reinserted directly after its
     // own tombstones.
-    for (const range of list().spansOf(piece)) {
+    for (const range of list().spansOf(rangeOf(piece))) {
       const start = range.counter - piece.counter;
       const last = { actor: range.actor, counter: range.counter + range.length - 1 };
       const op = list().prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
@@ -120,6 +121,11 @@ function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }
     }
   }
   return ranges.length > 0 || deleted.length > 0;
+}
+
+/** Returns only the dots of a span. The lists' compiled code is specialized for ranges without other properties. */
+function rangeOf({ actor, counter, length }: DotRange): DotRange {
+  return { actor, counter, length };
 }
 
 function revertCell(entry: CellEntry, site: Site): Outcome {

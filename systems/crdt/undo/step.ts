@@ -66,15 +66,10 @@ export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
  * An undo step: one entry for each part of the document that it changed. The map's keys come from `partOf`, so they are
  * the same in all steps.
  */
-export type Step = Map<string, Entry>;
-
-/**
- * A mapping from old dots to new ones. An undo restores list elements and writes under new dots, while other undo steps
- * still refer to the old dots.
- */
-export type Renaming =
-  | { readonly part: string; readonly range: DotRange; readonly counter: number }
-  | { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
+export class Step extends Map<string, Entry> {
+  /** The number of the last renaming (renamed-dots.ts) that the step has seen, or that was made before it began. */
+  renamedThrough = 0;
+}
 
 const NOTHING = (): void => {};
 
@@ -104,27 +99,6 @@ export function record(step: Step, place: Place, op: unknown): () => void {
     default:
       return recordCell(step, { aspect: "register", place });
   }
-}
-
-/**
- * Makes an undo step also recognize the new dots under which another undo restored its elements or writes. `actor` is
- * the actor of those new dots.
- */
-export function rename(step: Step, renaming: Renaming, actor: string): void {
-  const entry = step.get(renaming.part);
-  if (entry?.aspect === "list" && "range" in renaming) {
-    const { range, counter } = renaming;
-    const bounds = entry.inserted.within(range.actor, range.counter, range.counter + range.length - 1);
-    const shift = counter - range.counter;
-    for (let i = 0; i < bounds.length; i += 2)
-      entry.inserted.addRange(actor, bounds[i]! + shift, bounds[i + 1]! + shift);
-  }
-  if (entry === undefined || !("from" in renaming) || renaming.from.length === 0) return;
-  const { from, to } = renaming;
-  const isRestored = (own: Set<string>): boolean =>
-    entry.aspect === "counter" ? from.some((name) => own.has(name)) : from.every((name) => own.has(name));
-  const owners = entry.aspect === "counter" ? entry.parts : "own" in entry ? [entry] : [];
-  for (const { own } of owners) if (isRestored(own)) for (const name of to) own.add(name);
 }
 
 /** True if the step created the table key or list item at this place, or one that encloses it. */

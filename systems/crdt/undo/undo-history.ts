@@ -4,8 +4,9 @@ import type { CrdtDocument } from "../document/document.ts";
 import { type Internals, internalsOf, type Recorder } from "../document/internals.ts";
 import type { RecordFields } from "../types/record.ts";
 import { assertWhole } from "../violation.ts";
+import { RenamedDots } from "./renamed-dots.ts";
 import { revert } from "./revert.ts";
-import { type Entry, record, rename, type Step } from "./step.ts";
+import { type Entry, record, type Step } from "./step.ts";
 
 export type UndoOptions = {
   /** Only local updates with one of these origins are recorded. Default: all local updates. */
@@ -37,6 +38,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
   readonly #stepsMax: number;
   readonly #undos: Step[] = [];
   readonly #redos: Step[] = [];
+  readonly #renamed: RenamedDots = new RenamedDots();
   /** True if the next recorded update is added to the latest undo step, instead of starting a new one. */
   #isOpen = false;
   /**
@@ -67,7 +69,10 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
         return step && ((op) => record(step, internals.committed, op));
       },
       rename: (renamings, actor) => {
-        for (const step of [...this.#undos, ...this.#redos]) for (const each of renamings) rename(step, each, actor);
+        for (const renaming of renamings) this.#renamed.add(renaming, actor);
+        // This bounds the memory of the renamings, at a constant cost for each.
+        if (this.#renamed.size > 2 * (this.#undos.length + this.#redos.length))
+          this.#renamed.settle([...this.#undos, ...this.#redos]);
       },
     };
     internals.recorders.add(this.#recorder);
@@ -128,6 +133,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     this.#document.recorders.delete(this.#recorder);
     this.#undos.length = 0;
     this.#redos.length = 0;
+    this.#renamed.settle([]);
   }
 
   #revertLast(from: Step[], to: Step[]): boolean {
@@ -135,6 +141,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     this.endStep();
     while (from.length > 0) {
       const step = from.pop()!;
+      this.#renamed.update(step);
       this.endStep();
       const isEffective = this.#document.update((root) => {
         const { isEffective, renamings } = revert(step, root, from === this.#undos ? "undo" : "redo", this.#document);
@@ -157,13 +164,14 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     if (stack !== null) return this.#push(stack);
     if (this.#origins?.has(origin) === false) return null;
     this.#redos.length = 0;
-    if (!this.#isOpen) this.#push(this.#undos);
+    if (this.#isOpen) this.#renamed.update(this.#undos.at(-1)!);
+    else this.#push(this.#undos);
     this.#isOpen = true;
     return this.#undos.at(-1)!;
   }
 
   #push(stack: Step[]): Step {
-    const step: Step = new Map();
+    const step = this.#renamed.beginStep();
     if (stack.push(step) > this.#stepsMax) stack.shift();
     return step;
   }

@@ -1,0 +1,24 @@
+/** Finds the elements that a merge inserts into a Fugue or RGA list, or deletes from it, without visiting the others. */
+import type { Actor } from "../causal/clock.ts";
+import type { OriginList } from "./origin-list.ts";
+import type { DotRange } from "./origin-run.ts";
+
+/** Returns the dots that have arrived in `list` since it had `countBefore` elements of each actor. */
+export function arrivedIn<C>(list: OriginList<C>, countBefore: (actor: Actor, number: number) => number): DotRange[] {
+  const ranges: DotRange[] = [];
+  for (const [number, actor] of list.actors().entries()) {
+    const before = countBefore(actor, number);
+    const length = list.countOf(actor) - before;
+    if (length > 0) ranges.push({ actor, counter: before + 1, length });
+  }
+  return ranges;
+}
+
+/** Returns ranges of dots that `other` has deleted. They include all that are still visible in `list`. */
+export function deletedOnlyIn<C>(other: OriginList<C>, list: OriginList<C>): DotRange[] {
+  const ranges: DotRange[] = [];
+  other.deleted.forEachRange((actor, low, high) => {
+    if (!list.deleted.hasRange(actor, low, high)) ranges.push({ actor, counter: low, length: high - low + 1 });
+  });
+  return ranges;
+}

@@ -1,0 +1,109 @@
+/**
+ * The dots that undos have renamed. An undo restores list elements and writes under new dots, while other steps still
+ * refer to the old dots. A step looks up its own dots here just before it is used, so an undo visits no other step.
+ */
+import type { Actor } from "../causal/clock.ts";
+import type { DotContext } from "../causal/dot-context.ts";
+import { Copies } from "../lists/copies.ts";
+import type { DotRange } from "../lists/origin-run.ts";
+import { Step } from "./step.ts";
+
+/** A mapping from old dots to new ones, in the part of the document that has the key `part` in a step. */
+export type Renaming =
+  | { readonly part: string; readonly range: DotRange; readonly counter: number }
+  | { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
+
+/** A renaming of writes. `number` counts all renamings of the history, from 1. */
+type Rewrite = { readonly number: number; readonly from: readonly string[]; readonly to: readonly string[] };
+/** The renamings of one part: of its list elements, and of its writes by each old name. */
+type Part = { readonly copies: Copies; readonly rewrites: Map<string, Rewrite[]> };
+
+export class RenamedDots {
+  readonly #parts: Map<string, Part> = new Map();
+  #count = 0;
+  #cleared = 0;
+
+  /** The number of renamings that are kept. */
+  get size(): number {
+    return this.#count - this.#cleared;
+  }
+
+  /** Returns an empty step, to which only later renamings apply. */
+  beginStep(): Step {
+    const step = new Step();
+    step.renamedThrough = this.#count;
+    return step;
+  }
+
+  /** Records a renaming. `actor` is the actor of the new dots. */
+  add(renaming: Renaming, actor: Actor): void {
+    let part = this.#parts.get(renaming.part);
+    if (part === undefined) this.#parts.set(renaming.part, (part = { copies: new Copies(), rewrites: new Map() }));
+    this.#count += 1;
+    if ("range" in renaming) {
+      part.copies.add({ actor, counter: renaming.counter, length: renaming.range.length, source: renaming.range });
+      return;
+    }
+    const rewrite = { number: this.#count, from: renaming.from, to: renaming.to };
+    for (const name of renaming.from) {
+      if (!part.rewrites.has(name)) part.rewrites.set(name, []);
+      part.rewrites.get(name)!.push(rewrite);
+    }
+  }
+
+  /** Makes a step also recognize the new dots under which undos have restored its elements and writes. */
+  update(step: Step): void {
+    const seen = step.renamedThrough;
+    if (seen === this.#count) return;
+    step.renamedThrough = this.#count;
+    for (const key of (step.size < this.#parts.size ? step : this.#parts).keys()) {
+      const [entry, part] = [step.get(key), this.#parts.get(key)];
+      if (entry === undefined || part === undefined || entry.aspect === "key") continue;
+      if (entry.aspect === "list") addCopies(entry.inserted, part.copies);
+      else if (entry.aspect !== "counter") addRewrites(entry.own, part, seen, "every");
+      else for (const { own } of entry.parts) addRewrites(own, part, seen, "some");
+    }
+  }
+
+  /** Applies all renamings to `steps`, which must be all steps of the history, and forgets the renamings. */
+  settle(steps: readonly Step[]): void {
+    for (const step of steps) this.update(step);
+    this.#parts.clear();
+    this.#cleared = this.#count;
+  }
+}
+
+/** Adds the copies of the elements in `inserted`, and the copies of those copies. */
+function addCopies(inserted: DotContext, copies: Copies): void {
+  const ranges: DotRange[] = [];
+  inserted.forEachRange((actor, low, high) => ranges.push({ actor, counter: low, length: high - low + 1 }));
+  for (const range of ranges)
+    for (const { actor, counter, length, source } of copies.of(range, range.length)) {
+      const shift = counter - source.counter;
+      const low = Math.max(range.counter, source.counter) + shift;
+      const high = Math.min(range.counter + range.length, source.counter + length) - 1 + shift;
+      if (inserted.hasRange(actor, low, high)) continue;
+      inserted.addRange(actor, low, high);
+      ranges.push({ actor, counter: low, length: high - low + 1 });
+    }
+}
+
+/**
+ * Applies the renamings after the number `seen` to the names in `own`, in their order. `match` says whether `own` must
+ * have every old name of a renaming, or some.
+ */
+function addRewrites(own: Set<string>, { rewrites }: Part, seen: number, match: "every" | "some"): void {
+  // Invariant: the queue is sorted, with the earliest renaming last.
+  let queue: Rewrite[] = [];
+  const enqueue = (names: readonly string[], after: number): void => {
+    const later = names.flatMap((name) => rewrites.get(name)?.filter(({ number }) => number > after) ?? []);
+    if (later.length > 0) queue = queue.concat(later).sort((a, b) => b.number - a.number);
+  };
+  enqueue([...own], seen);
+  for (let next = queue.pop(); next !== undefined; next = queue.pop()) {
+    if (!next.from[match]((name) => own.has(name))) continue;
+    const added = next.to.filter((name) => !own.has(name));
+    for (const name of added) own.add(name);
+    enqueue(added, next.number);
+  }
+}
