@@ -7,7 +7,7 @@ import { writeWhole } from "../campaign/store/store.ts";
 import { FAILURE_FILES, storyFileOf } from "../campaign/store/store-files.ts";
 import type { Recording } from "../explain/reruns/recording.ts";
 import { followWord } from "../explain/story/focus/follow-word.ts";
-import { failedIn } from "../explain/story/focus/violation.ts";
+import { errorSentences, failedIn } from "../explain/story/focus/violation.ts";
 import { COLUMNS, wholeStory } from "../explain/story/whole.ts";
 import { escapeControls } from "../runtime/text/printable.ts";
 import { shellPath, shellWord } from "../runtime/text/shell.ts";
@@ -36,7 +36,7 @@ export function writeStory(recording: Recording, repro: string | undefined, show
   try {
     fs.mkdirSync(path.dirname(file), { recursive: true });
     ignoreInGit(path.dirname(file));
-    const lines = [heading, `Digest ${result.digest}. Columns: ${COLUMNS}.`, ...story];
+    const lines = [heading, ...errorSentences(recording), `Digest ${result.digest}. Columns: ${COLUMNS}.`, ...story];
     writeWhole(file, escapeControls(`${lines.join("\n")}\n`));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

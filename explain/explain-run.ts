@@ -2,7 +2,7 @@
  * Entry point for explaining a failing run. Reruns under other schedules execute in worker processes. The traced runs
  * (the failing run, and its repetitions without a fault) execute in this process.
  */
-import { explain, type Explanation } from "./reruns/explain.ts";
+import { explain, type Explanation, type StoryLine } from "./reruns/explain.ts";
 import { kindsIn, type Recording, record, SITE_EVENTS_MAX } from "./reruns/recording.ts";
 import { inputWithout, type Suspect, suspectsOf } from "./reruns/without.ts";
 import { failingIn as failingLike } from "../campaign/shrink/candidates.ts";
@@ -17,9 +17,9 @@ import type { Scenario } from "../run/scenario.ts";
 import { counted } from "../runtime/text/numbers.ts";
 import { storingHosts } from "./story/lines/file-lines.ts";
 import { withLibraryCalls } from "./story/lines/library-calls.ts";
-import { withSources } from "./story/lines/sources.ts";
+import { type TracedLine, withSources } from "./story/lines/sources.ts";
 import { type Contrast, FAULTS_DESCRIBED_MAX, storyOf } from "./story/story.ts";
-import { failedIn } from "./story/focus/violation.ts";
+import { errorSentences } from "./story/focus/violation.ts";
 import { withoutFaults } from "../run/without-faults.ts";
 import { unplannedIn } from "../run/unplanned-faults.ts";
 import { scriptCaveats, withScriptSteps } from "./story/lines/script-steps.ts";
@@ -146,17 +146,31 @@ export async function explainIn(
     ...(needsNoFault && { needsNoFault }),
     ...(control && { controlSeed: control.seed }),
   };
-  const story = storyOf(measured, recording, contrasts, scenario, hasAllSteps);
-  const [heading, ...calls] = (failedIn(recording.outcome).evidence.origin ?? []).map((line) => line.trim());
-  const origin =
-    heading === undefined ? [] : [{ part: "fault", text: `${heading} ${calls.join(", ")}`, step: null } as const];
+  return {
+    ...measured,
+    story: annotated(
+      storyOf(measured, recording, contrasts, scenario, hasAllSteps),
+      recording,
+      contrasts,
+      scenario,
+      hasAllSteps,
+    ),
+  };
+}
+
+/** Adds to a story the stack of an uncaught error, the callers of its steps, and the steps of a script. */
+export function annotated(
+  story: readonly TracedLine[],
+  recording: Recording,
+  contrasts: readonly Contrast[],
+  scenario: Scenario,
+  hasAllSteps: boolean | undefined,
+): StoryLine[] {
+  const origin = errorSentences(recording).map((text): StoryLine => ({ part: "fault", text, step: null }));
   const sourced = withSources(withLibraryCalls(story, recording, scenario.service !== undefined), recording);
   const afterFaults = sourced.findLastIndex(({ part }) => part === "fault") + 1;
   const described = sourced.toSpliced(afterFaults, 0, ...scriptCaveats(recording.outcome, contrasts));
-  return {
-    ...measured,
-    story: [...origin, ...withScriptSteps(described, recording.outcome.trace, hasAllSteps)],
-  };
+  return [...origin, ...withScriptSteps(described, recording.outcome.trace, hasAllSteps)];
 }
 
 /**

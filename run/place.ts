@@ -77,9 +77,9 @@ function underTestIn(stack: readonly Frame[]): (frame: Frame) => boolean {
  * Returns a function that names the code under test which called the simulator, innermost first, as in "transport.ts:40
  * < node.ts:212". It caches its results by stack, because resolving source maps costs more than the rest of a run.
  */
-export function callSites(): () => string | undefined {
-  const known = new Map<string, string | undefined>();
-  return () => {
+export function callSites(): (depth?: number) => string | undefined {
+  const known = new Map<string, readonly string[]>();
+  return (depth = CALLERS_SHOWN) => {
     const ofGuest = guestCallSite();
     if (ofGuest !== undefined) return ofGuest();
     const { stackTraceLimit } = Error;
@@ -87,7 +87,7 @@ export function callSites(): () => string | undefined {
     const stack = rawStack();
     if (!known.has(stack)) known.set(stack, callersIn(new Error()));
     Error.stackTraceLimit = stackTraceLimit;
-    return known.get(stack);
+    return known.get(stack)!.slice(0, depth).join(" < ") || undefined;
   };
 }
 
@@ -103,7 +103,7 @@ function rawStack(): string {
   return stack;
 }
 
-function callersIn(error: Error): string | undefined {
+function callersIn(error: Error): string[] {
   const frames = framesOf(error);
   // Skip the innermost frames, up to the simulator's: they are its listeners. In a patched copy of Seedbed, listeners
   // from the original would be mistaken for code under test.
@@ -113,9 +113,9 @@ function callersIn(error: Error): string | undefined {
   // scenario reports its own call or check.
   const isOwnReport = frames.some((frame) => SCENARIO_REPORTS.test(nameOf(frame)));
   const ofSystem = acting.filter((frame) => !nameOf(frame).startsWith("scenarios/"));
-  const callers = (ofSystem.length > 0 && !isOwnReport ? ofSystem : acting).slice(0, CALLERS_SHOWN);
+  const callers = ofSystem.length > 0 && !isOwnReport ? ofSystem : acting;
   const shown = (file: string): string => (file.startsWith(TOOL + path.sep) ? nameOf({ file }) : shownPath(file));
-  return callers.length === 0 ? undefined : callers.map(({ file, line }) => `${shown(file)}:${line}`).join(" < ");
+  return callers.map(({ file, line }) => `${shown(file)}:${line}`);
 }
 
 function shownPath(file: string): string {

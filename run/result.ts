@@ -364,6 +364,8 @@ export type FaultWindow = {
   readonly name?: string;
   /** The hosts that the fault targeted; none for a fault of links. */
   readonly hosts?: readonly string[];
+  /** For a fault of child processes, the children that it hit. */
+  readonly children?: readonly string[];
   /**
    * Set if this window stands for the hosts that `healing: core` kept down. Only a failed run lists it, and fault
    * counts exclude it.

@@ -12,7 +12,7 @@ import { type ClientNames, clientsOf, withClientNames } from "./client-names.ts"
 import { noResultText, noteLines, operationLines, timesText } from "./failure.ts";
 import { failedIn, shownProof } from "../../explain/story/focus/violation.ts";
 import { cut, ms } from "../../explain/story/lines/words.ts";
-import { FIRST_WRONG } from "../../explain/story/selection/required.ts";
+import { FIRST_WRONG } from "../../explain/story/selection/rules.ts";
 import { wrapped } from "./style.ts";
 
 const WIDTH_MAX = 100;

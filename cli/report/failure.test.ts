@@ -99,6 +99,19 @@ test("of many faults the last four before the failure are listed", () => {
   );
 });
 
+test("of one kind, a long fault is named before short ones, and a killed child has its name and its instant", () => {
+  const pause = (startMs: number, forMs: number) => ({
+    kind: "pause",
+    startUs: startMs * 1000,
+    endUs: (startMs + forMs) * 1000,
+  });
+  const child = { kind: "kill-child", hosts: ["c2"], children: ["c2.1002"], startUs: 9e6, endUs: 12e6 };
+  const faultWindows = [pause(100, 1107), ...[2, 3, 4, 5, 6].map((second) => pause(second * 1000, 1)), child];
+  expect(textOf([broken("sane", "no")], { faultWindows })).toContain(
+    "  faults: pause 100-1207 ms, pause 5000-5001 ms, pause 6000-6001 ms, kill-child (c2.1002) at 9000 ms, 3 more",
+  );
+});
+
 test("faults are listed in order, and those that began after the proving operations are only counted", () => {
   const verdict = invalidVerdict("sane", 9, ["one"]);
   if (verdict.kind !== "invalid") throw new Error("unreachable");

@@ -2,12 +2,9 @@
  * Formats a failure in at most 15 lines: the seed, the violated property, its evidence, the preceding faults, and the
  * next command to run.
  */
-import { isHoldOfScript } from "../../nemesis/execute/scripted.ts";
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
-import { delayedText } from "../../explain/story/faults.ts";
-import { familyOf, isFaultKind } from "../../nemesis/kinds/registry.ts";
 import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
@@ -15,6 +12,7 @@ import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts
 import { type ClientNames, withClientNames } from "./client-names.ts";
 import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";
 import { listed } from "../../explain/story/lines/words.ts";
+import { namedFaults, placeText } from "./named-faults.ts";
 import { wrapped } from "./style.ts";
 import { runLabel, type RunOrigin } from "../../campaign/runs/run-name.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
@@ -183,14 +181,22 @@ function cut(line: string): string {
 }
 
 /**
- * Selects the faults to print, in their original order. Among the faults that had an effect, it first takes the last
- * fault of each server-specific kind, then the last fault of each disruptive kind, and then the most recent faults.
+ * Selects the faults to print, in their original order. Among the faults that had an effect, it first takes one
+ * fault of each server-specific kind, then one of each disruptive kind, and then the kinds of the most recent faults.
+ * Within a kind, it takes the longest fault first.
  */
 function mainFaults<T extends FaultWindow>(faults: readonly T[]): T[] {
-  const effective = faults.filter(({ isIdle }) => !isIdle).reverse();
-  const lastOfKinds = effective.filter(({ kind }, i) => effective.findIndex((other) => other.kind === kind) === i);
-  const ofServers = lastOfKinds.filter(({ kind }) => isServerKind(kind));
-  const breaking = [...new Set([...ofServers, ...lastOfKinds.filter(({ kind }) => breaksSomething(kind))])];
+  const latest = faults.filter(({ isIdle }) => !isIdle).reverse();
+  const longest = latest.toSorted((x, y) => y.endUs - y.startUs - (x.endUs - x.startUs));
+  const effective = latest.flatMap(({ kind }) =>
+    longest.splice(
+      longest.findIndex((each) => each.kind === kind),
+      1,
+    ),
+  );
+  const firstOfKinds = effective.filter(({ kind }, i) => effective.findIndex((other) => other.kind === kind) === i);
+  const ofServers = firstOfKinds.filter(({ kind }) => isServerKind(kind));
+  const breaking = [...new Set([...ofServers, ...firstOfKinds.filter(({ kind }) => breaksSomething(kind))])];
   const ranked = [...new Set([...breaking.slice(0, FAULTS_MAX - 1), ...effective, ...faults.toReversed()])];
   return faults.filter((fault) => ranked.indexOf(fault) < FAULTS_MAX);
 }
@@ -198,24 +204,8 @@ function mainFaults<T extends FaultWindow>(faults: readonly T[]): T[] {
 /** Names the main faults that began before the violation, and counts the others. */
 function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): string {
   const { plan, choices = [] } = failure.result.input ?? {};
-  // Fault windows do not name network links, so take the links from the plan's injected faults, which are in the same
-  // order.
-  const injected = plan?.faults.filter(({ struck }) => struck !== undefined) ?? [];
   const violationUs = provenAtUs(failure);
-  const before = windows
-    .map((window, i) => {
-      const { links = [], order = [] } = injected[i]?.struck ?? {};
-      const named = [...(window.hosts ?? []), ...links];
-      const isEverywhere = injected[i] !== undefined && isFaultKind(window.kind) && familyOf(window.kind) === "network";
-      const scope = isHoldOfScript(injected[i]) ? "by the script" : "all links";
-      const delayed = delayedText(injected[i]);
-      return {
-        ...window,
-        ...(delayed !== "" && { kind: `delay of ${delayed}` }),
-        ...(window.name !== undefined && { kind: `action ${window.name}`, endUs: window.startUs }),
-        targets: [named, order].find(({ length }) => length > 0) ?? (isEverywhere ? [scope] : []),
-      };
-    })
+  const before = namedFaults(windows, plan)
     .filter(({ startUs }) => startUs <= violationUs)
     .sort((x, y) => x.startUs - y.startUs);
   const shown = mainFaults(before);
@@ -228,10 +218,7 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
   const fates = describeFates(choices);
   const parts = [
     ...(hidden > 0 && areEarlier ? [`${hidden} earlier`] : []),
-    ...shown.map(
-      ({ kind, targets, startUs, endUs, isKeptDown }) =>
-        `${isKeptDown ? "kept down by healing=core" : kind}${placeText(targets)} ${spanText(startUs, endUs)}`,
-    ),
+    ...shown.map(({ text, startUs, endUs }) => `${text} ${spanText(startUs, endUs)}`),
     ...(areEarlier ? [] : [`${hidden} more`]),
     ...(later.length > 0 ? [`${later.length} later${kinds}`] : []),
     ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
@@ -239,10 +226,6 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
   const layers = new Set(plan?.faults.flatMap(({ layer, struck }) => (struck && layer) ?? []));
   const storm = layers.size === 0 ? "" : `storm (${[...layers].sort().join(", ")}): `;
   return parts.length === 0 ? "none" : `${storm}${parts.join(", ")}`;
-}
-
-function placeText(targets: readonly string[]): string {
-  return targets.length === 0 ? "" : ` (${listed(targets).replaceAll(">", "→")})`;
 }
 
 function spanText(startUs: number, endUs: number): string {

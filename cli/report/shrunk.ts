@@ -31,5 +31,5 @@ function describeParts({ faults, messages, operations, closingCalls }: InputSize
 
 function describeSize(size: InputSize): string {
   const { clients, nodes, chaosUs } = size;
-  return `${describeParts(size)}, ${counted(clients, "client")}, ${counted(nodes, "node")}, ${(chaosUs / 1e6).toFixed(2)} s`;
+  return `${describeParts(size)}, ${counted(clients, "client")}, ${counted(nodes, "node")}, chaos phase ${(chaosUs / 1e6).toFixed(2)} s`;
 }

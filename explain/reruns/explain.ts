@@ -68,20 +68,32 @@ export type StoryLine = {
   readonly part: "fault" | "step" | "end" | "note";
   readonly text: string;
   /** Where the line is in the trace; null for a sentence about the whole run. */
-  readonly step: {
-    readonly event: number;
-    readonly timeUs: number;
-    /** A label that highlights the step, such as "violation". Empty for most steps. */
-    readonly mark: string;
-    /**
-     * The "file:line" in the code under test that made this step's observation, message or log line. Absent if unknown.
-     */
-    readonly source?: string;
-    /** For a guest, the calls of its libraries at this step, the innermost first: "name (file:line)". */
-    readonly calls?: readonly string[];
-    /** Set with `calls`. True if the step sends a message; false if a library invoked a callback or logged. */
-    readonly isSent?: boolean;
-  } | null;
+  readonly step:
+    | (StepRecord & {
+        readonly event: number;
+        readonly timeUs: number;
+        /** A label that highlights the step, such as "violation". Empty for most steps. */
+        readonly mark: string;
+        /**
+         * The "file:line" in the code under test that made this step's observation, message or log line. Absent if unknown.
+         */
+        readonly source?: string;
+        /** For a guest, the calls of its libraries at this step, the innermost first: "name (file:line)". */
+        readonly calls?: readonly string[];
+        /** Set with `calls`. True if the step sends a message; false if a library invoked a callback or logged. */
+        readonly isSent?: boolean;
+      })
+    | null;
+};
+
+/** The record of the trace that a step names. */
+export type StepRecord = {
+  /** The record's index in the trace. With `hasNoRecord`, it is the last record before the step. */
+  readonly record: number;
+  /** Set for a step that the trace does not record, such as a mark or the append of a journal. */
+  readonly hasNoRecord?: true;
+  /** Set with `hasNoRecord`: the host that acts in the step. */
+  readonly host?: string;
 };
 
 /** The run to explain. */

@@ -38,6 +38,8 @@ export type Report = {
 
 /** A call site at which the code under test made an observation, sent a message, logged or asserted. */
 export type Site = {
+  /** The length of the trace at the call, which is the index of the record that the call makes, if any. */
+  readonly at: number;
   readonly event: number;
   /** The host whose code was running. Null if the scenario's own code was. */
   readonly host: string | null;
@@ -51,7 +53,7 @@ export type Site = {
 
 /**
  * An operation on a journal from `openJournal` (fields `verb`, `folder` and `json`), or a call of `host.agree` (fields
- * `key` and `json`).
+ * `key` and `json`). The verbs are load, snapshot, append, apply and result.
  */
 type JournalStep = Report & { readonly fields: Fields };
 
@@ -73,6 +75,8 @@ export type Recording = FileSteps & {
   readonly outcome: RunOutcome;
   readonly reports: readonly Report[];
   readonly blamed?: BlamedCall | undefined;
+  /** The stack trace of the first error that a program did not catch. */
+  readonly uncaught?: string | undefined;
   readonly sites?: readonly Site[];
   /** A guest's library call stacks, by position in the trace: a record's index, or a report's `at` minus 0.5. */
   readonly libraryCalls?: ReadonlyMap<number, readonly LibraryCall[]>;
@@ -99,6 +103,9 @@ const CONTENT_MAX = { withSite: 8000, without: 600 } as const;
  * In between, a long run mostly waits.
  */
 export const SITE_EVENTS_MAX = 20_000;
+
+/** Number of callers recorded for a call site. A message may pass through several helpers before it is sent. */
+const CALLERS_MAX = 8;
 
 /** Returns the kinds of observation that occur in a run's trace. */
 export function kindsIn({ trace }: RunOutcome): ReadonlySet<string> {
@@ -127,12 +134,14 @@ export async function record(
   let files: FileSteps = {};
   let latencies: Recording["latencies"];
   let callLog: CallLog | undefined;
+  let errors: Control["world"]["properties"]["uncaught"] = [];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
     files = followFiles(control, storing);
     latencies = control.world.tape?.latencies;
     callLog = callLogOf(control);
+    errors = control.world.properties.uncaught;
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
     return scenario.watch?.(control, context, options) ?? {};
   };
@@ -140,7 +149,8 @@ export async function record(
   const all = new Set([...kinds, ...kindsIn(outcome)]);
   if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
   const blamed = callLog && blamedIn(callLog, outcome);
-  const recorded = withoutSecrets({ reports, blamed, sites, libraryCalls: calls, ...files, waiting, ...tapped });
+  const places = { sites, libraryCalls: calls, uncaught: errors[0]?.error };
+  const recorded = withoutSecrets({ reports, blamed, ...places, ...files, waiting, ...tapped });
   return { ...recorded, outcome, latencies };
 }
 
@@ -212,6 +222,19 @@ function sendingCalls(): readonly LibraryCall[] {
   return known.has(OWN) ? near : [...near, ...libraryCalls(true).filter(({ library }) => !known.has(library))];
 }
 
+/**
+ * Returns the result of a journal's `apply` as JSON, or "" if it is not plain data. A result such as a Map is usually
+ * the program's whole state, which an arrow function returns by accident.
+ */
+function resultText(result: unknown): string {
+  const isData = Object(result) !== result || Array.isArray(result) || result?.constructor?.name === "Object";
+  try {
+    return isData ? contentText(result, CONTENT_MAX.without) : "";
+  } catch {
+    return ""; // The result refers to itself.
+  }
+}
+
 /** Starts collecting call sites and message contents. Returns a function that records the call site of a report. */
 function followSites(
   { world }: Control,
@@ -228,12 +251,13 @@ function followSites(
     const at = world.traceRecords.length - (report === null ? 0 : 0.5);
     const found = stack ?? (label === "net.write" ? sendingCalls() : libraryCalls());
     if (found.length > 0 && !calls.has(at)) calls.set(at, found);
-    const code = known ?? world.callSite();
+    const code = known ?? callSite(CALLERS_MAX);
     const callers = typeof code === "string" ? code.split(" < ") : [];
     // A host that crashes in its own event no longer counts as running, but its code is still on the stack.
     const [event, last] = [world.eventCount, sites.at(-1)];
     const host = world.runningHost ?? (last?.event === event ? last.host : null);
-    if (callers.length > 0 || report !== null) sites.push({ event, host, report, label, callers });
+    if (callers.length > 0 || report !== null)
+      sites.push({ at: world.traceRecords.length, event, host, report, label, callers });
   };
   const dialers = new Map<string, readonly [code: string | undefined, stack: readonly LibraryCall[]]>();
   const tap: Tap = (what, host, value) => {
@@ -241,8 +265,10 @@ function followSites(
     const place = { at: world.traceRecords.length, event: world.eventCount, timeUs: world.nowUs, host };
     if (what === "connect") dialers.set(`${host}:${value}`, [world.callSite(), libraryCalls(true)]);
     else if (what === "journal") {
-      journal.push({ ...place, kind: what, fields: value as Fields, sentences: [] });
-      add(journal.at(-1)!, what);
+      const step = value as { verb: string; folder: string; json?: string; value?: unknown };
+      const { verb, folder, json = resultText(step.value) } = step;
+      journal.push({ ...place, kind: what, fields: { verb, folder, json }, sentences: [] });
+      if (verb === "append" || verb === "load") add(journal.at(-1)!, what);
     } else {
       contents.set(place.at, contentText(value, hasSite() ? CONTENT_MAX.withSite : CONTENT_MAX.without));
     }
@@ -258,7 +284,7 @@ function followSites(
   };
   const trace = world.trace.bind(world);
   const addSiteOf = ({ action, host, data }: TypedRecord): void => {
-    if (action === "net.send") add(null, data.type ?? action, data.code);
+    if (action === "net.send") add(null, data.type ?? action, data.content === undefined ? data.code : undefined);
     else if (action === "net.write") add(null, action, data.code);
     else if (action === "host.log") add(null, action, data["code"]);
     // Skip violations whose details are a string. They come from a monitor, and their call site is that of the rejected

@@ -4,7 +4,7 @@
 import { grouped } from "../../runtime/text/numbers.ts";
 import { recordsOf } from "../../sim/trace-records.ts";
 import type { Recording } from "../reruns/recording.ts";
-import { describeRecord } from "../trace/describe.ts";
+import { describeRecord, detailsText } from "../trace/describe.ts";
 import { linksOf } from "./lines/calls.ts";
 import { following } from "./selection/follow.ts";
 import { type Line, lineAt } from "./lines/line.ts";
@@ -32,7 +32,7 @@ export function wholeStory(recording: Recording, words: readonly string[] = []):
   const others = recordsOf(trace, "nemesis.strike", "nemesis.heal", "nemesis.script", "property.violated").map(
     (record) => {
       const { details } = record.action === "property.violated" ? record.data : {};
-      const more = details ? `: ${typeof details === "string" ? details : JSON.stringify(details)}` : "";
+      const more = details ? `: ${detailsText(details)}` : "";
       return lineAt(trace, record.at, "fault", `${record.host ?? "nemesis"} ${describeRecord(record)}${more}`);
     },
   );
@@ -50,8 +50,9 @@ export function wholeStory(recording: Recording, words: readonly string[] = []):
   const left = Math.max(0, lines.length - LINES_MAX);
   const shown = lines.toSpliced(LINES_MAX / 10, left);
   const steps = withSources(
-    shown.map((line) => stepOf(line, "", WHOLE_MAX)),
+    shown.map((line) => stepOf(line, trace, "", WHOLE_MAX)),
     recording,
+    true,
   );
   const width = `<#${outcome.result.events}`.length;
   const texts = shown.map((line, i) => {

@@ -104,6 +104,12 @@ export function describeRecord(record: TraceRecord, length: number = CONTENT_MAX
   return `${record.action}${path === undefined ? "" : ` ${path}`}${outcome}${rest(others)}`;
 }
 
+/** Formats the details of a violation. Those of `host.agree` already have a sentence. */
+export function detailsText(details: unknown): string {
+  const { conflict = details } = Object(details) as { readonly conflict?: unknown };
+  return typeof conflict === "string" ? conflict : JSON.stringify(details);
+}
+
 /** Formats a record as a line with its time, event and host, such as `1234.567 ms #369 n1 sends append to n2`. */
 export function formatRecord(record: TraceRecord): string {
   const time = `${(record.timeUs / 1000).toFixed(3)} ms`.padStart(13);

@@ -4,6 +4,9 @@ import type { Message } from "./messages.ts";
 /** The type of the first datagram of an RPC call. That datagram is sent from the caller's own stack. */
 export const RPC_HELLO = "rpc-hello";
 
+/** The text of a call that never got past its handshake, so that its name was not sent. */
+export const UNNAMED_CALL = "a call";
+
 const HANDSHAKE: readonly unknown[] = [RPC_HELLO, "rpc-ticket"];
 
 /** Returns the type that the program gave a datagram, or null if it has none or belongs to the RPC handshake. */
@@ -30,7 +33,7 @@ export function withRpcCalls(messages: readonly Message[]): Message[] {
     const call = calls.get(key);
     // Start with a placeholder text, because the call's name is sent only after its handshake has succeeded.
     if (call === undefined && type === RPC_HELLO)
-      return calls.set(key, { ...message, text: "a call", arrivals: [], isRequest: true }).get(key)!;
+      return calls.set(key, { ...message, text: UNNAMED_CALL, arrivals: [], isRequest: true }).get(key)!;
     if (HANDSHAKE.includes(type ?? message.text)) return [];
     if (call === undefined) return message;
     const text = field === "error" ? `error ${json.replace(/,"code":"\w+"$/, "")}` : json;

@@ -217,6 +217,7 @@ export class Nemesis {
       if (struck === null || (isEffective && active.effects === 0)) return [];
       const { hosts = [], timeUs: startUs } = struck;
       const window = { kind: fault.kind, hosts, startUs, endUs: state === "active" ? this.#stage.nowUs() : endUs };
+      if (active.children) Object.assign(window, { children: active.children });
       if (marksIdle && active.effects === 0) Object.assign(window, { isIdle: true });
       return fault.kind !== "action" ? [window] : hasActions ? [{ ...window, name: fault.name }] : [];
     });

@@ -29,8 +29,10 @@ function onChild(hit: (child: Machine) => (() => void) | null): Executor<CommonF
       const { all = [], latest } = childrenIn.get(control)?.(host) ?? {};
       const target = child === undefined ? (latest ?? all.at(-1)) : all[child % all.length];
       const heal = target && hit(target);
-      if (heal) control.world.effect(active);
-      return heal ?? [];
+      if (!heal) return [];
+      control.world.effect(active);
+      active.children = [...(active.children ?? []), target.name];
+      return heal;
     });
     return () => {
       for (const heal of heals) heal();

@@ -134,8 +134,13 @@ export function removeSecret({ own, peer }: Pair, { random }: Target): void {
 /** Checks that the secret is not in the user's save, in its changes since `version`, or in one of the `events`. */
 function expectGone(user: CheckedDocument, secret: string, version: Uint8Array, events: readonly Uint8Array[]): void {
   const has = (bytes: Uint8Array): boolean => bytesOfArray(bytes).includes(secret);
-  const found = [user.document.save(), user.document.changesSince(version), ...events].filter(has).length;
-  user.expect("document-erased", "the number of saves, catch-ups and events with the secret", found, 0);
+  const results = {
+    "save()": [user.document.save()],
+    "changesSince()": [user.document.changesSince(version)],
+    "its last update event": events,
+  };
+  for (const [source, all] of Object.entries(results))
+    user.expect("document-erased", `whether ${source} has the removed text`, all.some(has), false);
 }
 
 function update(user: CheckedDocument, text: string, origin: unknown, edit: (editors: Untyped) => unknown): unknown {

@@ -11,6 +11,7 @@ import {
   namesOf,
   numbersOf,
   readPair,
+  sealOf,
   recordsBefore,
   type StoredPair,
 } from "./journal-files.ts";
@@ -65,6 +66,8 @@ export async function loadProtected(
     return 0;
   }
   if (pair.isTorn || damaged.length > 0) host.mark(`${journal.name}.torn-file`);
+  // The last seal is never synced, so a power loss often tears it. That loses no record, and is not worth a log line.
+  const sealBytes = sealOf(numbersOf(names).at(-1)!).length;
   let count = 0;
   for (const file of [pair.snapshot, pair.journal]) {
     const isDamaged = damaged.includes(file);
@@ -80,7 +83,7 @@ export async function loadProtected(
       const copy =
         file.bytes === null ? "" : ` A copy is kept as ${await setAside(host, folder, file.name, file.bytes)}.`;
       warn(isDamaged || isInDoubt ? describe(folder, file) : `${folder}/${file.name} depends on missing records`, copy);
-    } else if (file === pair.journal && pair.isTorn)
+    } else if (file === pair.journal && (file.bytes?.length ?? 0) - file.intactBytes > sealBytes)
       host.log(`${folder}/${file.name} ends with an unfinished write, which is discarded.`);
   }
   // An older pair whose removal a crash has interrupted may have the only intact copy of the damaged records.

@@ -1,9 +1,11 @@
 /** Locates the record of a trace at which a failure became visible. */
 import type { Evidence } from "../../../checkers/verdict.ts";
+import { callsOf } from "../../../run/place.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import { CRASH_LOOP_PROPERTY } from "../../../run/stuck/crash-loops.ts";
 import { endOfProof, type FirstWrong } from "../../../run/verdict/first-wrong.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
+import type { Recording } from "../../reruns/recording.ts";
 import { describeRecord } from "../../trace/describe.ts";
 import { ms } from "../lines/words.ts";
 
@@ -11,6 +13,20 @@ import { ms } from "../lines/words.ts";
 export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
   for (const { name, verdict } of verdicts) if (verdict.kind === "invalid") return { name, evidence: verdict.evidence };
   throw new RangeError("only a run that failed can be explained");
+}
+
+/** For an uncaught error, returns sentences on its stack in the code under test, and on the promise or event behind it. */
+export function errorSentences({ outcome, uncaught }: Recording): string[] {
+  const { name, evidence } = failedIn(outcome);
+  const [heading, ...origin] = (evidence.origin ?? []).map((line) => line.trim());
+  const stack = name === "no-uncaught-error" && uncaught !== undefined ? callsOf({ stack: uncaught } as Error) : [];
+  const calls = stack.map((call) => call.replace("(/app/", "("));
+  // If a library's parser has made the error, the origin says more than the stack.
+  const hasStack = heading === undefined ? calls.length > 0 : calls.some((call) => !call.includes("node_modules/"));
+  return [
+    ...(hasStack ? [`Its stack: ${calls.join(" < ")}`] : []),
+    ...(heading === undefined ? [] : [`${heading} ${origin.join(", ")}`]),
+  ];
 }
 
 const OPERATIONS_MAX = 3;

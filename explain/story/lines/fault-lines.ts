@@ -20,6 +20,7 @@ export type FaultLine = {
    */
   readonly change: Line | undefined;
   readonly isNeeded: boolean;
+  readonly isAction: boolean;
 };
 
 type Words = { readonly places: number[]; readonly text: string; readonly actors?: readonly string[] };
@@ -51,7 +52,7 @@ export function faultLinesOf(
         const line = lineAt(outcome.trace, places[0]!, "fault", text);
         const change =
           actors && lines.find(({ at, changes }) => at > line.at && at < until && actors.includes(changes!));
-        return { line, places, change, isNeeded: some === suspects };
+        return { line, places, change, isNeeded: some === suspects, isAction: actors !== undefined };
       })
       .filter(({ line }) => line.at < until)
       .sort((x, y) => relevanceOf(x) - relevanceOf(y))

@@ -84,7 +84,7 @@ function changeLine(change: FileChange & { readonly opened?: string }, values: r
  * True if the binary data `raw` contains `value`. Binary formats need no separators, so an id such as "v12" matches
  * unless another digit follows.
  */
-function hasValue(raw: string, value: string): boolean {
+export function hasValue(raw: string, value: string): boolean {
   return /^[a-z][\w-]*\d$/i.test(value) ? new RegExp(`${value}(?!\\d)`).test(raw) : hasName(raw, value);
 }
 

@@ -1,43 +1,70 @@
-/** Builds the lines of an explanation that show the records that hosts appended and loaded with `openJournal`. */
-import type { Recording } from "../../reruns/recording.ts";
+/** Builds the lines of an explanation that show what hosts appended, compacted and loaded with `openJournal`. */
+import { recordsOf } from "../../../sim/trace-records.ts";
+import type { Recording, Report } from "../../reruns/recording.ts";
+import { groupedBy } from "../state/schemas.ts";
 import { brief, latestOf } from "./brief.ts";
 import { type Line, placeOf, shapeOf } from "./line.ts";
-import { TEXT_MAX } from "./words.ts";
+import { cut, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
-export function journalLines({ journal = [] }: Recording, values: readonly string[]): Line[] {
-  const line = (step: Parameters<typeof placeOf>[0], verb: string, contents: string, where: string): Line => ({
-    ...placeOf(step),
-    peers: [],
-    sort: "stored",
-    words: (length = TEXT_MAX) =>
-      `${step.host} ${verb} ${(verb === "loads" ? latestOf : brief)(contents, length, values)} ${where}`,
-    data: `${contents} ${where}`,
-    shape: `${verb} ${shapeOf(`${contents} ${where}`)}`,
-    changes: step.host,
+type JournalStep = { readonly verb: string; readonly folder: string; readonly json: string };
+
+const RESULT_MAX = 40;
+
+export function journalLines({ journal = [], outcome }: Recording, values: readonly string[]): Line[] {
+  const crashes = recordsOf(outcome.trace, "host.kill", "host.power-loss");
+  return [...groupedBy(journal, ({ host, fields }) => `${host} ${fields["folder"]}`).values()].flatMap((reports) => {
+    const outcomes = outcomesOf(reports);
+    return reports.flatMap((report, i): Line | [] => {
+      const { host, at } = report;
+      const { verb, folder, json } = report.fields as JournalStep;
+      const line = (action: string, where: string, remark: (length: number) => string = () => ""): Line => ({
+        ...placeOf(report),
+        peers: [],
+        sort: "stored",
+        words: (length = TEXT_MAX) =>
+          `${host} ${action} ${(verb === "append" ? brief : latestOf)(json, length, values)} ${where}${remark(length)}`,
+        data: `${json} ${where}${remark(WHOLE_MAX)}`,
+        shape: `${action} ${shapeOf(`${json} ${where}`)}`,
+        changes: host,
+        origin: { worded: report },
+      });
+      // Loading an empty journal is worth showing only after a restart.
+      if (verb === "load") return json !== "[]" || i > 0 ? line("loads", `from ${folder}`) : [];
+      if (verb === "snapshot") {
+        const loaded = reports[i - 1]?.fields["verb"] === "load" && reports[i - 1]!.fields["json"];
+        // The snapshot of the first boot is the initial state, and one that equals the load rewrites nothing.
+        // A snapshot changes no state, so it is a file operation, which is shown only if a rule requires it.
+        const snapshot = line("writes the snapshot", `over the records of ${folder}`);
+        return loaded === json || i === 1 ? [] : { ...snapshot, sort: "file", changes: undefined };
+      }
+      if (verb !== "append") return [];
+      const { doneAt = Infinity, result = "" } = outcomes.get(report) ?? {};
+      const isTrouble = doneAt === Infinity && crashes.some((crash) => crash.host === host && crash.at >= at);
+      const remark = (length: number): string =>
+        isTrouble ? " (not confirmed)" : result && ` -> ${cut(result, length === WHOLE_MAX ? length : RESULT_MAX)}`;
+      return { ...line("appends", `to ${folder}`, remark), doneAt, isTrouble };
+    });
   });
-  return journal.flatMap((step, i) => {
-    const { verb, folder, json = "" } = step.fields;
-    const origin = { worded: step };
-    const isOutcome = ({ host, fields }: typeof step): boolean =>
-      host === step.host && fields["folder"] === folder && fields["verb"] !== "append";
-    // Loading an empty journal is worth showing only after a restart.
-    const isShown = verb === "load" && (json !== "[]" || journal.findIndex(isOutcome) < i);
-    if (verb !== "append") return isShown ? { ...line(step, "loads", json, `from ${folder}`), origin } : [];
-    const settles = (each: typeof step): boolean =>
-      isOutcome(each) && (each.fields["json"] === json || each.fields["verb"] === "load");
-    let next = i;
-    while (next < journal.length && !settles(journal[next]!)) next++;
-    const fate = journal[next]?.fields["verb"] === "apply" ? "" : " (not confirmed)";
-    const appended = line(step, "appends", json, `to ${folder}`);
-    return {
-      ...appended,
-      words: (length) => appended.words(length) + fate,
-      data: appended.data + fate,
-      doneAt: fate === "" ? journal[next]!.at : Infinity,
-      isTrouble: fate !== "",
-      origin,
-    };
-  });
+}
+
+/** Returns when each appended record of one journal was applied, and what `apply` returned. Records apply in order. */
+function outcomesOf(reports: readonly Report[]): Map<Report, { readonly doneAt: number; result?: string }> {
+  const outcomes = new Map<Report, { readonly doneAt: number; result?: string }>();
+  let waiting: Report[] = [];
+  let applied: Report | undefined;
+  for (const report of reports) {
+    const { verb, json } = report.fields as JournalStep;
+    if (verb === "load") waiting = [];
+    else if (verb === "append") waiting.push(report);
+    else if (verb === "apply") outcomes.set((applied = waiting.shift()!), { doneAt: report.at });
+    else if (verb === "result") outcomes.get(applied!)!.result = json;
+  }
+  return outcomes;
+}
+
+/** Returns the operation on a journal that a line shows. Undefined for any other line. */
+export function journalStepOf({ origin }: Line): JournalStep | undefined {
+  return origin?.worded?.kind === "journal" ? (origin.worded.fields as JournalStep) : undefined;
 }
 
 /**

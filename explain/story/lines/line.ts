@@ -4,6 +4,7 @@
 import type { Sentence } from "../../../run/definition/sentences.ts";
 import type { LibraryCall } from "../../../runtime/guest-bridge/library-calls.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
+import type { StepRecord } from "../../reruns/explain.ts";
 import type { FileChange } from "../../reruns/file-changes.ts";
 import type { Report } from "../../reruns/recording.ts";
 import type { Message } from "../../trace/messages.ts";
@@ -78,6 +79,8 @@ export type Sending = {
    */
   readonly head: () => string;
   readonly shape: string;
+  /** What kind of message it is, such as "append" or "PUT /kv". */
+  readonly type: string;
   /** The deliveries of the message and of its reply. */
   readonly deliveries: readonly Delivery[];
   readonly fates: readonly ("lost" | "late")[];
@@ -96,6 +99,9 @@ export type Delivery = Pick<Message, "from" | "to"> & {
   readonly at: number;
 };
 
+/** Matches the id of a message in its JSON. The line of a broadcast has the ids of all copies, separated by "|". */
+export const MESSAGE_ID: RegExp = /(?<=\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?)[\w.|-]+/g;
+
 /** Creates a line with a fixed text, positioned at the trace record with index `at`. */
 export function lineAt(trace: readonly TraceRecord[], at: number, sort: Sort, text: string, origin?: Origin): Line {
   const { event, timeUs, host } = trace[at]!;
@@ -105,6 +111,21 @@ export function lineAt(trace: readonly TraceRecord[], at: number, sort: Sort, te
 /** Returns the position of a report or file change, which lies just before the trace record at index `at`. */
 export function placeOf({ at, event, timeUs, host }: Pick<Report, keyof Place | "host">): Place & { host: string } {
   return { at: at - 0.5, event, timeUs, host };
+}
+
+/** Returns the record of the trace that a line names, or else the last record before the line. */
+export function recordOf({ at, event, host, file, origin }: Line, trace: readonly TraceRecord[]): StepRecord {
+  const isOwn = (index: number, action: string): boolean =>
+    trace[index]?.event === event && trace[index].host === host && trace[index].action.startsWith(action);
+  // An observation follows its record, which it has only if it changed something. A file operation precedes its record.
+  const observed = [...(origin?.named ?? []), origin?.worded].findLast(
+    (report) =>
+      report && isOwn(report.at - 1, "host.observe") && trace[report.at - 1]!.data!["observed"] === report.kind,
+  );
+  if (observed) return { record: observed.at - 1 };
+  if (Number.isInteger(at)) return { record: at };
+  if (file !== undefined && isOwn(Math.ceil(at), "disk.")) return { record: Math.ceil(at) };
+  return { record: Math.max(0, Math.floor(at)), hasNoRecord: true, host };
 }
 
 export function involves({ host, peers }: Line, name: string): boolean {

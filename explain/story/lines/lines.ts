@@ -35,6 +35,8 @@ type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">> & { reado
 const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
 /** Kinds of observation that Seedbed itself emits. They are not steps of the system under test. */
 const OWN_KINDS: readonly string[] = [WITHOUT_DISK, MID_JOB, ACKNOWLEDGED];
+/** Matches the marks with which a journal reports on its own files. A loss of records has a log line instead. */
+const JOURNAL_MARK = /\.(journal-replaced|torn-file)$/;
 const LOSSES: readonly (readonly [action: string, Line["loses"]])[] = [
   ["disk.power-loss", "data"],
   ["disk.harm", "data"],
@@ -50,7 +52,7 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const { outcome, reports } = recording;
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const isPlain = ({ kind }: Report): boolean =>
-    !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !kind.endsWith(".journal-replaced");
+    !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !JOURNAL_MARK.test(kind);
   const plain = reports.filter(isPlain);
   const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
   const own = [
@@ -152,6 +154,11 @@ function wholeText({ host, facts }: Step): string {
     return report?.fields ? `reports ${report.kind} (${fields.join(", ")})` : head;
   });
   return `${host} ${texts.join("; ")}`;
+}
+
+/** Returns the lines of all client operations, including those that the scenario's sentences would replace. */
+export function operationLines(trace: Trace, values: readonly string[]): Line[] {
+  return clientLines(trace, values, false).filter(({ sort }) => sort === "operation");
 }
 
 /**

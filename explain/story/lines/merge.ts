@@ -1,6 +1,6 @@
 /** Merges lines of an explanation that have the same contents into one line. */
 import { groupedBy } from "../state/schemas.ts";
-import { involves, type Line, shapeOf } from "./line.ts";
+import { involves, type Line, MESSAGE_ID, shapeOf } from "./line.ts";
 
 /** Identical steps of different hosts within this time are merged into one line. */
 const TOGETHER_US = 20_000;
@@ -9,7 +9,7 @@ const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "senten
  * Matches the fields that differ between otherwise identical messages: a message id, a request id, a time or a random
  * number.
  */
-const SERIAL = /\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?[\w.-]+|[\d.]{10,}/g;
+const SERIAL = new RegExp(`${MESSAGE_ID.source}|[\\d.]{10,}`, "g");
 
 function contentsOf({ data, sort, shape, message, isUnsynced, source }: Line): string {
   // A late message's line shows its arrival time, so late messages are equal only if they arrive together.

@@ -5,7 +5,7 @@
 import { shownOf } from "../../../servers/decoders.ts";
 import { mayWrite } from "../../../servers/kit/statement.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { isRecord } from "../../../sim/trace-records.ts";
+import { isRecord, recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import { lossReasons, overtakenAmong } from "../../trace/breaks.ts";
 import { type Message, messagesOf } from "../../trace/messages.ts";
@@ -14,7 +14,7 @@ import { brief } from "./brief.ts";
 import { changesNothing } from "../requests/exchanges.ts";
 import type { Focus } from "../focus/focus.ts";
 import { groupedBy } from "../state/schemas.ts";
-import { type Line, lineAt, shapeOf } from "./line.ts";
+import { type Line, lineAt, MESSAGE_ID, shapeOf } from "./line.ts";
 import { listed, ms, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
 /** Reports whether each message of a run was on time, late or lost. */
@@ -55,8 +55,17 @@ export function messageLines(
     (message) => !message.isReply && (isWhole || !isRoutineSetup(message, fates.of(message) === null)),
   );
   let requests = 0;
-  const copies = groupedBy(withTransactions(shown), ({ record, from, text, isRequest }) =>
-    isRequest ? `${requests++}` : `${record.timeUs} ${from} ${text}`,
+  // The copies of a broadcast may each have their own id. Such messages to clients are replies to different calls.
+  const clients = new Set(recordsOf(trace, "client.invoke").map(({ host }) => host));
+  const copies = groupedBy(withTransactions(shown), ({ record, from, to, text, isRequest }) => {
+    if (isRequest) return `${requests++}`;
+    return `${record.timeUs} ${from} ${isWhole || clients.has(to) ? text : text!.replace(MESSAGE_ID, "")}`;
+  });
+  // Messages whose ids differ are one broadcast only if each has its own receiver, and all have the same fate.
+  const isBroadcast = (group: readonly Message[]): boolean =>
+    new Set(group.map(({ to }) => to)).size === group.length && new Set(group.map(fates.of)).size === 1;
+  const groups = [...copies.values()].flatMap((group) =>
+    isBroadcast(group) ? [group] : [...groupedBy(group, ({ text }) => text!).values()],
   );
   const latest = new Map<string, string>();
   const abbreviate: Abbreviate = (text, kind) => {
@@ -82,7 +91,7 @@ export function messageLines(
       return { ...lineAt(trace, at, "receipt", ""), ...facts, words, isTrouble };
     }),
   );
-  return [...[...copies.values()].map((group) => sendingLine(trace, group, fates, abbreviate)), ...receipts];
+  return [...groups.map((group) => sendingLine(trace, group, fates, abbreviate)), ...receipts];
 }
 
 function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates {
@@ -119,7 +128,7 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
   return { of, text, isLate };
 }
 
-/** Builds the line for `group`: one message and its identical copies to other hosts. */
+/** Builds the line for `group`: one message and its copies to other hosts. */
 function sendingLine(
   trace: readonly TraceRecord[],
   group: readonly Message[],
@@ -128,9 +137,9 @@ function sendingLine(
 ): Line {
   const first = group[0]!;
   const { at, from, to, isRequest, reply, record } = first;
-  const text = first.text!;
+  const text = withAllIds(group);
+  const type = typeOf(text, isRequest);
   const { code } = record.data;
-  const callers = record.action === "net.send" && record.data.content !== undefined ? code?.split(" < ") : undefined;
   const all = reply === null ? group : [...group, reply];
   const fates = all.flatMap((each) => fatesOfRun.of(each) ?? []);
   const kind = shapeOf(text.slice(0, HEAD_MAX / 2));
@@ -164,8 +173,13 @@ function sendingLine(
   return {
     // A decoded request shows only its own source line, if known. The other call sites of its event sent other
     // messages.
-    ...lineAt(trace, at, "message", "", callers || (!isRequest && code === undefined) ? { callers } : undefined),
-    source: callers ? undefined : code,
+    ...lineAt(
+      trace,
+      at,
+      "message",
+      "",
+      code === undefined ? (isRequest ? undefined : {}) : { sent: { at, type, code } },
+    ),
     peers: group.map((each) => each.to),
     words,
     data: `${text} ${answer ?? ""}`,
@@ -174,8 +188,25 @@ function sendingLine(
     isTrouble:
       (fates.length > 0 && group.every((each) => each.arrivals.length < 2)) ||
       (isRequest ? isError(answer ?? "") : /\berror\b/i.test(text)),
-    message: { head: () => brief(text, HEAD_MAX, []), shape, deliveries, fates, isRequest, repliedAt: reply?.at },
+    message: { head: () => brief(text, HEAD_MAX, []), shape, type, deliveries, fates, isRequest, repliedAt: reply?.at },
   };
+}
+
+/** Returns the text of a broadcast, with the ids of its copies in the order of their receivers. */
+function withAllIds(group: readonly Message[]): string {
+  const ids = group.map(({ text }) => text!.match(MESSAGE_ID) ?? []);
+  let i = -1;
+  return group[0]!.text!.replace(MESSAGE_ID, (first) => {
+    i++;
+    return ids.every((own) => own[i] === first) ? first : ids.map((own) => own[i]).join("|");
+  });
+}
+
+/** Returns a request's function, command or route, or else the field that names a message's type, or else its form. */
+function typeOf(text: string, isRequest: boolean): string {
+  const ofRequest = isRequest ? /^\w+(?: \/[a-z_-]*)?/i.exec(text)?.[0] : undefined;
+  const field = /\b(?:type|kind|op|cmd|method|action|name|t)\\?"?: ?\\?"?([a-z][\w.-]*)/i.exec(text)?.[1];
+  return [ofRequest, field].filter(Boolean).join(" ") || shapeOf(text.slice(0, HEAD_MAX / 2));
 }
 
 function protocolOf({ record }: Message): string | undefined {

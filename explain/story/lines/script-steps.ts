@@ -20,9 +20,9 @@ export function withScriptSteps(
   const records = own
     .filter((record) => hasAll || !record.data.isResult || record === lastResult)
     .filter(({ data }, i, all) => JSON.stringify(data) !== JSON.stringify(all[i - 1]?.data));
-  for (const { event, timeUs, data } of records.slice(hasAll ? 0 : -STEPS_MAX).reverse()) {
+  for (const { at: record, event, timeUs, data } of records.slice(hasAll ? 0 : -STEPS_MAX).reverse()) {
     const source = data.line !== undefined && { source: data.line };
-    const step = { event, timeUs, mark: data.isFailure ? "violation" : "", ...source };
+    const step = { event, timeUs, record, mark: data.isFailure ? "violation" : "", ...source };
     const lastEvent = data.isFailure ? event : event - 1;
     const at = lines.findLastIndex((line) => line.part === "fault" || (line.step?.event ?? Infinity) <= lastEvent);
     lines.splice(at + 1, 0, { part: "step", text: `script: ${data.text}`, step });

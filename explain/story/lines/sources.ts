@@ -12,15 +12,15 @@ export type Origin = {
   readonly worded?: Report | null;
   /** The reports (observations or marks) that the step's text names. */
   readonly named?: readonly Report[];
-  /** The call stack that sent the datagram which the step shows. */
-  readonly callers?: readonly string[] | undefined;
+  /** For a message: the index of its record, its type, and the callers that the record lists. */
+  readonly sent?: { readonly at: number; readonly type: string; readonly code: string };
   /** True if the step is a violation, which is the last call site of its event. */
   readonly isLast?: boolean;
 };
 
 /**
- * A line of the explanation before its source is resolved. `at` is its index in the trace. Faults, missed deadlines and
- * messages whose source is already known have no `origin`.
+ * A line of the explanation before its source is resolved. `at` is its index in the trace. Faults and missed
+ * deadlines have no `origin`.
  */
 export type TracedLine = StoryLine & {
   readonly origin?: Origin | undefined;
@@ -34,22 +34,43 @@ export type TracedLine = StoryLine & {
   readonly stack?: readonly LibraryCall[];
 };
 
-export function withSources(story: readonly TracedLine[], { sites = [] }: Recording): readonly StoryLine[] {
+/**
+ * Gives each step one position. A line that sends or reports several kinds of thing belongs to a helper, so its caller
+ * is preferred. If only a helper is known, just its first step names it, unless the steps are the whole story.
+ */
+export function withSources(
+  story: readonly TracedLine[],
+  { sites = [] }: Recording,
+  isWhole = false,
+): readonly StoryLine[] {
   const byEvent = groupedBy(sites, ({ event }) => String(event));
-  const labels = new Map<string, Set<string>>();
-  for (const { label, callers } of sites)
-    for (const place of callers) labels.set(place, (labels.get(place) ?? new Set<string>()).add(label));
-  // A source line that sends or reports several kinds of thing belongs to a helper function, so prefer its caller.
-  const isSpecific = (place: string): boolean => labels.get(place)?.size === 1;
-  return story.map(({ origin, host, ...line }) => {
-    if (line.step === null || origin === undefined) return line;
+  const callersOf = ({ origin, host, step }: TracedLine): readonly string[] => {
+    if (step === null || origin === undefined) return [];
     // One event can involve several hosts, as when a host loses power during another host's write.
-    const own = byEvent.get(String(line.step.event))?.filter((site) => !host || (site.host ?? host) === host);
-    const callers = origin.callers ?? siteOf(origin, own ?? [])?.callers ?? [];
-    const places = callers.filter((place) => !place.includes("node_modules/"));
-    const source = places.find(isSpecific) ?? places[0];
-    return source === undefined ? line : { ...line, step: { ...line.step, source: source.replace(/^\/app\//, "") } };
+    const own = byEvent.get(String(step.event))?.filter((site) => !host || (site.host ?? host) === host) ?? [];
+    const { sent } = origin;
+    const site = sent ? own.find(({ at, report }) => at === sent.at && report === null) : siteOf(origin, own);
+    return (site?.callers ?? sent?.code.split(" < ") ?? []).filter((place) => !place.includes("node_modules/"));
+  };
+  const stacks = story.map(callersOf);
+  const labels = kindsByPlace(sites.map(({ callers, label }) => [callers, label]));
+  const types = kindsByPlace(story.flatMap(({ origin }, i) => (origin?.sent ? [[stacks[i]!, origin.sent.type]] : [])));
+  const usesOf = (place: string): number => Math.max(labels.get(place)?.size ?? 1, types.get(place)?.size ?? 1);
+  const named = new Set<string>();
+  return story.map(({ origin: _, host: __, ...line }, i) => {
+    const [source] = stacks[i]!.toSorted((x, y) => usesOf(x) - usesOf(y));
+    if (source === undefined || (!isWhole && named.has(source) && types.has(source) && usesOf(source) > 1)) return line;
+    named.add(source);
+    return { ...line, step: { ...line.step!, source: source.replace(/^\/app\//, "") } };
   });
+}
+
+/** Returns, for each place of the stacks, the kinds of thing that it has sent or reported. */
+function kindsByPlace(uses: readonly (readonly [stack: readonly string[], kind: string])[]): Map<string, Set<string>> {
+  const kinds = new Map<string, Set<string>>();
+  for (const [stack, kind] of uses)
+    for (const place of stack) kinds.set(place, (kinds.get(place) ?? new Set<string>()).add(kind));
+  return kinds;
 }
 
 function siteOf({ worded, named = [], isLast }: Origin, sites: readonly Site[]): Site | undefined {

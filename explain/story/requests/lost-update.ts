@@ -50,7 +50,10 @@ export function lostUpdateSteps(trace: readonly TraceRecord[], evidence: Evidenc
     transactionsOf(statements.filter((each) => each !== undefined)).map((each) => {
       const { event, timeUs } = each.record;
       const text = `${name}: ${exchangeText(withCode(each, all))}`;
-      return [all.indexOf(each), { part: "step", text, step: { event, timeUs, mark: marks.get(each) ?? "" } }];
+      return [
+        all.indexOf(each),
+        { part: "step", text, step: { event, timeUs, record: each.at, mark: marks.get(each) ?? "" } },
+      ];
     });
   const steps = [...linesOf("A", [lostRead, lost]), ...linesOf("B", [read, write])];
   return [...steps.sort(([x], [y]) => x - y).map(([, line]) => line), { part: "note", text: REMEDY, step: null }];

@@ -16,6 +16,8 @@ export type Choice = {
    */
   readonly responders: ReadonlySet<string>;
   readonly required: readonly Line[];
+  /** The required lines whose causes and neighbours are candidates. */
+  readonly anchors: readonly Line[];
   /** How many more lines may be chosen. */
   readonly room: number;
   /** True if the required lines already include the changes and their causes, as the findings of a service do. */
@@ -46,20 +48,21 @@ const RECENT_MAX = 6;
 /** Returns the required lines, and up to `choice.room` more that the rules select. */
 export function choose(lines: readonly Line[], choice: Choice): ReadonlySet<Line> {
   const run = runOf(lines, choice);
-  const chosen = new Set(choice.required);
-  const size = chosen.size + choice.room;
+  const chosen = new Set(choice.anchors);
+  const shown = new Set(choice.required);
+  const size = shown.size + choice.room;
   for (const rules of stagesOf(run, chosen)) {
     const left = rules.map(({ max }) => max);
     // The rules of a stage take turns, so that each gets a share when there is little room.
-    while (chosen.size < size && left.some((count) => count > 0))
+    while (shown.size < size && left.some((count) => count > 0))
       for (const [i, rule] of rules.entries()) {
-        if (left[i] === 0 || chosen.size === size) continue;
+        if (left[i] === 0 || shown.size === size) continue;
         const line = leastLike(rule.lines(), chosen, run);
         left[i] = line === undefined ? 0 : left[i]! - 1;
-        if (line !== undefined) chosen.add(line);
+        if (line !== undefined) for (const set of [chosen, shown]) set.add(line);
       }
   }
-  return chosen;
+  return shown;
 }
 
 function stagesOf(run: Run, chosen: ReadonlySet<Line>): Rule[][] {

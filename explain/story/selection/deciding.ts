@@ -68,7 +68,7 @@ export function chainTo(end: number, lines: readonly Line[], causal: CausalTrace
   return delivering(lines, ({ at }) => latest.includes(at));
 }
 
-export function firstRequestOf({ host, from, to }: Call, lines: readonly Line[]): Line | undefined {
+function firstRequestOf({ host, from, to }: Call, lines: readonly Line[]): Line | undefined {
   return lines.find((line) => line.message && line.host === host && line.at >= from && line.at < to);
 }
 

@@ -5,6 +5,7 @@
  */
 import type { Evidence } from "../../../checkers/verdict.ts";
 import { counted } from "../../../runtime/text/numbers.ts";
+import type { TraceRecord } from "../../../sim/trace.ts";
 import { isRecord, recordsOf } from "../../../sim/trace-records.ts";
 import type { StoryLine } from "../../reruns/explain.ts";
 import type { Recording } from "../../reruns/recording.ts";
@@ -16,12 +17,13 @@ import { latenessOf } from "./deciding.ts";
 import { faultLinesOf, unmarkedNote } from "../lines/fault-lines.ts";
 import { KINDS_MAX } from "../lines/file-lines.ts";
 import { type Focus, focusOf } from "../focus/focus.ts";
-import { hasName, involves, type Line } from "../lines/line.ts";
+import { hasName, involves, type Line, recordOf } from "../lines/line.ts";
 import { linesOf } from "../lines/lines.ts";
 import { NOT_SYNCED } from "./lost-data.ts";
 import { membersOf, withEchoes, withRepeats } from "../lines/merge.ts";
 import { withoutIdling } from "../focus/relevance.ts";
-import { layerOf, rejectedIn, requiredIn } from "./required.ts";
+import { requiredIn } from "./required.ts";
+import { layerOf, rejectedIn } from "./violation-line.ts";
 import type { Findings } from "../requests/service.ts";
 import { silenceLines } from "../stalls/silence.ts";
 import type { TracedLine } from "../lines/sources.ts";
@@ -55,9 +57,6 @@ export type Failure = {
 
 export type Mark = { readonly event: number; readonly host?: string; readonly text: string };
 
-/** Minimum number of optional lines to add to the required lines, as long as the total stays within TOTAL_MAX. */
-const ROOM_MIN = 14;
-const TOTAL_MAX = 35;
 const RESPONDERS_MAX = 4;
 const SCRIPTS_MAX = 3;
 
@@ -75,11 +74,18 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const all = linesOf(recording, stated, isNarrated);
   const faults = faultLinesOf(outcome, suspects, findings?.faults ?? [], all, stated);
   const causal = causalTrace(outcome.trace);
-  const { lines, required, focus, isEnough } = requiredIn(all, faults, stated, failure, causal, isNarrated);
+  const { lines, required, anchors, focus, room, isEnough } = requiredIn(
+    all,
+    faults,
+    stated,
+    failure,
+    causal,
+    isNarrated,
+  );
   const marked = (line: Line): TracedLine => {
     const marks = [line.isUnsynced && NOT_SYNCED, required.get(line), latenessOf(line, focus, causal)];
     if (line.event > (outcome.trace[end ?? -1]?.event ?? Infinity)) marks.push("afterwards");
-    return stepOf(line, marks.filter(Boolean).join(", "));
+    return stepOf(line, outcome.trace, marks.filter(Boolean).join(", "));
   };
   if (hasAllSteps) return lines.map(marked);
 
@@ -95,12 +101,11 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     candidates.length <= STEPS_MAX
       ? candidates
       : withRepeats(withEchoes(withoutIdling(candidates, focus, isApart), staysAlone), breaks, isApart);
-  const room = isEnough ? 0 : Math.max(0, STEPS_MAX - required.size, Math.min(ROOM_MIN, TOTAL_MAX - required.size));
   const isAnalysed = findings !== undefined;
   const isWhole = merged.length - required.size <= room && !isAnalysed;
   const chosen = isWhole
     ? new Set(merged)
-    : choose(merged, { focus, causal, responders, required: [...required.keys()], room, isAnalysed });
+    : choose(merged, { focus, causal, responders, required: [...required.keys()], anchors, room, isAnalysed });
   const shown = merged.filter((line) => chosen.has(line));
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, responders)];
   if (evidence.sort !== "safety" && !reportsState(failure))
@@ -169,7 +174,7 @@ function respondersOf(
   return new Set(all.length > 0 ? all : lines.flatMap(({ changes }) => changes ?? []));
 }
 
-export function stepOf(line: Line, mark: string, length?: number): TracedLine {
+export function stepOf(line: Line, trace: readonly TraceRecord[], mark: string, length?: number): TracedLine {
   const { at, event, timeUs, host, origin, source, stack, echoes = [], repeats = [] } = line;
   const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map((each) => each.host))})`;
   const lastUs = repeats.at(-1)?.timeUs ?? timeUs;
@@ -177,7 +182,7 @@ export function stepOf(line: Line, mark: string, length?: number): TracedLine {
     repeats.length === 0
       ? ""
       : ` (and ${repeats.length} more like it${lastUs === timeUs ? "" : ` until ${ms(lastUs)}`})`;
-  const step = { event, timeUs, mark, ...(source && { source }) };
+  const step = { event, timeUs, ...recordOf(line, trace), mark, ...(source && { source }) };
   return { part: "step", text: line.words(length) + likewise + again, step, origin, at, host, ...(stack && { stack }) };
 }
 

@@ -1,13 +1,17 @@
 /** Finds a host's last writes before each crash, and whether they survived it. */
 import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
+import { journalStepOf } from "../lines/journal-lines.ts";
 import type { Line } from "../lines/line.ts";
+import type { Case } from "./rules.ts";
 
 export const SURVIVES = "survives the crash";
 export const LOST = "lost in the crash";
 
 const CRASHES_MAX = 4;
 const WRITES_MAX = 2;
+/** What a host writes within this time of the run's start is its initial state. */
+const FIRST_BOOT_US = 50_000;
 
 /**
  * For the last crashes that were followed by a restart before `until`, returns the last writes, labelled as surviving
@@ -38,8 +42,30 @@ export function survivalIn(lines: readonly Line[], { outcome: { trace } }: Recor
   });
 }
 
-function verbOf({ sort, origin }: Line): string | undefined {
-  return sort === "stored" ? origin?.worded?.fields?.["verb"] : undefined;
+/**
+ * Returns what the hosts of the needed crashes recovered from, latest crash first: the last snapshot or other file that
+ * each wrote as a whole, and its first read after the restart. A file that is rewritten can omit any part of the state.
+ */
+export function recoveryIn({ before, faults, trace }: Case): (Line | undefined)[] {
+  const needed = faults.flatMap(({ places, isNeeded }) => (isNeeded ? trace[places[0]!]!.event : []));
+  const crashes = recordsOf(trace, "host.kill", "host.power-loss").filter(({ event }) => needed.includes(event));
+  return crashes.toReversed().flatMap(({ at, host }) => {
+    const own = before.filter((line) => line.host === host);
+    const earlier = own.filter((line) => line.at < at && line.timeUs > FIRST_BOOT_US);
+    const rename = earlier.findLast(({ file }) => file?.verb === "rename");
+    const isWriteOf = ({ at, file }: Line): boolean =>
+      at < rename!.at && file?.verb === "write" && file.path === rename!.file!.path;
+    const rewrite = rename ? earlier.findLast(isWriteOf) : earlier.findLast((line) => verbOf(line) === "snapshot");
+    const restart = own.find((line) => line.at > at && line.loses === "memory");
+    const read = own.find(
+      ({ at, file }) => at > (restart?.at ?? Infinity) && file?.verb === "read" && file.bytes?.length,
+    );
+    return restart === undefined ? [] : [rewrite, read];
+  });
+}
+
+function verbOf(line: Line): string | undefined {
+  return journalStepOf(line)?.verb;
 }
 
 /** True if the host's disk was damaged or wiped before `restart`, which can destroy even synced data. */
@@ -49,7 +75,7 @@ function isDamaged(lines: readonly Line[], restart: number): boolean {
 
 /** Returns the unconfirmed journal appends that survived a crash, which are those found at the end of the next load. */
 function keptAppends(writes: readonly Line[], load: Line | undefined): readonly Line[] {
-  const jsonOf = (line: Line | undefined): string => line?.origin?.worded?.fields?.["json"] ?? "";
+  const jsonOf = (line: Line | undefined): string => (line && journalStepOf(line)?.json) ?? "";
   const open = writes.filter(({ doneAt }) => doneAt === Infinity);
   const last = open.findLastIndex((_, i) => jsonOf(load).endsWith(`${open.slice(0, i + 1).map(jsonOf)}]`));
   return open.slice(0, last + 1);

@@ -50,8 +50,9 @@ export function finalLines(
         ({ isStale, value }) => `${isStale} ${value}`,
       );
       return [...groups.values()].slice(0, GROUPS_MAX).map((same) => {
-        const since = `since ${ms(Math.max(...same.map(({ timeUs }) => timeUs)))}${same[0]!.isStale ? ", until it stopped" : ""}`;
-        return `${name} at ${listed(same.map(({ host }) => host))}: ${cut(same[0]!.value, VALUE_MAX)} (${since})`;
+        const holders = listed(same.map(({ host }) => host));
+        const since = `since ${ms(Math.max(...same.map(({ timeUs }) => timeUs)))}${same[0]!.isStale ? `, until ${holders} stopped` : ""}`;
+        return `${name} at ${holders}: ${cut(same[0]!.value, VALUE_MAX)} (${since})`;
       });
     })
     .slice(0, LINES_MAX);

@@ -2,7 +2,7 @@
  * Records the file operations of one system call, with the results that the program has seen. The operations can then
  * be repeated on the disk, or on an overlay of it (a `View`), to check that they give the same results.
  */
-import type { SystemFiles } from "../../../sim/disk/system-calls.ts";
+import type { FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import { type Handle, View, type ViewFiles } from "./view.ts";
 
@@ -153,7 +153,7 @@ export function findingOf(path: string, all: readonly Step[]): string | null {
   if (last === undefined) return null;
   const { verb, args, code, seen } = last;
   if (verb === "status" && typeof args[0] === "string" && steps.length === 1)
-    return code === null ? `finds that ${path} exists` : `finds no file ${path}`;
+    return code === null ? `finds that ${path} exists${statusText(seen)}` : `finds no file ${path}`;
   if (verb === "open" && code === "ENOENT") return null;
   const action =
     verb === "open" || verb === "mkdir" ? "create" : verb === "unlink" || verb === "rmdir" ? "remove" : verb;
@@ -163,6 +163,16 @@ export function findingOf(path: string, all: readonly Step[]): string | null {
   const isReplacing =
     steps[0]!.code === null && steps.some((each) => each.verb === "truncate") && steps[0]!.verb === "status";
   return isReplacing ? `opens ${path}, which exists, to overwrite it` : null;
+}
+
+/** Returns the size and the times that a program got for a file, under their names in Node. Empty if it read neither. */
+function statusText(seen: Step["seen"]): string {
+  const times = seen.get("times") as FileTimes | null | undefined;
+  const parts = [
+    ...(seen.has("size") ? [`size ${seen.get("size")}`] : []),
+    ...(times ? [`birthtimeMs ${times.bornMs}`, `mtimeMs ${times.modifiedMs}`, `ctimeMs ${times.changedMs}`] : []),
+  ];
+  return parts.length === 0 ? "" : ` (${parts.join(", ")})`;
 }
 
 function isSame(x: unknown, y: unknown): boolean {

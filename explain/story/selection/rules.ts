@@ -1,0 +1,262 @@
+/** The table of rules for the lines that an explanation always shows. explain/README.md describes each rule. */
+import type { Trace, TypedRecord } from "../../../sim/trace-records.ts";
+import type { CausalTrace } from "../../trace/causes.ts";
+import type { Focus } from "../focus/focus.ts";
+import { shownProof } from "../focus/violation.ts";
+import { callsIn, linksOf } from "../lines/calls.ts";
+import type { FaultLine } from "../lines/fault-lines.ts";
+import { fileLines } from "../lines/file-lines.ts";
+import { type Line, lineAt } from "../lines/line.ts";
+import { agreedLines } from "../lines/lines.ts";
+import { blamedLines } from "./blamed-call.ts";
+import { consequencesOf } from "./consequences.ts";
+import { chainTo, fileWorkIn, outagesIn, repliesIn, startOf, stuckClientsIn } from "./deciding.ts";
+import { contendedLines, crashLines, folderLines } from "./file-steps.ts";
+import { lossLines } from "./follow.ts";
+import { laterLines, reversalLines } from "./id-steps.ts";
+import { dropsIn, type History, storesIn } from "./key-history.ts";
+import type { Failure } from "./pipeline.ts";
+import { settingCallsOf } from "./setters.ts";
+import { recoveryIn, survivalIn } from "./survival.ts";
+import type { Trail } from "./trails.ts";
+import { isInEventOf } from "./violation-line.ts";
+
+/** A failure, with what the rules need to know about it. */
+export type Case = Failure & {
+  readonly trace: Trace;
+  readonly causal: CausalTrace;
+  readonly focus: Focus;
+  /** The record at which the run became wrong. Undefined if the failure is that something never happened. */
+  readonly last: TypedRecord | undefined;
+  readonly all: readonly Line[];
+  /** The lines up to the violation. */
+  readonly before: readonly Line[];
+  /** The lines of the violation's host in the violation's event. */
+  readonly own: readonly Line[];
+  /** The lines up to the violation, with the messages even if sentences replace them. */
+  readonly traffic: readonly Line[];
+  readonly faults: readonly FaultLine[];
+  readonly violation: Line | undefined;
+  /** The sentence of the record that a monitor rejected. */
+  readonly rejected: Line | undefined;
+  /** The first steps that the scenario's sentences flag as wrong. */
+  readonly flaws: readonly Line[];
+  readonly trails: readonly Trail[];
+  /** What the hosts that went wrong did with the violation's key. */
+  readonly histories: readonly History[];
+  /** True if the scenario's sentences replace messages, files and observations. */
+  readonly isNarrated: boolean;
+  /** True if neither a flagged step nor a service's findings give the cause, so that the data must be followed. */
+  readonly isOpen: boolean;
+};
+
+/** A required line, with or without a label. */
+export type Found = Line | undefined | [line: Line | undefined, mark: string];
+
+/**
+ * Which lines of a rule may share one step: none, the same step of several hosts, or a series of similar steps if the
+ * explanation would be too long otherwise.
+ */
+export type Merging = "none" | "hosts" | "series";
+
+export type Rule = {
+  readonly name: string;
+  /** Default: always. */
+  readonly applies?: (failed: Case) => boolean;
+  /** `required` has the lines of the earlier rules. */
+  readonly lines: (failed: Case, required: readonly Line[]) => readonly Found[];
+  /** Default: "none". */
+  readonly merging?: Merging;
+  /**
+   * Set for a rule that can find many lines. It lists the most important first, and gets this many steps, or more if
+   * the explanation has room. Default: all lines are shown.
+   */
+  readonly least?: number;
+};
+
+export const FIRST_WRONG = "first wrong step";
+
+/**
+ * Maximum number of causes shown: for the step that a monitor rejected, and for all steps flagged as wrong together.
+ */
+const CAUSES_MAX = { rejected: 12, flaws: 18 } as const;
+const OF_EVENT_MAX = 4;
+
+const isOpen = (failed: Case): boolean => failed.isOpen;
+const isRaw = (failed: Case): boolean => failed.isOpen && !failed.isNarrated;
+const hasNoFlaw = ({ flaws }: Case): boolean => flaws.length === 0;
+const hasNoFindings = ({ findings }: Case): boolean => findings === undefined;
+
+export const RULES: readonly Rule[] = [
+  { name: "violation", lines: ({ violation }) => [[violation, "violation"]] },
+  { name: "flaws", lines: flawLines },
+  {
+    name: "logs",
+    lines: ({ before, last, flaws }) =>
+      before.filter((line) => line.sort === "log" && [last, ...flaws].some((step) => isInEventOf(step, line))),
+  },
+  {
+    name: "own event",
+    applies: hasNoFlaw,
+    lines: ({ own }) => [own[0], ...own.slice(-OF_EVENT_MAX)].filter((line) => line?.sort !== "operation"),
+  },
+  { name: "faults", lines: ({ faults }) => faults.map(({ line, isNeeded }) => [line, isNeeded ? "fault" : ""]) },
+  { name: "first change of an action", lines: ({ faults }) => faults.map(({ change }) => change) },
+  {
+    name: "findings",
+    lines: ({ findings, trace }) =>
+      (findings?.steps ?? []).map(({ at, text, mark, origin }) => [lineAt(trace, at, "finding", text, origin), mark]),
+  },
+  {
+    name: "labelled events",
+    applies: hasNoFlaw,
+    lines: ({ marks = [], before }) =>
+      marks.map(({ event, host, text }) => [
+        before.find((line) => line.event === event && (host ?? line.host) === line.host),
+        text,
+      ]),
+  },
+  { name: "files", lines: filesOf },
+  {
+    name: "survival",
+    applies: hasNoFindings,
+    lines: ({ before, recording, focus }) => survivalIn(before, recording, focus.until),
+    merging: "hosts",
+  },
+  { name: "named calls", applies: hasNoFindings, lines: namedCalls },
+  {
+    name: "lost element",
+    applies: isOpen,
+    // Use the failure's own evidence, which ends at the first wrong result. The result in the heading may be a later one.
+    lines: ({ evidence, recording, all, focus, end, violation }) =>
+      lossLines(evidence, all, linksOf(recording.outcome, all), focus).map((line) =>
+        line.at === end ? (violation ?? line) : line,
+      ),
+  },
+  {
+    name: "trigger",
+    applies: ({ violation }) => violation !== undefined,
+    lines: (failed) => triggerOf(failed.violation!, failed, failed.end),
+  },
+  { name: "disputed key", lines: disputedLines },
+  { name: "trails", lines: ({ trails }) => trails.flatMap(({ steps }) => steps) },
+  { name: "contended files", applies: isOpen, lines: ({ before }) => contendedLines(before) },
+  {
+    name: "reversals",
+    lines: ({ trails, before, focus }) =>
+      trails.slice(0, 1).flatMap(({ value }) => reversalLines(value, before, focus)),
+  },
+  {
+    name: "afterwards",
+    applies: ({ last, isNarrated }) => last !== undefined && !isNarrated,
+    lines: ({ trails, all, focus }) => {
+      const missing = trails.find(({ isMissing }) => isMissing);
+      return missing === undefined ? [] : laterLines(missing.value, all, focus);
+    },
+  },
+  {
+    name: "blamed call",
+    lines: ({ recording, before }, required) =>
+      blamedLines(recording, before).map(([line, mark]) => [
+        required.find(({ at, sort }) => at === line.at && sort === "finding") ?? line,
+        mark,
+      ]),
+  },
+  {
+    name: "chain",
+    applies: (failed) => failed.isOpen && failed.end !== null,
+    lines: ({ end, before, causal }) => chainTo(end!, before, causal),
+    merging: "series",
+  },
+  { name: "replies", lines: ({ traffic, focus }) => repliesIn(traffic, focus), merging: "series" },
+  {
+    name: "file work",
+    applies: isOpen,
+    lines: ({ before, focus, causal }) => fileWorkIn(before, focus, causal),
+    merging: "series",
+  },
+  { name: "outages", lines: ({ before, causal }) => outagesIn(before, causal), merging: "series" },
+  {
+    name: "stuck clients",
+    applies: ({ evidence }) => evidence.sort === "liveness",
+    lines: ({ all, focus, causal }) => stuckClientsIn(all, focus, causal),
+    merging: "series",
+  },
+  { name: "drops", applies: isRaw, lines: ({ histories }) => dropsIn(histories), least: 5 },
+  {
+    name: "messages of actions",
+    applies: isRaw,
+    lines: (failed, required) =>
+      consequencesOf(
+        failed.faults.filter(({ isAction }) => isAction),
+        failed,
+        required,
+      ),
+    merging: "hosts",
+    least: 8,
+  },
+  { name: "key history", applies: isRaw, lines: ({ histories }) => storesIn(histories), least: 0 },
+  { name: "setting calls", applies: isOpen, lines: settingCallsOf, least: 0 },
+  {
+    name: "messages of faults",
+    applies: isRaw,
+    lines: (failed, required) =>
+      consequencesOf(
+        failed.faults.filter(({ isAction }) => !isAction),
+        failed,
+        required,
+      ),
+    merging: "hosts",
+    least: 0,
+  },
+  { name: "recovery", applies: isRaw, lines: recoveryIn, least: 0 },
+];
+
+/** Returns the steps that the sentences flag as wrong, with their causes, or else the causes of the rejected line. */
+function flawLines({ before, flaws, rejected }: Case): Found[] {
+  const lineOf = new Map(before.map((line) => [line.sentence, line]));
+  const causesOf = (line: Line | undefined): Line[] =>
+    [...new Set(line?.sentence?.causes)].flatMap((cause) => lineOf.get(cause) ?? []);
+  if (flaws.length === 0) return causesOf(rejected).slice(0, CAUSES_MAX.rejected);
+  const causes = flaws.flatMap((line) => causesOf(line).slice(0, CAUSES_MAX.flaws / flaws.length));
+  return [[flaws[0], flaws[0] === rejected ? "" : FIRST_WRONG], ...flaws, ...causes];
+}
+
+/** Returns the file operations in the folders that the violation names, and those around the needed crashes. */
+function filesOf(failed: Case): Found[] {
+  const { recording, evidence, trace, before, last, flaws, focus, isNarrated } = failed;
+  const files = isNarrated ? fileLines(recording, focus.values) : before;
+  const folders = (flaws[0]?.sentence ?? evidence).about?.filter((name) => name.endsWith("/")) ?? [];
+  const untilFlaw = trace.slice(0, Math.ceil(flaws[0]?.at ?? focus.until));
+  return [
+    ...folderLines(untilFlaw, flaws[0]?.host ?? last?.host, folders, files),
+    ...crashLines(files, failed, focus, isNarrated),
+  ];
+}
+
+/** Returns the delivery or timer that started the event of `line`. `at` is the line's record, if that is known. */
+function triggerOf(line: Line, { trace, traffic, causal }: Case, at: number | null = null): Line[] {
+  const record = at ?? trace.findIndex(({ event }) => event === line.event);
+  return record < 0 ? [] : startOf(record, traffic, causal);
+}
+
+/** For a violation of `host.agree`, returns the first call with the disputed key, and what started that call's event. */
+function disputedLines(failed: Case): Found[] {
+  const { recording, last } = failed;
+  const key = last?.action === "property.violated" && Object(last.data.details).about;
+  return (key ? agreedLines(recording, key) : []).flatMap((line) => [line, ...triggerOf(line, failed)]);
+}
+
+/** Returns the operations that the violation's heading names or lists, labelled with their numbers in the heading. */
+function namedCalls({ recording, heading, evidence: own, all, end, violation }: Case): Found[] {
+  const evidence = heading ?? own;
+  const numbers = [...(evidence.lines[0]?.matchAll(/\b(?:transaction|entry) (\d+)/g) ?? [])];
+  const entries = [...shownProof(evidence).map(({ call }) => call), ...(evidence.named?.calls ?? [])];
+  return callsIn(recording.outcome).map((call): Found => {
+    const [mark] =
+      numbers.find(([, number]) => evidence.proof.length > 0 && call.entries.includes(Number(number))) ?? [];
+    if (mark === undefined && !entries.includes(call.entries[0]!)) return undefined;
+    const line = all.find(({ at, sort }) => at === call.to && sort === "operation");
+    return [line?.at === end ? (violation ?? line) : line, mark ?? ""];
+  });
+}

@@ -1,0 +1,96 @@
+/** Small failures whose cause lies far from the violation, behind many other steps. */
+import { expect, test } from "vitest";
+import { jsonCodec } from "../../systems/kit/json-codec.ts";
+import { openJournal } from "../../systems/kit/json-journal.ts";
+import { keyValue, workload } from "../../workloads/index.ts";
+import { api, call, explained, list } from "./small.fixture.ts";
+
+const write = (key: string, value: string) => ({ ...call("write", value, 5000), key });
+const writes = [write("k1", "v70"), ...Array.from({ length: 30 }, (_, i) => write(`k${2 + (i % 3)}`, `v${100 + i}`))];
+const calls = [...writes, { ...call("read", null, 600_000), key: "k1" }];
+const crash = (kind: string, atUs = 700_000) => ({ kind, hosts: ["n1"], atUs, forUs: 1000 });
+
+test.each([
+  ["in place", /truncates \/app\/log to 0 bytes\nn1 writes \["k2".* to \/app\/log <- drops v70/],
+  ["rename", /writes \["k2".* to \/app\/next\n(.*\n)?n1 renames \/app\/next to \/app\/log <- drops v70/],
+  ["snapshot", /writes \["k2".* to \/app\/next\n(.*\n)?n1 renames .*\nn1 truncates \/app\/log to 0 bytes <- drops v70/],
+])("a compaction that leaves out the violation's key is shown: %s", async (FLAW, steps) => {
+  const participant = { file: "./fixtures/log-store.cjs", env: { FLAW } };
+  const subject = keyValue({ participant, participants: 1, faults: { participants: ["kill"] } });
+  const { text } = await explained(subject, calls, [crash("kill")]);
+  expect(text).toMatch(/n1 writes \["k1","v70"\] to \/app\/log/);
+  expect(text).toMatch(steps);
+});
+
+test("a journal's snapshot that leaves out the key is shown, with results and without its bookkeeping", async () => {
+  const participant = async (host) => {
+    const values = new Map();
+    const { append } = await openJournal(host, {
+      apply: ([key, value]) => values.set(key, value).size,
+      snapshot: () => [...values].slice(1),
+      bytesMax: 300,
+    });
+    return { write: async (key, value) => void (await append([key, value])), read: (key) => values.get(key) ?? null };
+  };
+  const subject = keyValue({ participant, participants: 1, faults: { participants: ["power-loss"] } });
+  const { text, story, recording } = await explained(subject, calls, [crash("power-loss")]);
+  expect(text).toMatch(/appends \["k1","v70"\] to \/journal -> 1\n.*writes the snapshot \[\["k2"[^\n]* <- drops v70/s);
+  expect(text).not.toMatch(/torn-file|unfinished write|journal-replaced|not confirmed/);
+  const recordOf = (words: string) => story.find((line) => line.step && line.text.includes(words)).step;
+  expect(recording.outcome.trace[recordOf("restarts").record].action).toBe("host.boot");
+  expect(recordOf("the snapshot")).toMatchObject({ hasNoRecord: true, host: "n1" });
+});
+
+test("a snapshot that omits state without a key is shown before the crash that reveals it", async () => {
+  const server = async (host) => {
+    let count = 0;
+    const { append } = await openJournal(host, { apply: () => ++count, snapshot: () => [], bytesMax: 300 });
+    api.serve(host, { add: (item) => append({ item }), list: () => count, ping: () => {} });
+  };
+  const assert = (_, [{ result }]) => result >= 30;
+  const subject = workload({ ...list, servers: { n1: server }, faults: { servers: ["kill"] }, assert });
+  const adds = Array.from({ length: 30 }, (_, i) => call("add", `i${i}`, 1000));
+  const { text } = await explained(subject, adds, [crash("kill", 900_000)]);
+  expect(text).toMatch(/n1 writes the snapshot .* over the records of \/journal.*kill of n1/s);
+});
+
+test("each type of message that a needed action caused is shown once, and its helper is not the position", async () => {
+  const server = (host) => {
+    const items: string[] = [];
+    api.serve(host, { add: (item) => void items.push(item), list: () => items, ping: () => {} });
+    let count = 0;
+    const send = (to: string, type: string) => socket.send({ host: to, port: 9 }, { type, id: ++count });
+    const socket = host.net.open({
+      port: 9,
+      codec: jsonCodec(),
+      onMessage({ type }, from) {
+        if (type === "fence") send(from.host, "fenced");
+        if (type === "fenced") items.length = 0;
+      },
+    });
+    host.spawn("chatter", async () => {
+      for (let round = 1; round < 40; round++) {
+        await host.timers.sleep(30_000);
+        await api.client(host, host.name === "n1" ? "n2" : "n1").ping({ ["x".repeat(round)]: true });
+      }
+    });
+    return { actions: { fence: () => void ["n2", "n3"].map((to) => send(to, "fence")) } };
+  };
+  const assert = (_, [{ result }]) => result.includes("i70");
+  const subject = workload({ ...list, servers: { n1: server, n2: server, n3: server }, assert, hasActions: true });
+  const plan = [{ kind: "action", name: "fence", hosts: ["n1"], atUs: 600_000, forUs: 1 }];
+  const { text, story } = await explained(subject, [call("add", "i70")], plan);
+  expect(text).toMatch(/n1 sends \{"type":"fence","id":1\|2\} to n2, n3\n.* sends \{"type":"fenced".*\(likewise n.\)/);
+  const sources = story.filter((line) => line.text.includes('"type":"fence')).map(({ step }) => step.source);
+  expect(sources).toEqual([expect.stringMatching(/^\S+:\d+$/), expect.stringMatching(/^\S+:\d+$/)]);
+  expect(sources[0]).not.toBe(sources[1]);
+});
+
+test("an uncaught error has its whole stack", async () => {
+  const inner = () => JSON.parse("{");
+  const middle = () => inner();
+  const outer = () => middle();
+  const server = (host) => void host.timers.after(400_000, () => outer());
+  const { text } = await explained(workload({ ...list, servers: { n1: server } }), [call("add", "i70")]);
+  expect(text).toMatch(/^Its stack: inner \(\S+:\d+\) < middle .* < outer /);
+});
