@@ -2,9 +2,10 @@
 import { ignoreInGit } from "../runtime/files/git-ignore.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { failureRepro, hashJson, Provenance, readRepro } from "../campaign/failures/repro.ts";
+import { failureRepro, hashJson, Provenance, readRepro, type ShrinkRecord } from "../campaign/failures/repro.ts";
 import { type ExplainableRun, failingIn } from "../explain/explain-run.ts";
 import { runsEpisodes } from "../run/episodes/episodes.ts";
+import { UsageError } from "../runtime/command/errors.ts";
 import { shellPath } from "../runtime/text/shell.ts";
 import { isReproFile } from "./input.ts";
 import { type Notice, openReproFile } from "./library/options.ts";
@@ -29,9 +30,13 @@ export async function explainShrunk(
   const repro = isFile ? readRepro(given) : failureRepro(given.as, given.outcome, new Provenance());
   const { seed, plan, workload = [] } = repro.input;
   const isScripted = workload.length === 0 && plan?.faults.every(({ step }) => step !== undefined);
-  if (repro.shrunk !== undefined || isScripted) return null;
+  if ((repro.shrunk !== undefined && !repro.shrunk.isInterrupted) || isScripted) return null;
   if (isFile ? await isReproOfEpisodes(given, options.scenarioFile) : runsEpisodes(given.scenario, seed)) return null;
-  const out = number ? undefined : path.join(FOLDER, `${hashJson([repro.scenario, repro.input]).slice(0, 8)}.json`);
+  const out = number
+    ? undefined
+    : path.join(FOLDER, `${hashJson([repro.scenario, repro.input, repro.digest]).slice(0, 8)}.json`);
+  const stored = out === undefined ? undefined : await storedAt(out, options);
+  if (stored !== undefined && !stored.isInterrupted) return explained(shellPath(out!), out!, stored, options);
   const giveUp = (reason: string): null => {
     options.onNotice?.({ kind: "info", message: `The failure was not shrunk: ${reason}` });
     return null;
@@ -42,7 +47,7 @@ export async function explainShrunk(
       ignoreInGit(FOLDER);
     }
     fs.accessSync(path.dirname(out ?? String(given)), fs.constants.W_OK);
-    if (!isFile) fs.writeFileSync(out!, JSON.stringify(repro));
+    if (!isFile && stored === undefined) fs.writeFileSync(out!, JSON.stringify(repro));
   } catch (error) {
     return giveUp((error as Error).message);
   }
@@ -52,13 +57,37 @@ export async function explainShrunk(
   const {
     hasAllSteps: _,
     writesStory: __,
+    onDraft: ___,
     ...common
   } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
-  const target = isFile ? given : out!;
+  const target = isFile && stored === undefined ? given : out!;
   const shrunk = await shrinkOpened(target, await openReproFile(target, common), { ...common, hasDefaultBudget: true });
   if (shrunk.kind !== "shrunk") return shrunk.kind === "held" ? null : giveUp(shrunk.reason);
+  if (options.signal?.aborted) {
+    const message = `The smallest run so far is in ${shellPath(shrunk.file)}. The same command continues from there.`;
+    options.onNotice?.({ kind: "info", message });
+  }
   for (const notice of notices) options.onNotice?.(notice);
-  const result = await explainAs(number || shellPath(shrunk.file), shrunk.file, options);
-  const lines = [...shrunkLines(shrunk.repro.shrunk), "With --no-shrink, the original run is explained."];
+  return explained(number || shellPath(shrunk.file), shrunk.file, shrunk.repro.shrunk, options);
+}
+
+/** Returns how far an earlier call has shrunk the failure into `file`, unless the sources have changed since. */
+async function storedAt(file: string, { scenarioFile }: CommandOptions): Promise<ShrinkRecord | undefined> {
+  if (!fs.existsSync(file)) return undefined;
+  const opened = await openReproFile(file, { scenarioFile }).catch((error) => {
+    if (error instanceof UsageError) return null; // The file is only a cache, so a damaged one is replaced.
+    throw error;
+  });
+  return opened?.differences.length === 0 ? opened.repro.shrunk : undefined;
+}
+
+async function explained(
+  name: string,
+  file: string,
+  record: ShrinkRecord,
+  options: CommandOptions,
+): Promise<ExplainResult | null> {
+  const result = await explainAs(name, file, options);
+  const lines = [...shrunkLines(record), "With --no-shrink, the original run is explained."];
   return result.kind === "explained" ? { ...result, lines: [...lines, ...result.lines] } : null;
 }

@@ -48,7 +48,7 @@ export async function runSeed(args: SeedArguments, inspect?: Inspect): Promise<n
         : ["all operations", "run"];
     const next = { label, replay: commandFor(command, args.scenario, seed, args) };
     const text = { outcome: leadingWith(outcome), scenario: entry.scenario, next };
-    printRun(terminal, { ...text, wallMs, warnings, hasStory: !isBrief });
+    printRun(terminal, { ...text, wallMs, warnings, hasStory: !isBrief, given: Object.keys(input.settings ?? {}) });
   }
   return exitOfVerdict(result.verdict);
 }

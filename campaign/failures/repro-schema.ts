@@ -79,6 +79,7 @@ export const reproSchema: z.ZodType = z.strictObject({
       signatures: z.array(z.strictObject({ property: z.string(), anomaly: z.string() })).min(1),
       attempts: z.int().nonnegative(),
       isComplete: z.boolean(),
+      isInterrupted: z.literal(true).optional(),
       originalSeed: z.string().optional(),
       reason: z.string().optional(),
       before: size,

@@ -122,6 +122,8 @@ export type ShrinkRecord = {
   readonly attempts: number;
   /** False if a limit ended the shrinking, so that a smaller failing run may exist. */
   readonly isComplete: boolean;
+  /** Set if `explain` was interrupted while it shrank this run. The next `explain` continues from here. */
+  readonly isInterrupted?: true;
   /**
    * The seed of the campaign's original failure, which repro.json keeps. Present only if shrinking started from a
    * different, smaller run with the same kind of failure.

@@ -32,6 +32,8 @@ export type ShrinkLimits = {
   /** The reductions to try, in order. Normally `everyPass`. */
   readonly pass: Pass;
   readonly onProgress?: ((progress: ShrinkProgress) => void) | undefined;
+  /** Called with each smaller run whose failure is verified, so that the caller can store it. */
+  readonly onSmaller?: ((shrunk: Shrunk) => void) | undefined;
 };
 
 /** The number of shrinking attempts so far, and the size of the smallest failing run found. */
@@ -105,14 +107,19 @@ class Search {
   }
 
   async run(kept: readonly Signature[]): Promise<Shrunk> {
-    const { attemptsMax = Infinity, onProgress } = this.#limits;
+    const { attemptsMax = Infinity, onProgress, onSmaller } = this.#limits;
     let isStopped = false;
+    let reported = this.#first;
     while (!isStopped) {
+      // A provisional attempt may be rolled back. Report only confirmed runs, so that the size never rises.
+      const confirmed = this.#unconfirmed?.sinceProof ?? this.#sinceProof;
+      if (confirmed[0] !== reported)
+        onSmaller?.(this.#resultOf(withStoredTape((reported = confirmed[0]!)), kept, false));
       this.#settle();
       if (this.#needsConfirmation()) isStopped = !(await this.#confirm());
       else if (this.#next === null || this.#attempts >= attemptsMax || !this.#hasTime(this.#next)) break;
       else {
-        onProgress?.({ attempts: this.#attempts, size: sizeOf(this.#smallest.input) });
+        onProgress?.({ attempts: this.#attempts, size: sizeOf(confirmed.at(-1)!.input) });
         // Run further ahead only as rejections accumulate. A speculative run is wasted if an earlier attempt succeeds,
         // and successes come in series.
         isStopped = !(await this.#attempt(Math.min(this.#workers, this.#misses + 1, attemptsMax - this.#attempts)));
@@ -124,11 +131,15 @@ class Search {
     const untaped = tape === undefined || hasEnded ? null : await this.#candidates.prove({ ...proved, input });
     const smallest = untaped ?? withStoredTape(proved);
     const isCut = this.#cuts.has("time") || (this.#cuts.has("idle") && !isReadable(smallest));
+    return this.#resultOf(smallest, kept, hasEnded && isLast && !isCut);
+  }
+
+  #resultOf(smallest: Failing, kept: readonly Signature[], isComplete: boolean): Shrunk {
     const record = {
       signatures: kept,
       reason: reasonOf(smallest, kept[0]!), // `kept` is never empty
       attempts: this.#attempts,
-      isComplete: hasEnded && isLast && !isCut,
+      isComplete,
       before: sizeWithClosingCalls(this.#first),
       after: sizeWithClosingCalls(smallest),
       tried: this.#tried,

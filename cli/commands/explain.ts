@@ -25,6 +25,8 @@ export type ExplainArguments = Partial<InputFlags> & {
   readonly color?: boolean | undefined;
 };
 
+const DRAFT = "A first selection of steps, before reruns have shown which faults the failure needs:";
+
 export async function explainCommand(args: ExplainArguments): Promise<number> {
   optimizeLate();
   const terminal = makeTerminal(args);
@@ -46,6 +48,13 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
           signal: interrupt.signal,
           onNotice: noticePrinter(terminal, clear),
           onProgress,
+          onDraft:
+            args.json || args.quiet
+              ? undefined
+              : (lines) => {
+                  clear();
+                  for (const line of [DRAFT, ...lines, ""]) terminal.err(`${line}\n`);
+                },
         },
       ),
     );
@@ -83,11 +92,13 @@ async function explain(name: string, args: Request, options: CommandOptions): Pr
   // Validate the run against the specification as `replay` does, because the failure may be a mismatch with the
   // specification.
   const isValidating = isValidated("sampled", scenario, seed, 1);
+  const startMs = performance.now();
   const run = await tracedRun("explain", args, {
     isValidating,
     isTracing: !runsEpisodes(scenario, seed),
     isTracingContents: false,
   });
+  const runMs = performance.now() - startMs;
   const shrunk = args.shrinks && (await explainShrunk(run, options));
-  return shrunk || explainOutcome({ ...run, as: { ...run.as, isValidating } }, run.replay, options);
+  return shrunk || explainOutcome({ ...run, as: { ...run.as, isValidating } }, run.replay, options, runMs);
 }

@@ -8,9 +8,10 @@ import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts"
 import { type Finding, findingLines, runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
-import { type ExplainableRun, explainRun, failingIn } from "../../explain/explain-run.ts";
+import { annotated, type ExplainableRun, explainRun, failingIn } from "../../explain/explain-run.ts";
 import { describing, differencesOfNode, recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
+import { draftOf } from "../../explain/story/story.ts";
 import { failedIn } from "../../explain/story/focus/violation.ts";
 import type { Recording } from "../../explain/reruns/recording.ts";
 import { writeStory } from "../story-file.ts";
@@ -26,7 +27,17 @@ export type ExplainOptions = ReproOptions & {
  * Options that only the `explain` command uses. `writesStory` also writes all steps of the run to a file, next to the
  * repro file `repro`.
  */
-export type CommandOptions = ExplainOptions & { readonly writesStory?: boolean; readonly repro?: string };
+export type CommandOptions = ExplainOptions & {
+  readonly writesStory?: boolean;
+  readonly repro?: string;
+  /** Gets the steps as they are chosen without reruns, if the analysis takes long or is interrupted. */
+  readonly onDraft?: ((lines: readonly string[]) => void) | undefined;
+};
+
+/** The analysis may take this long before a draft of the steps is printed. */
+const DRAFT_MS = 5000;
+/** Recording the state changes takes about this many times as long as a traced run. */
+const RECORDING_FACTOR = 3;
 
 export type ExplainResult =
   | {
@@ -66,6 +77,7 @@ export async function explainAs(name: string, target: string, options: CommandOp
   const { goesOnAfterMonitors: _, ...how } = recordedOptions(opened);
   const isTracing = !runsEpisodes(scenario, opened.repro.input.seed);
   const execute = describing(opened);
+  const startMs = performance.now();
   const outcome = await execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });
@@ -74,7 +86,12 @@ export async function explainAs(name: string, target: string, options: CommandOp
   const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
   const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
   const replay = `${toolCommand()} replay ${name}${at}`;
-  return explainOutcome({ ...run, controls: controlsOf(target) }, replay, { ...options, repro: target });
+  return explainOutcome(
+    { ...run, controls: controlsOf(target) },
+    replay,
+    { ...options, repro: target },
+    performance.now() - startMs,
+  );
 }
 
 /**
@@ -86,13 +103,17 @@ function controlsOf(repro: string): readonly ControlFinding[] {
   return (campaign.has("config") && campaign.has("report") && campaign.report().controlFindings) || [];
 }
 
-/** Explains a run that has already been executed. `replay` is the command line that executes the run again. */
+/**
+ * Explains a run that has already been executed, which took `runMs`. `replay` is the command line that executes the run
+ * again.
+ */
 export async function explainOutcome(
   run: ExplainableRun,
   replay: string,
   options: CommandOptions,
+  runMs: number,
 ): Promise<ExplainResult> {
-  const { signal = new AbortController().signal, onProgress, hasAllSteps } = options;
+  const { signal = new AbortController().signal, hasAllSteps } = options;
   const { outcome, scenario } = run;
   const { verdict } = outcome.result;
   const { findings = [] } = outcome.result.episodes ?? {};
@@ -102,7 +123,22 @@ export async function explainOutcome(
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
   const { evidence } = failedIn(outcome);
   const pointers: string[] = [];
+  const dueMs = performance.now() + DRAFT_MS;
+  let { onDraft } = options;
+  let recorded: Recording | undefined;
+  const draft = (recording: Recording): void => {
+    const story = onDraft && annotated(draftOf(recording, scenario), recording, [], scenario, false);
+    if (story) onDraft?.([...explanationLines({ story, wrong: null }, outcome), ...pointers]);
+    onDraft = undefined;
+  };
+  // If even the recording will be slow, take the steps from the trace, which lacks state and most contents.
+  if (runMs * RECORDING_FACTOR > DRAFT_MS) draft({ outcome, reports: [] });
+  const onProgress = (text: string): void => {
+    if (recorded !== undefined && performance.now() > dueMs) draft(recorded);
+    options.onProgress?.(text);
+  };
   const onRecorded = (recording: Recording): void => {
+    recorded = recording;
     const show = replay.replace(`${toolCommand()} replay`, () => `${toolCommand()} show`);
     if (options.writesStory) pointers.push(...writeStory(recording, options.repro, show));
   };
@@ -113,6 +149,7 @@ export async function explainOutcome(
     hasAllSteps,
     onRecorded,
   });
+  if (explanation === null && recorded !== undefined) draft(recorded);
   if (explanation === null) throw signal.reason;
   const lines = [...explanationLines(explanation, outcome), ...pointers, debugLine(explanation, replay, evidence)];
   return { kind: "explained", explanation, lines };

@@ -7,7 +7,7 @@ import { failureRepro, Provenance, type Repro, type ShrinkRecord, soleOf } from 
 import type { BatchRunner, RunsAs } from "../../campaign/shrink/batch-runner.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { keptFirst, reproduce, type Reproduced, unshrunkText } from "../../campaign/shrink/recorded.ts";
-import { type ShrinkProgress, shrink } from "../../campaign/shrink/shrink.ts";
+import { type ShrinkProgress, type Shrunk, shrink } from "../../campaign/shrink/shrink.ts";
 import { writeWhole } from "../../campaign/store/store.ts";
 import { storyFileOf } from "../../campaign/store/store-files.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
@@ -82,7 +82,7 @@ export async function shrinkRepro(target: string, options: ShrinkOptions = {}): 
 
 /**
  * Shrinks an opened repro. With `hasDefaultBudget`, it ignores `timeLimitMs`, and may use as much processor time as a
- * campaign gives to shrinking a failure.
+ * campaign gives to shrinking a failure. It then also stores each smaller run at once, marked as interrupted.
  */
 export async function shrinkOpened(
   target: string,
@@ -118,18 +118,23 @@ export async function shrinkOpened(
       return { kind: found.kind, reason: `${recorded.scenario}: ${unshrunkText(found, recorded.property)}` };
     }
     const onProgress = (progress: ShrinkProgress): void => options.onProgress?.(shrinkingText(progress));
-    const limits = { attemptsMax, untilMs, ...budget, pass: everyPass(entry.scenario), onProgress };
-    const { smallest, record } = await shrink(
-      batchRunner,
-      as,
-      found.failing,
-      keptFirst(found.signatures, opened.kind),
-      limits,
-    );
-    const repro = { ...failureRepro(as, smallest.details, provenance, recorded.bug), shrunk: record };
-    writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
-    fs.rmSync(storyFileOf(file), { force: true });
-    return { kind: "shrunk", file, repro, details: smallest.details };
+    const earlier = recorded.shrunk?.isInterrupted ? recorded.shrunk : undefined;
+    const store = ({ smallest, record }: Shrunk, isInterrupted: boolean): ShrinkResult => {
+      const shrunk = {
+        ...record,
+        ...(earlier && { before: earlier.before, attempts: earlier.attempts + record.attempts }),
+        ...(isInterrupted && { isInterrupted }),
+      };
+      const repro = { ...failureRepro(as, smallest.details, provenance, recorded.bug), shrunk };
+      writing(file, () => writeWhole(file, `${JSON.stringify(repro, null, 1)}\n`));
+      fs.rmSync(storyFileOf(file), { force: true });
+      return { kind: "shrunk", file, repro, details: smallest.details };
+    };
+    // Store each step at once, because the process may be killed without a chance to do so.
+    const onSmaller = hasDefaultBudget && ((shrunk: Shrunk): void => void store(shrunk, true));
+    const limits = { attemptsMax, untilMs, ...budget, pass: everyPass(entry.scenario), onProgress, onSmaller };
+    const shrunk = await shrink(batchRunner, as, found.failing, keptFirst(found.signatures, opened.kind), limits);
+    return store(shrunk, hasDefaultBudget === true && options.signal?.aborted === true);
   } finally {
     batchRunner.close();
   }

@@ -26,7 +26,10 @@ export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
 };
 
 /** Returns the lines that `seedbed explain` prints. `outcome` is the run that is explained. */
-export function explanationLines({ story = [], wrong }: Explanation, outcome: RunOutcome): readonly string[] {
+export function explanationLines(
+  { story = [], wrong }: Pick<Explanation, "story" | "wrong">,
+  outcome: RunOutcome,
+): readonly string[] {
   const failed = failedIn(outcome);
   // Use the evidence for the whole history, as the campaign does. A checker may name a different anomaly for a prefix
   // of the history.

@@ -1,7 +1,8 @@
 /** Prints the result of a replay, and whether it matches the recorded run. */
 import type { Plan } from "../../nemesis/plan.ts";
 import { escapeControls } from "../../runtime/text/printable.ts";
-import { printStory, printTrace, printVerdict, type RunText, shownWarnings } from "./run.ts";
+import { printTrace, printVerdict, type RunText, shownWarnings } from "./run.ts";
+import { printStory } from "./run-story.ts";
 import type { Terminal } from "./reporters.ts";
 
 export type ReplayText = Pick<RunText, "outcome" | "scenario" | "next"> & {
@@ -18,7 +19,7 @@ export function printReplay(terminal: Terminal, text: ReplayText): void {
   for (const each of notices) terminal.err(`${each}\n`);
   if (terminal.isVerbose) {
     printTrace(terminal, outcome);
-    printStory(terminal, outcome);
+    printStory(terminal, outcome, text.scenario);
   }
   printVerdict(
     terminal,

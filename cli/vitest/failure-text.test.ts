@@ -10,6 +10,18 @@ test("a long explanation keeps its beginning and its last whole steps, and says 
   expect(lines).toEqual([...HEAD, "  … all steps: npx seedbed explain a.json", ...steps(12).slice(-8)]);
 });
 
+test("long steps after a long beginning are whole, and there are at least three", () => {
+  const needs = [1, 2, 3, 4].flatMap((i) => [`Needs fault ${i}, and`, "  more."]);
+  const long = [1, 2, 3, 4].flatMap((i) => [`    ${i}.000 ms  n1 acts`, ...Array(4).fill("        at length")]);
+  const text = [HEAD[0], ...needs, HEAD[2], ...long, "Left out: 3 other steps."].join("\n");
+  expect(withinOneScreen(text, "a.json").split("\n")).toEqual([
+    HEAD[0],
+    ...needs.slice(0, 6),
+    "  … all steps: npx seedbed explain a.json",
+    ...long.slice(5),
+  ]);
+});
+
 test("a short one stays whole", () => {
   const text = [...HEAD, ...steps(5)].join("\n");
   expect(withinOneScreen(text, "a.json")).toBe(text);

@@ -28,6 +28,7 @@ export type CampaignDocument = Pick<StoredReport, "corpus" | "failureKinds" | "c
 
 const LINES_MAX = 13;
 const HEAD_LINES_MAX = 8;
+const STEPS_MIN = 3;
 /** Matches the first line of a step in the output of `seedbed explain`. */
 const STEP = /^ *[\d.]+ ms {2}/;
 
@@ -86,7 +87,7 @@ async function detailsOf(
   if (repro === null) return [`${runLabel(run)}: ${reason}`];
   const stored = new StoredFailure(path.dirname(repro));
   const smallest = path.relative(process.cwd(), stored.has("shrunk") ? stored.path("shrunk") : repro);
-  const { code, stdout } = await runTool(["explain", path.resolve(smallest), "--no-shrink"], context);
+  const { code, stdout } = await runTool(["explain", path.resolve(smallest), "--no-shrink", "--quiet"], context);
   // Drop the explanation's debugger hint. An episode's finding is not truncated below, because it is short and needs
   // all its lines.
   const text = stdout.trimEnd().replace(/\nDebug: .*$/, "");
@@ -101,19 +102,20 @@ async function detailsOf(
 }
 
 /**
- * Truncates an explanation to `linesMax` lines, keeping the violation, the faults that it needs, and the last steps.
+ * Truncates an explanation to about `linesMax` lines, keeping the violation, the faults that it needs, and the last
+ * steps. Steps and sentences stay whole, and there are always a few steps.
  */
 export function withinOneScreen(explanation: string, repro: string, linesMax: number = LINES_MAX): string {
   const lines = explanation.split("\n");
   if (lines.length <= linesMax) return explanation;
-  const steps = lines.findIndex((line) => STEP.test(line));
-  const head = lines.slice(0, steps < 0 ? HEAD_LINES_MAX : Math.min(steps, HEAD_LINES_MAX));
-  const last = lines.slice(head.length + 1 - linesMax);
-  const tail = last.slice(
-    Math.max(
-      0,
-      last.findIndex((line) => STEP.test(line)),
-    ),
-  );
+  const starts = lines.flatMap((line, i) => (STEP.test(line) ? i : []));
+  const [first = lines.length] = starts;
+  const isStart = (line: string, i: number): boolean => i <= HEAD_LINES_MAX && !line.startsWith(" ");
+  const head = lines.slice(0, first <= HEAD_LINES_MAX ? first : lines.findLastIndex(isStart) || HEAD_LINES_MAX);
+  // The notes below the last step are left out.
+  const end = lines.findIndex((line, i) => i > (starts.at(-1) ?? 0) && !line.startsWith("    "));
+  const steps = starts.length === 0 ? [] : lines.slice(0, end < 0 ? lines.length : end);
+  const fitting = starts.find((start) => head.length + 1 + steps.length - start <= linesMax) ?? Infinity;
+  const tail = steps.slice(Math.min(fitting, starts.at(-STEPS_MIN) ?? first));
   return [...head, `  … all steps: ${seedbedCommand()} explain ${shellPath(repro)}`, ...tail].join("\n");
 }

@@ -9,12 +9,13 @@ import type { Scenario } from "../../run/scenario.ts";
 import { failsLike } from "../../run/script/records.ts";
 import type { Settings } from "../../run/settings.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
+import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
 import { counted, grouped } from "../../runtime/text/numbers.ts";
 import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
 import { typed } from "../../sim/trace-records.ts";
 import type { Explanation, StoryLine } from "../reruns/explain.ts";
 import type { Recording } from "../reruns/recording.ts";
-import { isConclusive, type Suspect } from "../reruns/without.ts";
+import { injectedBeforeFailure, isConclusive, type Suspect } from "../reruns/without.ts";
 import { firstDifference } from "./state/difference.ts";
 import { hasEffect, neededSentences, otherFaultsSentence, plannedStrikes, strikesOf } from "./faults.ts";
 import { focusOf } from "./focus/focus.ts";
@@ -37,28 +38,23 @@ export const FAULTS_DESCRIBED_MAX = 3;
 /** Sentences for one part of the explanation, and labels for the events that they refer to. */
 type Remarks = { readonly texts: readonly string[]; readonly marks: readonly Mark[] };
 
+type Setting = Pick<Scenario, "nodeNames" | "nodesAreClients" | "sentences" | "service">;
+
 const NO_REMARKS: Remarks = { texts: [], marks: [] };
 
 export function storyOf(
   explanation: Explanation,
   recording: Recording,
   contrasts: readonly Contrast[],
-  scenario: Pick<Scenario, "nodeNames" | "nodesAreClients" | "sentences" | "service"> = {},
+  scenario: Setting = {},
   hasAllSteps = false,
 ): readonly TracedLine[] {
   const { outcome } = recording;
-  const { trace, result } = outcome;
-  const heading = failedIn(outcome).evidence;
-  const evidence = {
-    sort: heading.sort ?? "safety",
-    ...(heading.named && { named: heading.named }),
-    ...(explanation.wrong ?? failedIn(outcome)).evidence,
-  };
-  const { clients, nodes, settings } = contextOf(result.input.settings as Settings, scenario);
+  const { result } = outcome;
+  const { nodes, settings } = contextOf(result.input.settings as Settings, scenario);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_DESCRIBED_MAX);
   const suspects = needed.map(({ suspect }) => suspect);
-  const end = wrongRecord(outcome, explanation.wrong);
-  const failure = { recording, evidence, heading, end, suspects, clients };
+  const failure = failureOf(recording, explanation.wrong, suspects, scenario);
   const part = (name: StoryLine["part"], texts: readonly (string | null)[]): StoryLine[] =>
     texts.flatMap((text) => (text === null ? [] : { part: name, text, step: null }));
   const ofFaults = part("fault", [
@@ -68,13 +64,8 @@ export function storyOf(
   ]);
   if (hasAllSteps) return [...ofFaults, ...stepsTo({ ...failure, hasAllSteps })];
 
-  if (isOfService(recording, scenario)) {
-    const strikes = suspects.flatMap((each) => plannedStrikes(each, trace));
-    const ofLostUpdate = lostUpdateSteps(trace, evidence);
-    if (ofLostUpdate !== null) return [...ofFaults, ...ofLostUpdate];
-    const findings = serviceFindings({ trace, evidence, end, clients, strikes });
-    if (findings !== null) return [...ofFaults, ...stepsTo({ ...failure, findings })];
-  }
+  const ofService = serviceSteps(failure, scenario);
+  if (ofService !== null) return [...ofFaults, ...ofService];
   const isNarrated = isNarratedIn(failure);
   const difference = isNarrated ? NO_REMARKS : differenceIn(failure, needed);
   const stall = stallIn(failure, nodes, chaosEndUs(settings));
@@ -96,6 +87,44 @@ export function storyOf(
     ...part("note", steps.some(({ step }) => step?.mark.includes(DECISIVE)) ? decision.texts : []),
     ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null]),
   ];
+}
+
+/** Returns the steps as they are chosen before any rerun, with the last faults in place of the needed ones. */
+export function draftOf(recording: Recording, scenario: Scenario): readonly TracedLine[] {
+  const { outcome } = recording;
+  const faults = injectedBeforeFailure(outcome).filter((fault) => hasEffect(fault, outcome.trace));
+  const suspects = [...faults.slice(-FAULTS_DESCRIBED_MAX).map((fault) => [fault]), "messages" as const];
+  const failure = failureOf(recording, firstWrong(scenario, outcome), suspects, scenario);
+  return serviceSteps(failure, scenario) ?? stepsTo(failure);
+}
+
+function failureOf(
+  recording: Recording,
+  wrong: FirstWrong | null,
+  suspects: readonly Suspect[],
+  scenario: Setting,
+): Failure {
+  const { outcome } = recording;
+  const heading = failedIn(outcome).evidence;
+  const evidence = {
+    sort: heading.sort ?? "safety",
+    ...(heading.named && { named: heading.named }),
+    ...(wrong ?? failedIn(outcome)).evidence,
+  };
+  const { clients } = contextOf(outcome.result.input.settings as Settings, scenario);
+  return { recording, evidence, heading, end: wrongRecord(outcome, wrong), suspects, clients };
+}
+
+/** Returns the steps of a failure that its requests explain, or null for any other failure. */
+function serviceSteps(failure: Failure, scenario: Setting): readonly TracedLine[] | null {
+  const { recording, evidence, end, suspects, clients = [] } = failure;
+  if (!isOfService(recording, scenario)) return null;
+  const { trace } = recording.outcome;
+  const ofLostUpdate = lostUpdateSteps(trace, evidence);
+  if (ofLostUpdate !== null) return ofLostUpdate;
+  const strikes = suspects.flatMap((each) => plannedStrikes(each, trace));
+  const findings = serviceFindings({ trace, evidence, end, clients, strikes });
+  return findings && stepsTo({ ...failure, findings });
 }
 
 const LATENCIES_MAX = 3;
