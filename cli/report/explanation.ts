@@ -10,6 +10,7 @@ import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { type ClientNames, clientsOf, withClientNames } from "./client-names.ts";
 import { noResultText, noteLines, operationLines, timesText } from "./failure.ts";
+import { invariantIn } from "../../explain/story/focus/compared.ts";
 import { failedIn, shownProof } from "../../explain/story/focus/violation.ts";
 import { cut, ms } from "../../explain/story/lines/words.ts";
 import { FIRST_WRONG } from "../../explain/story/selection/rules.ts";
@@ -47,6 +48,7 @@ export function explanationLines(
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
+    ...(invariantIn(evidence) ? evidence.lines.slice(1) : []).flatMap((line) => paragraph("  ", line)),
     ...shownProof(evidence).flatMap((each) => operationParagraph(each, clients, evidence.named?.values ?? [])),
     ...[...earlier, ...noteLines(outcome.result)].flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {

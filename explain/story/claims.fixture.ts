@@ -64,12 +64,18 @@ export function claimsOf(story: readonly StoryLine[], { outcome: { trace }, repo
     const [, message, receivers] =
       /^\w+(?: \([^)]*\))? sends (.*) to (\w+(?: \(.*\))?(?:, \w+(?: \(.*\))?)*)$/.exec(text) ?? [];
     if ((request ?? message) === undefined || / and \S.* to /.test(text)) continue;
+    // A broadcast lists the ids of its copies in the order of their receivers.
+    const names = receivers?.replace(/ \(.*?\)/g, "").split(", ") ?? [];
+    const copyFor = ({ data }: TraceRecord): string =>
+      (request ?? message)!.replace(/[\w.…-]+(?:\|[\w.…-]+)+/g, (ids) =>
+        ids.split("|").length === names.length ? (ids.split("|")[names.indexOf(String(data!["to"]))] ?? ids) : ids,
+      );
     const sends = trace.filter(
       (each) =>
         isSend(each) &&
         each.host === host &&
         each.timeUs === step.timeUs &&
-        says([each], (request ?? message)!.replace(/ to \w+ and .*/, "")),
+        says([each], copyFor(each).replace(/ to \w+ and .*/, "")),
     );
     claim("message", sends.length > 0);
     if (reply !== undefined && reply !== "no reply")

@@ -177,11 +177,12 @@ function differenceIn(failure: Failure, needed: readonly Contrast[]): Remarks {
   const marks: Mark[] = [];
   for (const { suspect, recording: other } of needed) {
     const fromUs = strikesOf(suspect, trace)[0]?.timeUs ?? 0;
+    const fault = needed.length === 1 ? "the fault" : `the fault at ${ms(fromUs)}`;
     const { here, there } = firstDifference(steps, stepsOf(other, schemas).steps, new Set(clients), fromUs, isSmall);
     const isHereFirst = here !== null && (there === null || here.timeUs <= there.timeUs);
     if (isHereFirst) marks.push({ ...here, text: needed.length === 1 ? "first difference" : "only with the fault" });
     else if (there !== null)
-      texts.push(`First difference, at ${ms(there.timeUs)}: without the fault, ${stepText(there, [])}`);
+      texts.push(`First difference, at ${ms(there.timeUs)}: without ${fault}, ${stepText(there, [])}`);
   }
   return { texts: [...new Set(texts)], marks };
 }

@@ -36,7 +36,7 @@ export function wholeStory(recording: Recording, words: readonly string[] = []):
       return lineAt(trace, record.at, "fault", `${record.host ?? "nemesis"} ${describeRecord(record)}${more}`);
     },
   );
-  const own = linesOf(recording, { values: words, isWhole: true });
+  const own = linesOf(recording, { values: words, isWhole: true, compared: [] });
   const all = [...own, ...agreedLines(recording), ...others].sort((x, y) => x.at - y.at || x.timeUs - y.timeUs);
   const links = linksOf(outcome, all);
   const followed = new Set(words.flatMap((word) => following(word, all, links, (line) => line.words(WHOLE_MAX))));

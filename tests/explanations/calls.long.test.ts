@@ -17,7 +17,7 @@ const setOf = (server: string, files) => set({ servers: { a: server }, participa
 const FORGETFUL =
   'require("net").createServer((it) => it.on("error", () => {}).on("data", () => it.write("[]"))).listen(7000);';
 
-test("a write on a connecting socket has its own line and a caller in another file, and the story is escaped", async () => {
+test("a write on a connecting socket has its caller in another file, and the story is escaped", async () => {
   const subject = setOf(project({ "main.js": FORGETFUL }), {
     "client.js": `const { call } = require("./wire.js");
       exports.add = async (add) => void (await call({ add, by: "\u009b\u202e" }), console.log("\u009b\u202e"));
@@ -29,7 +29,7 @@ test("a write on a connecting socket has its own line and a caller in another fi
   });
   const { story, follow, recording } = await explained(subject, [call("add", "e70")]);
   const sent = story.find(({ text }) => /^c1 sends .*e70/.test(text));
-  expect(sent.step.source).toBe("wire.js:3 < wire.js:1 < client.js:2");
+  expect(sent.step.source).toBe("client.js:2");
   expect(follow).toBe("e70");
 
   const repro = project({ "repro.json": "" });

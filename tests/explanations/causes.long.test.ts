@@ -86,6 +86,32 @@ test("each type of message that a needed action caused is shown once, and its he
   expect(sources[0]).not.toBe(sources[1]);
 });
 
+test("an invariant has the changes that set the values which it compared, and the calls behind them", async () => {
+  const server = (host) => {
+    const state = { items: new Map(), beats: 0 };
+    host.observe("state", () => state);
+    const add = async (item) => {
+      state.items.set(item, true);
+      if (host.name === "n1") await api.client(host, "n2").add(item);
+    };
+    api.serve(host, { add, list: () => [...state.items.keys()], ping: () => {} });
+    host.spawn("beat", async () => {
+      for (; ; state.beats++) await host.timers.sleep(10_000);
+    });
+    if (host.name === "n2") host.timers.after(900_000, () => void state.items.delete("i70"));
+  };
+  const isCopied = ({ states, calls }) =>
+    calls.every(
+      ({ f, input, status }) =>
+        f !== "add" || status !== "ok" || (states.n1.items.has(input) && states.n2.items.has(input)),
+    );
+  const subject = workload({ ...list, servers: { n1: server, n2: server }, invariants: { isCopied } });
+  const adds = Array.from({ length: 30 }, (_, i) => call("add", `i${50 + i}`, 1000));
+  const { text } = await explained(subject, adds);
+  expect(text).toMatch(/c1 to n1: add\("i70"\).*n1 changes its state: items.i70 true.*c1 completes add "i70"/s);
+  expect(text).toMatch(/n2 runs a timer.*\nn2 changes its state: items.i70 true→absent\nn2 violates isCopied/);
+});
+
 test("an uncaught error has its whole stack", async () => {
   const inner = () => JSON.parse("{");
   const middle = () => inner();

@@ -4,6 +4,7 @@ import type { Evidence } from "../../../checkers/verdict.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, recordsOf, type Trace, typed } from "../../../sim/trace-records.ts";
 import { wordsIn } from "./carriers.ts";
+import { type Compared, invariantIn } from "./compared.ts";
 import { isNumber } from "../state/schemas.ts";
 import { keyFieldIn, keysOf, numberKeyOf } from "./key-field.ts";
 import { hasName } from "../lines/line.ts";
@@ -28,6 +29,8 @@ export type Focus = {
    * The client calls to show: first the call with the wrong result, then the latest other calls in the checker's proof.
    */
   readonly calls: readonly Call[];
+  /** The values that a violated invariant read last. Undefined for any other violation. */
+  readonly compared: readonly Compared[] | undefined;
   /** The calls whose results are wrong. */
   readonly wrong: readonly Call[];
   /** The index in the trace at which the violation showed. Later records are not part of the explanation. */
@@ -69,8 +72,17 @@ export function focusOf(
   const missing = differing.filter((word) => names.has(word) && expected.has(word));
   const { key, operations, expectedValues } = proofOf(evidence, trace, end);
   const ofProof = key === undefined ? operations.flatMap((each) => each.key ?? []) : [key];
-  const ownKeys = named?.keys.length ? named.keys : ofProof;
+  const invariant = invariantIn(evidence);
+  const read = invariant?.call === undefined ? undefined : recordsOf(trace, "client.invoke")[invariant.call]?.data;
+  const ownKeys = named?.keys.length ? named.keys : read ? [keyOf(read.key, read.value) ?? []].flat() : ofProof;
   const stated = [
+    ...wordsOfValue(read?.value),
+    ...namesIn(
+      invariant?.values
+        .toReversed()
+        .map(({ path, value }) => `${path.replaceAll(".", " ")} ${value}`)
+        .join("\n") ?? "",
+    ),
     ...(named?.values ?? []),
     ...namesIn([...about, ...differences.map(({ field }) => field)].join("\n")),
     ...ownKeys,
@@ -88,7 +100,11 @@ export function focusOf(
   const values = [...new Set([...(isVague ? namesIn(text) : []), ...stated])];
   const hostsIn = (texts: readonly string[]): string[] =>
     [...wordsIn(texts.join(" "))].filter((word) => names.has(word));
-  const statedHosts = hostsIn([...about, ...differences.flatMap(({ sides = [] }) => sides)]);
+  const statedHosts = hostsIn([
+    ...about,
+    ...differences.flatMap(({ sides = [] }) => sides),
+    ...(invariant?.values ?? []).map(({ host }) => host),
+  ]);
   const hosts = new Set(statedHosts.length > 0 || proof.length > 0 ? statedHosts : hostsIn([text]));
   const partsOf = (value: string): string => value.split(/\W+/).sort().join();
   const after = timeUs === undefined ? -1 : trace.findIndex((record) => record.timeUs > timeUs);
@@ -103,6 +119,7 @@ export function focusOf(
     written: writtenIn(trace),
     orderedAt: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)) ? hosts : new Set(),
     calls,
+    compared: invariant?.values,
     wrong: calls.filter(({ to }) => to === end),
     otherKeys: key === undefined ? [] : [...new Set(keys)].filter((each) => !isName(each) && !values.includes(each)),
     until,

@@ -42,8 +42,10 @@ test("a write that nothing drops needs no further steps", () => {
 test("a long journal shows the violation's value, or else its newest records", () => {
   const json = JSON.stringify(Array.from({ length: 90 }, (_, i) => ({ item: `v${i}` })));
   const journal = [{ host: "n1", fields: { verb: "load", folder: "/journal", json } }];
-  expect(textsOf(journalLines({ journal }, ["v40"]))[0]).toContain("v40");
-  expect(textsOf(journalLines({ journal }, []))[0]).toMatch(/^n1 loads \[… .*"v89"\}\] from \/journal$/);
+  expect(textsOf(journalLines({ journal, outcome: { trace: [] } }, ["v40"]))[0]).toContain("v40");
+  expect(textsOf(journalLines({ journal, outcome: { trace: [] } }, []))[0]).toMatch(
+    /^n1 loads \[… .*"v89"\}\] from \/journal$/,
+  );
 });
 
 test("a long file that is read without the violation's value shows its newest records", () => {

@@ -38,6 +38,8 @@ export type Line = Place & {
   readonly isTrouble?: boolean;
   readonly message?: Sending;
   readonly sentence?: Sentence;
+  /** For a change of the state that a host exposes, the paths of the values that changed. */
+  readonly leaves?: readonly string[];
   readonly file?: FileChange;
   /** True if this file change was still unsynced at a power loss that destroyed changes of its kind (data or names). */
   readonly isUnsynced?: boolean;

@@ -5,6 +5,7 @@
 import { MID_JOB } from "../../../nemesis/draw/job-kills.ts";
 import { ACKNOWLEDGED } from "../../../nemesis/draw/storms/joint-crashes.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
+import { STATE } from "../../../sim/channel.ts";
 import { isOfClient, isRecord, type Trace, typed } from "../../../sim/trace-records.ts";
 import type { Recording, Report } from "../../reruns/recording.ts";
 import { reconnectionsIn } from "../../trace/breaks.ts";
@@ -18,6 +19,7 @@ import { journalLines } from "./journal-lines.ts";
 import { type Line, lineAt, placeOf, shapeOf } from "./line.ts";
 import { messageLines } from "./message-lines.ts";
 import { restartLines } from "./restart-lines.ts";
+import { stateLines } from "./state-lines.ts";
 import { isChange, type Step, stepsOf } from "../state/steps.ts";
 import { cut, ms, stepText, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
@@ -26,7 +28,7 @@ import { cut, ms, stepText, TEXT_MAX, WHOLE_MAX } from "./words.ts";
  * lines are also built for the set-up of connections, and for client operations that the scenario already describes in
  * its own words.
  */
-type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt">> & { readonly isWhole?: boolean };
+type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt" | "compared">> & { readonly isWhole?: boolean };
 
 /**
  * Matches an error, or an operation with an unknown outcome. ECONNABORTED is excluded, because it means that a host
@@ -53,11 +55,14 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const isPlain = ({ kind }: Report): boolean =>
     !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !JOURNAL_MARK.test(kind);
-  const plain = reports.filter(isPlain);
+  // An invariant may read any part of a state, so its failure needs lines that omit no change.
+  const { compared } = focus;
+  const plain = reports.filter((report) => isPlain(report) && (compared === undefined || report.kind !== STATE));
   const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
   const own = [
     ...sentenceLines(recording),
     ...restartLines(outcome.trace),
+    ...(compared === undefined ? [] : stateLines(typed(outcome.trace), compared, focus.values)),
     ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
     ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),
   ];

@@ -61,9 +61,12 @@ export function messageLines(
     if (isRequest) return `${requests++}`;
     return `${record.timeUs} ${from} ${isWhole || clients.has(to) ? text : text!.replace(MESSAGE_ID, "")}`;
   });
-  // Messages whose ids differ are one broadcast only if each has its own receiver, and all have the same fate.
+  // Messages whose ids differ are one broadcast only if one event sent them, each to its own receiver, with the same
+  // fate and with ids from one counter.
+  const kindOf = (message: Message): string =>
+    `${message.record.event} ${fates.of(message)} ${message.text!.match(MESSAGE_ID)?.map((id) => id.replace(/\d+$/, ""))}`;
   const isBroadcast = (group: readonly Message[]): boolean =>
-    new Set(group.map(({ to }) => to)).size === group.length && new Set(group.map(fates.of)).size === 1;
+    new Set(group.map(({ to }) => to)).size === group.length && new Set(group.map(kindOf)).size === 1;
   const groups = [...copies.values()].flatMap((group) =>
     isBroadcast(group) ? [group] : [...groupedBy(group, ({ text }) => text!).values()],
   );

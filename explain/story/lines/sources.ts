@@ -53,12 +53,19 @@ export function withSources(
     return (site?.callers ?? sent?.code.split(" < ") ?? []).filter((place) => !place.includes("node_modules/"));
   };
   const stacks = story.map(callersOf);
-  const labels = kindsByPlace(sites.map(({ callers, label }) => [callers, label]));
+  // A line that both connects and sends is no helper for that reason.
+  const labels = kindsByPlace(
+    sites.filter(({ label }) => label !== "connect").map(({ callers, label }) => [callers, label]),
+  );
   const types = kindsByPlace(story.flatMap(({ origin }, i) => (origin?.sent ? [[stacks[i]!, origin.sent.type]] : [])));
   const usesOf = (place: string): number => Math.max(labels.get(place)?.size ?? 1, types.get(place)?.size ?? 1);
   const named = new Set<string>();
-  return story.map(({ origin: _, host: __, ...line }, i) => {
-    const [source] = stacks[i]!.toSorted((x, y) => usesOf(x) - usesOf(y));
+  return story.map(({ origin, host: _, ...line }, i) => {
+    const stack = stacks[i]!;
+    // Of equally specific callers of a message, prefer one outside the file of its transport.
+    const isOfTransport = (place: string): number =>
+      Number(origin?.sent !== undefined && place.split(":")[0] === stack[0]!.split(":")[0]);
+    const [source] = stack.toSorted((x, y) => usesOf(x) - usesOf(y) || isOfTransport(x) - isOfTransport(y));
     if (source === undefined || (!isWhole && named.has(source) && types.has(source) && usesOf(source) > 1)) return line;
     named.add(source);
     return { ...line, step: { ...line.step!, source: source.replace(/^\/app\//, "") } };

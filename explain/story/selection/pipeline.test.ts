@@ -66,7 +66,7 @@ test("a change that names no key is shown with its causes on another host", () =
 
 test("only lines with the same contents are merged, and no handshake is a step", () => {
   expect(text).toMatch(/ping\(\) -> true \(and 29 more like it/);
-  expect(text).toMatch(/"count":29\} to \/journal$/m);
+  expect(text).toMatch(/"count":29\} to \/journal -> "done"$/m);
   expect(text).not.toMatch(/count.*more like it/);
   expect(stepsFor({ lines: [""] }, true)).not.toContain("rpc-");
 });

@@ -16,7 +16,7 @@ import { lossLines } from "./follow.ts";
 import { laterLines, reversalLines } from "./id-steps.ts";
 import { dropsIn, type History, storesIn } from "./key-history.ts";
 import type { Failure } from "./pipeline.ts";
-import { settingCallsOf } from "./setters.ts";
+import { settingCallsOf, settingChangesOf } from "./setters.ts";
 import { recoveryIn, survivalIn } from "./survival.ts";
 import type { Trail } from "./trails.ts";
 import { isInEventOf } from "./violation-line.ts";
@@ -182,6 +182,7 @@ export const RULES: readonly Rule[] = [
     lines: ({ all, focus, causal }) => stuckClientsIn(all, focus, causal),
     merging: "series",
   },
+  { name: "compared values", applies: ({ focus }) => focus.compared !== undefined, lines: settingChangesOf, least: 12 },
   { name: "drops", applies: isRaw, lines: ({ histories }) => dropsIn(histories), least: 5 },
   {
     name: "messages of actions",

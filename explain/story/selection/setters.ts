@@ -1,10 +1,28 @@
-/** Finds the calls that set the values which a failed check compared. */
+/** Finds the calls and the changes of state that set the values which a failed check compared. */
+import { invariantIn, isWithin } from "../focus/compared.ts";
 import { callsIn, type NamedCall } from "../lines/calls.ts";
 import { hasName, type Line } from "../lines/line.ts";
 import { operationLines } from "../lines/lines.ts";
+import { startOf } from "./deciding.ts";
 import type { Case } from "./rules.ts";
 
 const CALLS_MAX = 4;
+
+/**
+ * For a violated invariant, returns the last change of each value that it read, and the last call that it read. The
+ * deliveries and timers that started those changes follow, latest first.
+ */
+export function settingChangesOf({ evidence, recording, before, traffic, causal, focus }: Case): (Line | undefined)[] {
+  const changes = focus.compared!.map(({ host, path, isPrevious }) => {
+    const own = before.filter((line) => line.host === host && line.leaves?.some((leaf) => isWithin(leaf, path)));
+    // A previous value was set before the event that violated the invariant.
+    return own.findLast(({ event }) => !isPrevious || event < causal.trace[focus.until]!.event);
+  });
+  const lines = [...new Set(changes)].filter((line) => line !== undefined).sort((x, y) => y.at - x.at);
+  const call = callsIn(recording.outcome)[invariantIn(evidence)!.call ?? -1];
+  const operation = before.findLast(({ at, sort }) => sort === "operation" && (at === call?.to || at === call?.from));
+  return [operation, ...lines, ...lines.flatMap(({ at }) => startOf(at, traffic, causal))];
+}
 
 /**
  * Returns the call that first wrote each value of the violation, unless a required step of its client has that value.

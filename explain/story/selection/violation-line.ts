@@ -130,7 +130,11 @@ function violationLine(lines: readonly Line[], focus: Focus, failure: Failure): 
   // The completion of a read may hold its result in place of its argument, so take the argument from the invocation.
   const call = record.data?.["result"] === undefined ? undefined : trace[focus.wrong[0]?.from ?? -1];
   const shown = call ? { ...record, data: { ...record.data, value: call.data!["value"] } } : record;
-  const text = brief(`${record.host} ${describeRecord(shown, Infinity)}${more}`, TEXT_MAX, focus.values);
+  const text = brief(
+    `${record.host ?? "the cluster"} ${describeRecord(shown, Infinity)}${more}`,
+    TEXT_MAX,
+    focus.values,
+  );
   return lineAt(
     trace,
     end,

@@ -1,0 +1,24 @@
+/** Reads from the evidence of a violated invariant which values it compared. */
+import type { Evidence } from "../../../checkers/verdict.ts";
+
+/** A value that an invariant read. `path` is its place in the host's state, and `value` is its text. */
+export type Compared = {
+  readonly host: string;
+  readonly isPrevious: boolean;
+  readonly path: string;
+  readonly value: string;
+};
+
+/** `call` is the position, among the run's invocations, of the last call that the invariant read. */
+type InvariantDetails = { readonly values: readonly Compared[]; readonly call?: number };
+
+/** Returns undefined if the evidence is not that of an invariant. */
+export function invariantIn({ details }: Evidence): InvariantDetails | undefined {
+  return "invariant" in Object(details) ? (details as unknown as InvariantDetails) : undefined;
+}
+
+/** True if a change of the state's leaf `leaf` changes the value at `path`, or the length that `path` ends with. */
+export function isWithin(leaf: string, path: string): boolean {
+  const outer = path.replace(/\.?\b(length|size)$/, "");
+  return outer === "" || leaf === path || (leaf.startsWith(outer) && /^([.[]|$)/.test(leaf.slice(outer.length)));
+}

@@ -1,0 +1,62 @@
+/** Builds a line for each change of the state that a host exposes to invariants, with exactly the values that changed. */
+import { STATE } from "../../../sim/channel.ts";
+import type { Trace } from "../../../sim/trace-records.ts";
+import { type Compared, isWithin } from "../focus/compared.ts";
+import { groupedBy } from "../state/schemas.ts";
+import { brief } from "./brief.ts";
+import { type Line, lineAt, shapeOf } from "./line.ts";
+import { TEXT_MAX } from "./words.ts";
+
+/** The texts of a leaf of the state before and after a change. Undefined stands for an absent leaf. */
+type Change = { readonly leaf: string; readonly before: string | undefined; readonly after: string | undefined };
+
+/** Changes of the `compared` values come first in a line, and `values` stay visible when it is shortened. */
+export function stateLines(trace: Trace, compared: readonly Compared[], values: readonly string[]): Line[] {
+  const states = new Map<string, Map<string, string>>();
+  const booted = new Set<string>();
+  return trace.flatMap(({ action, host, data }, at): Line | [] => {
+    if (action === "host.boot") booted.add(host);
+    if (action !== "host.observe" || data.observed !== STATE) return [];
+    const { observed: _, $removed = [], ...fields } = data as { [leaf: string]: unknown; $removed?: string[] };
+    // The first record of a boot has the whole state.
+    const isWhole = booted.delete(host);
+    const cause = isWhole ? (states.has(host) ? "restarts with" : "starts with") : "changes";
+    const state = states.get(host) ?? new Map<string, string>();
+    states.set(host, state);
+    const changes = [...new Set([...Object.keys(fields), ...(isWhole ? state.keys() : $removed)])]
+      .map((leaf) => ({ leaf, before: state.get(leaf), after: JSON.stringify(fields[leaf]) as string | undefined }))
+      .filter(({ before, after }) => before !== after);
+    for (const { leaf, after } of changes) after === undefined ? state.delete(leaf) : state.set(leaf, after);
+    const isCompared = ({ leaf }: Change): number =>
+      Number(compared.some((each) => each.host === host && isWithin(leaf, each.path)));
+    // An empty container appears and vanishes with its elements, which have their own changes.
+    const shown = changes.filter(
+      ({ before, after }) => !/^(\[\]|\{\})$/.test(before ?? after ?? "") || (before && after),
+    );
+    if (shown.length === 0) return [];
+    const text = textOf(shown.sort((x, y) => isCompared(y) - isCompared(x)));
+    return {
+      ...lineAt(trace, at, "observation", ""),
+      words: (length = TEXT_MAX) =>
+        `${host} ${cause} ${cause === "changes" ? "its" : "the"} state: ${brief(text, length, values)}`,
+      data: text,
+      shape: shapeOf(`state ${text}`),
+      changes: host,
+      leaves: changes.map(({ leaf }) => leaf),
+    };
+  });
+}
+
+/** Formats changes, such as `term 2→3, log[2] {term 3, value "x"}, votes.n1 true→absent`. */
+function textOf(changes: readonly Change[]): string {
+  const parentOf = ({ leaf }: Change): string => leaf.replace(/\.\w+$/, "");
+  const one = (name: string, { before, after = "absent" }: Change): string =>
+    `${name} ${before === undefined ? "" : `${before}→`}${after}`;
+  return [...groupedBy(changes, parentOf)]
+    .map(([parent, own]) =>
+      own.length === 1
+        ? one(own[0]!.leaf, own[0]!)
+        : `${parent} {${own.map((each) => one(each.leaf.slice(parent.length + 1), each).trim()).join(", ")}}`,
+    )
+    .join(", ");
+}
