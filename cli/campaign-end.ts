@@ -14,6 +14,7 @@ import { COVERAGE_FOLDER } from "../campaign/store/store-files.ts";
 import { shellFlag, shellPath } from "../runtime/text/shell.ts";
 import { smallestFile } from "./complete-report.ts";
 import { writeGithub } from "./github-report.ts";
+import type { Notice } from "./library/options.ts";
 import { blockLines, examplesOf } from "./report/failure-blocks.ts";
 import type { Reporter, ReporterName, Terminal } from "./report/reporters.ts";
 import { shortPath } from "./terminal.ts";
@@ -51,8 +52,12 @@ export async function printEnd(end: CampaignEnd, { names, reporters, terminal }:
   const examples = hasSummary || names.includes("github") ? await examplesOf(report, scenarios, end.shrinking) : [];
   if (names.includes("github"))
     writeGithub(report, { scenarios, examples, terminal, isBesideJson: names.includes("json") });
-  if (names.includes("html"))
-    terminal.err(`report: ${shortPath((await (await import("./library/report.ts")).writeReport(folder)).file)}\n`);
+  if (names.includes("html")) {
+    const { writeReport } = await import("./library/report.ts");
+    const onNotice = ({ message }: Notice): void => terminal.err(`${message}\n`);
+    const { file } = await writeReport(folder, { hasExplanation: report.interrupted !== true, onNotice });
+    terminal.err(`report: ${shortPath(file)}\n`);
+  }
   if (!hasSummary) return;
 
   // Failures are referred to by number only in the latest campaign. Output of a campaign with --out is often read on

@@ -23,6 +23,7 @@ export const FAILURE_FILES = {
   verdict: "verdict.json",
   trace: "trace.jsonl",
   page: "report.html",
+  shrunkPage: "shrunk.html",
 } as const;
 
 /** Returns the path of the file in which `explain` writes every step of a repro's run. */

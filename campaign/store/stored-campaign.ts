@@ -60,7 +60,8 @@ export type StoredReport = Pick<
     | "endedByDefaultSeeds"
     | "baseline"
     | "costs"
-  > & {
+  > &
+  Partial<Pick<CampaignReport, "unreached">> & {
     readonly scenarios: readonly StoredScenario[];
     readonly totals: Omit<CampaignReport["totals"], "notRun">;
   };

@@ -85,6 +85,10 @@ const run = { seed: z.string(), property: z.string(), repro: z.string().nullable
 
 const scenario = z.looseObject({
   name: z.string(),
+  description: z.string().optional(),
+  allowedKinds: texts.optional(),
+  tested: z.looseObject({ properties: counts.optional() }).optional(),
+  specification: z.looseObject({ runs: count, steps: count, mismatches: count, neverMatched: texts }).optional(),
   runs: count,
   corpusRuns: count,
   held: count,
@@ -139,6 +143,9 @@ export const reportSchema: z.ZodType = z.looseObject({
   determinism: z.looseObject({ checked: count, differed: count }),
   vacuous: texts.optional(),
   sometimesMissed: z.array(z.string()),
+  unreached: z
+    .array(z.looseObject({ name: z.string(), scenario: z.string(), runs: count, seed: z.string() }))
+    .optional(),
   stopped: z.enum(["time", "failures", "novelty", "interrupted", "shards"]).optional(),
   failureKinds: z
     .array(

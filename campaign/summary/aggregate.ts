@@ -90,6 +90,10 @@ export type Gap = {
 
 export type ScenarioReport = {
   readonly name: string;
+  /** The scenario's `title`. Absent in reports of earlier releases. */
+  readonly description?: string;
+  /** The fault kinds that the scenario allows, for nodes or for clients. Absent in reports of earlier releases. */
+  readonly allowedKinds?: readonly string[];
   readonly runs: number;
   /** How many of `runs` were added because no fault had an effect in the requested seeds. Absent if zero. */
   readonly addedRuns?: number;

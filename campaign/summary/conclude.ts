@@ -59,7 +59,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const scenarios = aggregate
     .scenarios(notRun, (name) => episodesPlanned(plan, name))
     .map((each) => withAccount(withoutAdvice(each, plan), conclusion))
-    .map((each) => withRequestedKinds(each, plan))
+    .map((each) => withDeclared(each, plan))
     .map((each) => (conclusion.isPlanGiven ? withPlanAdvice(each) : each))
     .map((each) => ({ ...each, gaps: gapsOf(each, conclusion) }));
   const stopReason = conclusion.stopReason ?? (scenarios.some((each) => each.hasRepeatedError) ? "failures" : null);
@@ -173,14 +173,17 @@ function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioRe
 }
 
 /**
- * Adds to the report the fault kinds that the user has explicitly listed in the workload's `faults`, so that the
- * summary can show each of them.
+ * Adds to the report what the scenario declares: its description, the fault kinds that it allows, and those that the
+ * user has explicitly listed in the workload's `faults`, each of which the summary shows.
  */
-function withRequestedKinds(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
-  const { faults } = entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
-  if (faults?.impliedKinds === undefined) return report;
+function withDeclared(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
+  const { faults, title: description } = entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
+  if (faults === undefined) return report;
+  const allowedKinds = [...new Set([...faults.kinds, ...(faults.clientKinds ?? [])])];
+  const declared = { ...report, ...(description && { description }), allowedKinds };
+  if (faults.impliedKinds === undefined) return declared;
   const requestedKinds = [...new Set([...namedKindsOf(faults, "nodes"), ...namedKindsOf(faults, "clients")])];
-  return requestedKinds.length === 0 ? report : { ...report, requestedKinds };
+  return requestedKinds.length === 0 ? declared : { ...declared, requestedKinds };
 }
 
 function withAccount(report: ScenarioReport, { plan, earlierEpisodes }: Conclusion): ScenarioReport {

@@ -48,8 +48,8 @@ async function write(args: ReportArguments & TracedArguments, options: ReportOpt
   const hasInput = (args.seed ?? args.plan ?? args.set[0]) !== undefined;
   if (StoredCampaign.isIn(target)) {
     if (hasInput || (args.scenario ?? args.out ?? args.around) !== undefined)
-      throw new UsageError(`report of the campaign in ${target} takes only --open and --json.`);
-    return writeReport(target, options);
+      throw new UsageError(`report of the campaign in ${target} takes only --no-explain, --open and --json.`);
+    return interruptible(() => writeReport(target, options));
   }
   if (isReproFile(target)) {
     if (hasInput) throw new UsageError("report of a repro takes no --seed, --set or --plan: the file contains them.");

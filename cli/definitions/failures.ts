@@ -69,7 +69,7 @@ export const DEBUGGING: CommandGroup = {
       flags: {
         scenario: SCENARIO_FILE,
         ...RUN_INPUT,
-        out: text("output file (default: report.html next to the repro)"),
+        out: text("output file (default: report.html or shrunk.html next to the repro)"),
         around: text("an event number that the report of a long run must include"),
         explain: enabled("explain the failure, which takes up to 30 s (--no-explain: do not)"),
         open: toggle("open the report in the browser"),

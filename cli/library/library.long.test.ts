@@ -54,7 +54,7 @@ test("a failure is shrunk, explained and reported", async () => {
     explanation: { whole: { failed: 20, of: 20 } },
     lines: expect.arrayContaining([expect.stringContaining("both were written")]),
   });
-  const file = REPRO.replace("repro.json", "report.html");
+  const file = REPRO.replace("repro.json", "shrunk.html");
   const page = await writeReport(shrunk.file, { hasExplanation: false });
   expect(page).toEqual({ scenario: "pair", seed: "1", verdict: "failed", file });
   expect(await writeReport("merged")).toEqual({ verdict: "failed", file: path.join("merged", "report.html") });

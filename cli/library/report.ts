@@ -5,7 +5,7 @@
 import * as path from "node:path";
 import { z } from "zod";
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
-import { StoredFailure } from "../../campaign/store/stored-failure.ts";
+import { readRepro } from "../../campaign/failures/repro.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
@@ -17,9 +17,9 @@ import { describing, recordedOptions, differencesOfNode } from "../open-repro.ts
 import { type Comparison, nearestHolding, nearestOf, type Variant } from "../report/comparison.ts";
 import { episodesPage } from "../report/html/campaign-data.ts";
 import { explanationPart, stepsPart } from "../report/html/explanation-data.ts";
-import type { PageExplanation } from "../report/html/page-data.ts";
+import type { PageExplanation, PageLinks } from "../report/html/page-data.ts";
 import { runPage } from "../report/html/run-data.ts";
-import { writePages } from "../report/html/stored-pages.ts";
+import { type Explainer, explainedMarker, linksFrom, pageFileOf, writePages } from "../report/html/stored-pages.ts";
 import { formatPage } from "../report/html/write-page.ts";
 import { toolCommand } from "../tool-command.ts";
 import type { TracedRun } from "../traced-run.ts";
@@ -35,13 +35,16 @@ import {
 } from "./options.ts";
 
 /**
- * Options of `writeReport`. For a campaign, whose report is built from its stored files, `out`, `aroundEvent` and
+ * Options of `writeReport`. For a campaign, whose pages are written into its folder, `out`, `aroundEvent` and
  * `scenarioFile` are rejected.
  */
 export type ReportOptions = ReproOptions & {
-  /** The file to write. Default: report.html next to the repro. */
+  /** The file to write. Default: report.html next to the repro, or shrunk.html for a shrunk.json. */
   readonly out?: string | undefined;
-  /** Include the explanation of a failure, if it takes at most 30 seconds. Default: true. */
+  /**
+   * Include the explanation of a failure, if it takes at most 30 seconds. If false, the report of a campaign executes
+   * no run. Default: true.
+   */
   readonly hasExplanation?: boolean | undefined;
   /** The number of an event that the report must include. The report of a long run shows only part of the trace. */
   readonly aroundEvent?: number | undefined;
@@ -58,7 +61,7 @@ export type ReportResult = {
 };
 
 /** A run with its trace. `isPlain` is true for a failing run whose trace omits the contents of messages. */
-type Traced = TracedRun & { readonly isPlain?: boolean };
+type Traced = TracedRun & { readonly isPlain?: boolean; readonly isShrunk?: boolean };
 type Parts = {
   readonly shown: RunOutcome;
   readonly comparison: Comparison | null;
@@ -74,19 +77,27 @@ const OPTIONS = {
 
 /** Time limit for the explanation in a report. Explaining a failure takes a few hundred reruns. */
 const EXPLAIN_MS_MAX = 30_000;
+/** After this time, the report of a campaign starts to explain no further kind of failure. */
+const KINDS_MS_MAX = 60_000;
 
 export async function writeReport(target: string, options: ReportOptions = {}): Promise<ReportResult> {
   demandPath("writeReport", target);
   demandOptions("writeReport", options, OPTIONS);
   options.signal?.throwIfAborted();
   if (StoredCampaign.isIn(target)) return writeCampaignReport(target, options);
-  const file = options.out ?? new StoredFailure(path.dirname(target)).path("page");
-  return writeRunReport(await traceRepro(target, options), file, options);
+  const file = options.out ?? pageFileOf(target);
+  const links = options.out === undefined ? linksFrom(file, false) : {};
+  return writeRunReport(await traceRepro(target, options), file, options, links);
 }
 
 /** Writes the HTML report of a run that has already been executed with a trace. */
-export async function writeRunReport(traced: Traced, file: string, options: ReportOptions): Promise<ReportResult> {
-  const { outcome, replay } = traced;
+export async function writeRunReport(
+  traced: Traced,
+  file: string,
+  options: ReportOptions,
+  links: PageLinks = {},
+): Promise<ReportResult> {
+  const { outcome, replay, isShrunk } = traced;
   const { scenario, seed, verdict } = outcome.result;
   const { episodes } = outcome.result;
   if (episodes !== undefined && (episodes.findings.length > 0 || outcome.trace.length === 0)) {
@@ -96,7 +107,9 @@ export async function writeRunReport(traced: Traced, file: string, options: Repo
   const { shown, ...parts } = await (traced.isPlain ? fromExplanation : fromOwnRuns)(traced, options);
   options.signal?.throwIfAborted();
   options.onProgress?.("report: writing the page");
-  writeOut(file, await formatPage(runPage(shown, { replay, ...parts, around: options.aroundEvent })));
+  const page = await formatPage(runPage(shown, { replay, ...parts, isShrunk, links, around: options.aroundEvent }));
+  const isForCampaign = links.campaign !== undefined && options.hasExplanation !== false;
+  writeOut(file, isForCampaign ? page + explainedMarker(outcome.result.digest) : page);
   return { scenario, seed, verdict, file };
 }
 
@@ -131,7 +144,29 @@ async function writeCampaignReport(folder: string, options: ReportOptions): Prom
   const report = new StoredCampaign(folder).report();
   return {
     verdict: report.verdict,
-    file: await writePages(folder, report, (repro) => replayCommand(portablePath(repro))),
+    file: await writePages(folder, report, (repro) => replayCommand(portablePath(repro)), explainer(options)),
+  };
+}
+
+/**
+ * Returns the function that writes the page of a kind of failure. A failure that cannot be repeated gets no page and a
+ * notice, because the campaign's page must be written even if the scenario has been fixed, moved or broken since.
+ */
+function explainer(options: ReportOptions): Explainer {
+  const startMs = performance.now();
+  const explain: Explainer = async (repro) => {
+    if (performance.now() - startMs > KINDS_MS_MAX) throw new Error("Time ran out. Run report again to continue.");
+    const traced = await traceRepro(portablePath(repro), { ...options, onNotice: undefined });
+    if (traced.outcome.result.digest !== readRepro(repro).digest)
+      throw new Error("It no longer gives the run that the campaign found.");
+    await writeRunReport(traced, pageFileOf(repro), options, linksFrom(pageFileOf(repro), true));
+  };
+  return async (repro) => {
+    if (options.hasExplanation === false) return;
+    await explain(repro).catch((error: Error) => {
+      options.signal?.throwIfAborted();
+      options.onNotice?.({ kind: "info", message: `${portablePath(repro)} is not explained. ${error.message}` });
+    });
   };
 }
 
@@ -174,6 +209,7 @@ async function traceRepro(target: string, options: ReportOptions): Promise<Trace
   return {
     outcome,
     isPlain,
+    isShrunk: repro.shrunk !== undefined,
     run,
     as,
     execute,

@@ -38,12 +38,14 @@ const UNREACHED_SHOWN_MAX = 5;
  * found it false.
  */
 export function unreachedLines({ unreached }: CampaignReport): string[] {
-  const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(({ name, scenario, runs, distance, ...run }) => {
-    const which = distance === undefined ? "first" : `closest (distance ${distance})`;
-    return `never reached: ${name} (${scenario}: evaluated in ${counted(runs, "run")}, ${which} with ${runLabel(run, String)})`;
-  });
+  const lines = unreached.slice(0, UNREACHED_SHOWN_MAX).map(unreachedLine);
   const more = unreached.length - UNREACHED_SHOWN_MAX;
   return more > 0 ? [...lines, `never reached: ${more} more, in report.json`] : lines;
+}
+
+export function unreachedLine({ name, scenario, runs, distance, ...run }: CampaignReport["unreached"][number]): string {
+  const which = distance === undefined ? "first" : `closest (distance ${distance})`;
+  return `never reached: ${name} (${scenario}: evaluated in ${counted(runs, "run")}, ${which} with ${runLabel(run, String)})`;
 }
 
 /**

@@ -159,7 +159,7 @@ test("lesson ends with a small failure, its reason and its page", async () => {
   ])
     expect(output).toContain(line);
   for (const name of ["repro.json", "shrunk.json"]) expect(project.has(`.seedbed/lesson/${name}`)).toBe(true);
-  expect(project.read(".seedbed/lesson/report.html")).toContain("<script");
+  expect(project.read(".seedbed/lesson/shrunk.html")).toContain("<script");
 });
 
 // One compilation for all, because each one checks the package's own types again.

@@ -1,5 +1,4 @@
 /** Builds the data of a campaign's HTML page from the campaign's report. */
-import { gapRemarks } from "../untested.ts";
 import type { EpisodesReport } from "../../../campaign/summary/episodes.ts";
 import type { StoredReport, StoredScenario } from "../../../campaign/store/stored-campaign.ts";
 import { controlText } from "../../../campaign/failures/control-findings.ts";
@@ -11,7 +10,7 @@ import { coverageText, episodeRemarks } from "../episodes.ts";
 import { corpusConcerns, corpusLine } from "../corpus.ts";
 import { costLines, costTable, limitText } from "../costs.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "../kinds.ts";
-import { skippedLines } from "../not-run.ts";
+import { checksOf, determinismText, leftOutLines } from "./checked-data.ts";
 import type {
   CampaignPage,
   CampaignPageFinding,
@@ -29,14 +28,14 @@ export type StoredFailures = {
    * page.
    */
   readonly pageOf: (repro: string | null) => string | null;
-  /** Returns a summary of the shrunk form of this repro, or null if it was not shrunk. */
-  readonly smallestOf: (repro: string | null) => CampaignPageFinding["smallest"];
+  /** Returns a summary of the shrunk form of this repro, or null if no shrunk form violates `property`. */
+  readonly smallestOf: (repro: string | null, property: string) => CampaignPageFinding["smallest"];
   readonly clientsOf?: (repro: string | null) => ClientNames | undefined;
   readonly replayOf?: (repro: string) => string;
 };
 
 export function campaignPage(report: StoredReport, stored: StoredFailures): CampaignPage {
-  const { verdict, base, totals, scenarios, sometimesMissed } = report;
+  const { verdict, base, totals, scenarios } = report;
   return {
     page: "campaign",
     verdict,
@@ -53,15 +52,15 @@ export function campaignPage(report: StoredReport, stored: StoredFailures): Camp
       episodes === undefined ? [] : [episodesPart(name, episodes, stored.replayOf)],
     ),
     accounts: scenarios.flatMap(({ name, account, episodes }) => accountPart(name, account, episodes)),
-    vacuous: [...(report.controlFindings ?? []).map(controlText), ...(report.vacuous ?? []), ...gapRemarks(scenarios)],
+    vacuous: [...(report.controlFindings ?? []).map(controlText), ...(report.vacuous ?? [])],
     notes: [
       ...baselineLines(report),
       ...costLines(report),
       ...corpusLine(report),
       ...corpusConcerns(report, (words) => `seedbed ${words}`),
-      ...skippedLines(report),
     ],
-    missed: sometimesMissed,
+    determinism: determinismText(report),
+    leftOut: leftOutLines(report).filter((line) => !report.vacuous?.includes(line)),
     ...(report.costs?.rows[0] && { costs: costTable(report.costs) }),
     ...(report.costs?.limit !== undefined && { costLimit: { ratio: report.costs.limit, failure: limitText(report) } }),
   };
@@ -82,7 +81,7 @@ export function episodesPage({ scenario, verdict }: RunResult, report: EpisodeRe
     findings: [],
     episodes,
     accounts: accountPart(scenario, undefined, report),
-    missed: [],
+    leftOut: [],
   };
 }
 
@@ -110,17 +109,19 @@ function episodesPart(
 
 function rowOf(scenario: StoredScenario): CampaignPageScenario {
   const { name, runs, corpusRuns, held, failed, unknown, operations, events, faults, marks } = scenario;
-  const { ok, fail, info } = operations;
   const { wallMsMedian, completedMedian, invokedInFaultWindowPerCent, infoPerCent, effectiveFaultsMedian } =
     scenario.floors;
   return {
     name,
+    description: scenario.description,
+    checks: checksOf(scenario),
+    allowedKinds: scenario.allowedKinds,
     runs: runs + corpusRuns,
     held,
     failed,
     ...(scenario.known === undefined ? {} : { known: scenario.known }),
     unknown,
-    operations: ok + fail + info,
+    operations,
     events,
     wallMsMedian,
     faults,
@@ -137,7 +138,7 @@ function failuresOf(report: StoredReport, scenario: StoredScenario, stored: Stor
   return kinds.map((each) => {
     const { kind, property, reason, count, share, known, repro } = each;
     const runs = [each, ...each.failures.filter((other) => other.seed !== each.seed || other.repro !== repro)];
-    const smallest = runs.map((run) => stored.smallestOf(run.repro)).find((found) => found !== null) ?? null;
+    const smallest = runs.map((run) => stored.smallestOf(run.repro, property)).find((found) => found !== null) ?? null;
     const names = stored.clientsOf?.(repro);
     // Quote the shrunk run, as the terminal does. It may have fewer clients, so its process numbers map to other client
     // names.

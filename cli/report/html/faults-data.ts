@@ -5,17 +5,23 @@ import type { PageFault } from "./page-data.ts";
 
 /**
  * Returns the faults that the trace shows as injected. `plan` supplies their details, and is undefined if the plan is
- * not known.
+ * not known. `from` and `to` delimit the records that the page contains.
  */
-export function faultsOf(trace: readonly TraceRecord[], hosts: readonly string[], plan: Plan | undefined): PageFault[] {
+export function faultsOf(
+  trace: readonly TraceRecord[],
+  hosts: readonly string[],
+  plan: Plan | undefined,
+  { from, to }: { readonly from: number; readonly to: number },
+): PageFault[] {
   const faults = new Map<number, PageFault>();
-  for (const { action, timeUs, data } of trace) {
+  for (const [at, { action, timeUs, data }] of trace.entries()) {
     if (action === "nemesis.strike") {
       const links = (data!["links"] as readonly string[]).flatMap((link) => link.split(/[^\w.-]+/));
       const struck = new Set([...(data!["hosts"] as readonly string[]), ...links]);
       const places = hosts.flatMap((host, i) => (struck.has(host) ? [i] : []));
       faults.set(Number(data!["fault"]), {
         kind: String(data!["kind"]),
+        record: at >= from && at < to ? at - from : null,
         startUs: timeUs,
         endUs: null,
         hosts: places,

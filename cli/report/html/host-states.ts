@@ -1,6 +1,6 @@
 /**
- * Reconstructs each host's state at a given trace record: its latest observations (`host.observe`), and which of its
- * files have unsynced writes that a power loss could discard.
+ * Reconstructs each host's state at a given trace record: whether it is running, its latest observations
+ * (`host.observe`), and which of its files have unsynced writes that a power loss could discard.
  */
 
 type Observations = Map<string, Map<string, unknown>>;
@@ -12,7 +12,10 @@ export type FileState = {
   readonly syncedUs: number | null;
 };
 
+type Status = "up" | "down" | "paused";
+
 export type HostState = {
+  readonly status: Status;
   /** For each observation name, the latest value of each of its fields. */
   readonly observed: ReadonlyMap<string, ReadonlyMap<string, unknown>>;
   /** The sync state of each of the host's files, keyed by path. */
@@ -24,12 +27,21 @@ type StateText = readonly (readonly [
   host: number,
   observed: readonly (readonly [string, readonly (readonly [string, unknown])[]])[],
   files: readonly (readonly [string, number, number | null])[],
+  status: Status,
 ])[];
 
-export const WRITES: ReadonlySet<string> = new Set(["disk.write", "disk.append", "disk.truncate"]);
+const WRITES: ReadonlySet<string> = new Set(["disk.write", "disk.append", "disk.truncate"]);
 /** Disk actions after which a file is no longer tracked. The trace does not record the new path of a renamed file. */
 const GONE = new Set(["disk.rename", "disk.unlink"]);
-const CHANGES = new Set(["host.observe", "host.boot", "host.power-loss", "disk.sync", ...WRITES, ...GONE]);
+/** The status that a host has after a record with each of these actions. */
+export const STATUS_AFTER: ReadonlyMap<string, Status> = new Map([
+  ["host.boot", "up"],
+  ["host.resume", "up"],
+  ["host.pause", "paused"],
+  ["host.kill", "down"],
+  ["host.power-loss", "down"],
+]);
+const CHANGES = new Set(["host.observe", "host.wipe", "disk.sync", ...STATUS_AFTER.keys(), ...WRITES, ...GONE]);
 
 /** True if a trace record with this action changes the tracked state of its host. */
 export function changesState(action: string): boolean {
@@ -39,11 +51,13 @@ export function changesState(action: string): boolean {
 export class HostStates {
   readonly #observed: Map<number, Observations> = new Map();
   readonly #files: Map<number, Map<string, FileState>> = new Map();
+  readonly #status: Map<number, Status> = new Map();
 
   static fromText(text: string): HostStates {
     const states = new HostStates();
     if (text === "") return states;
-    for (const [host, observed, files] of JSON.parse(text) as StateText) {
+    for (const [host, observed, files, status] of JSON.parse(text) as StateText) {
+      states.#status.set(host, status);
       states.#observed.set(host, new Map(observed.map(([name, fields]) => [name, new Map(fields)])));
       states.#files.set(host, new Map(files.map(([path, unsynced, syncedUs]) => [path, { unsynced, syncedUs }])));
     }
@@ -55,6 +69,7 @@ export class HostStates {
       host,
       [...observed].map(([name, fields]) => [name, [...fields]] as const),
       [...(this.#files.get(host) ?? [])].map(([path, { unsynced, syncedUs }]) => [path, unsynced, syncedUs] as const),
+      this.of(host).status,
     ]);
     return JSON.stringify(text);
   }
@@ -72,15 +87,19 @@ export class HostStates {
     }
     if (action === "host.boot") observed.clear();
     // After a power loss, whatever the disk kept is durable. After a mere kill, unsynced writes remain unsynced.
-    if (action === "host.power-loss") files.clear();
-    if (action === "host.boot" || action === "host.power-loss") return;
-    const { observed: name, path, result, ...fields } = JSON.parse(data) as { readonly [key: string]: unknown };
+    if (action === "host.power-loss" || action === "host.wipe") files.clear();
+    const status = STATUS_AFTER.get(action);
+    if (status !== undefined) this.#status.set(host, status);
+    if (status !== undefined || action === "host.wipe") return;
+    const { observed: name, $removed = [], ...fields } = JSON.parse(data) as { readonly [key: string]: unknown };
     if (action === "host.observe") {
       const known = observed.get(String(name)) ?? new Map<string, unknown>();
+      for (const field of $removed as readonly string[]) known.delete(field);
       for (const [field, value] of Object.entries(fields)) known.set(field, value);
       observed.set(String(name), known);
       return;
     }
+    const { path, result } = fields;
     if (result !== "ok") return;
     if (GONE.has(action)) {
       files.delete(String(path));
@@ -94,6 +113,10 @@ export class HostStates {
   }
 
   of(host: number): HostState {
-    return { observed: this.#observed.get(host) ?? new Map(), files: this.#files.get(host) ?? new Map() };
+    return {
+      status: this.#status.get(host) ?? "up",
+      observed: this.#observed.get(host) ?? new Map(),
+      files: this.#files.get(host) ?? new Map(),
+    };
   }
 }

@@ -3,6 +3,9 @@
  * reads it in the browser.
  */
 
+/** The action of the record that stands for a step of the explanation which left no record in the trace. */
+export const STEP_ACTION = "host.step";
+
 export type PageVerdict = "held" | "failed" | "unknown";
 
 /**
@@ -31,6 +34,8 @@ export type RecordColumns = {
 export type PageWindow = {
   readonly fromUs: number;
   readonly toUs: number;
+  /** The index in the whole trace of the page's first record. */
+  readonly first: number;
   /** The number of trace records in the whole run. */
   readonly records: number;
 };
@@ -53,6 +58,8 @@ export type PageOperation = {
 
 export type PageFault = {
   readonly kind: string;
+  /** The index of the record that injects the fault, or null if the page contains only another part of the run. */
+  readonly record: number | null;
   readonly startUs: number;
   /** The time at which the fault was healed, or null if it lasted until the end of the run. */
   readonly endUs: number | null;
@@ -76,6 +83,10 @@ export type PageProperty = {
   readonly name: string;
   readonly verdict: "valid" | "invalid" | "unknown";
   readonly reason: string;
+  /** True if the property had nothing to check in this run. */
+  readonly isIdle: boolean;
+  /** True for a named invariant. Its `reason` has a line for each host's state that it read. */
+  readonly isInvariant: boolean;
   /** The fields whose actual and expected values differ in the violation. `reason` does not repeat them. */
   readonly differences?: readonly {
     readonly about: string;
@@ -102,6 +113,10 @@ export type PageExplanation = {
       readonly timeUs: number;
       readonly mark: string;
       readonly source?: string;
+      /** The index of the step's record in the whole trace. With `hasNoRecord`, it is the last record before the step. */
+      readonly record: number;
+      readonly hasNoRecord?: boolean;
+      readonly host?: string;
     } | null;
     readonly isHeading?: boolean;
   }[];
@@ -162,6 +177,9 @@ export type PageService = {
   readonly noise: readonly PageNoise[];
 };
 
+/** Relative links from the page of a campaign's failure to the related pages that exist. */
+export type PageLinks = { readonly campaign?: string; readonly shrunk?: string; readonly original?: string };
+
 export type RunPage = {
   readonly page: "run";
   readonly scenario: string;
@@ -172,6 +190,8 @@ export type RunPage = {
   readonly events: number;
   /** Present for a run against real servers. */
   readonly isLive?: true;
+  readonly isShrunk?: true;
+  readonly links?: PageLinks;
   /** The command that replays the run. */
   readonly replay: string;
   readonly settings: { readonly [name: string]: string | number | boolean };
@@ -199,12 +219,21 @@ export type RunPage = {
 
 export type CampaignPageScenario = {
   readonly name: string;
+  readonly description?: string | undefined;
+  readonly checks: {
+    /** Each property with the number of runs in which it had something to check. */
+    readonly properties: readonly (readonly [name: string, runs: number])[];
+    /** A sentence on the comparison with a TLA+ specification, or null if no run was compared. */
+    readonly specification: string | null;
+  };
+  /** The fault kinds that the scenario allows. Undefined in the report of an earlier release. */
+  readonly allowedKinds?: readonly string[] | undefined;
   readonly runs: number;
   readonly held: number;
   readonly failed: number;
   readonly known?: number;
   readonly unknown: number;
-  readonly operations: number;
+  readonly operations: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly events: number;
   readonly wallMsMedian: number;
   /** For each fault kind, how many faults were injected, and how many of them had an observable effect. */
@@ -242,6 +271,8 @@ export type CampaignPageFinding = {
     readonly replay: string;
     readonly reason?: string;
     readonly clients?: number;
+    /** The link to the shrunk run's page, or null if it has none. */
+    readonly page: string | null;
   } | null;
 };
 
@@ -288,12 +319,14 @@ export type CampaignPage = {
   readonly findings: readonly CampaignPageFinding[];
   readonly episodes: readonly PageEpisodes[];
   readonly accounts?: readonly PageAccount[];
-  /** Reasons why the campaign as a whole may prove too little, such as what was left untested. */
+  /** The reasons why the campaign's verdict is unknown, and the failures that need no fault. */
   readonly vacuous?: readonly string[];
-  /** Summary lines about the corpus, skipped runs and the comparison with the baseline. */
+  /** Summary lines about the corpus and the comparison with the baseline. */
   readonly notes?: readonly string[];
-  /** The `sometimes` conditions that no run reached. */
-  readonly missed: readonly string[];
+  /** A sentence on the runs that were repeated to check determinism. */
+  readonly determinism?: string;
+  /** Everything that was skipped, never reached or tested too little. */
+  readonly leftOut: readonly string[];
   /** The table that compares costs with the baseline. The first row has the headings. */
   readonly costs?: readonly { readonly cells: readonly string[]; readonly ratio: number; readonly change: string }[];
   /** The ratio given with `--cost-limit`. `failure` is the message if a cost exceeded it, and otherwise null. */

@@ -38,16 +38,21 @@ test("what a host had shown and made durable is known in each slice alone", () =
 test("of a long run the page has the part around an event, with the states before it", () => {
   const trace = counting(1_000);
   const { columns, texts, window, actions } = recordsOf(trace, HOSTS, 800, 100);
-  expect(window).toEqual({ fromUs: 7_250, toUs: 8_240, records: 1_000 });
+  expect(window).toEqual({ first: 725, fromUs: 7_250, toUs: 8_240, records: 1_000 });
   expect(columns.event[0]).toBe(726);
   expect(columns.back[0]).toBe(0);
   const page = { hosts: HOSTS, actions, records: columns, virtualUs: 10_000, faults: [], roles: [], away: [] };
   const model = new RunModel(page as never);
   model.texts.add(0, texts[0]!);
-  expect([...model.stateAt(0, 0)!.observed.get("counter")!]).toEqual([["value", 724]]);
+  expect([...model.statesAfter(0)!.of(0).observed.get("counter")!]).toEqual([["value", 724]]);
   expect(model.dataOf(1)).toEqual({ observed: "counter", value: 726 });
 });
 
 test("a page at the end of a long run ends with it", () => {
-  expect(recordsOf(counting(1_000), HOSTS, 1_000, 100).window).toEqual({ fromUs: 9_000, toUs: 9_990, records: 1_000 });
+  expect(recordsOf(counting(1_000), HOSTS, 1_000, 100).window).toEqual({
+    first: 900,
+    fromUs: 9_000,
+    toUs: 9_990,
+    records: 1_000,
+  });
 });

@@ -62,7 +62,9 @@ export function recordsOf(
   return {
     actions,
     columns: columnsOf(trace, hostIndex, { actions, from, to }),
-    window: isWhole ? null : { fromUs: trace[from]!.timeUs, toUs: trace[to - 1]!.timeUs, records: trace.length },
+    window: isWhole
+      ? null
+      : { first: from, fromUs: trace[from]!.timeUs, toUs: trace[to - 1]!.timeUs, records: trace.length },
     part: { from, to },
     texts: sliceTexts(records, states),
   };

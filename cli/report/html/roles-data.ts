@@ -1,5 +1,6 @@
 /** Computes the time spans of each host's role, and of the times that it was down or paused, for the HTML page. */
 import type { TraceRecord } from "../../../sim/trace.ts";
+import { STATUS_AFTER } from "./host-states.ts";
 import type { PageRole } from "./page-data.ts";
 
 /** Returns the time spans of the roles that hosts reported in the `role` field of their observations. */
@@ -13,9 +14,8 @@ export function rolesOf(trace: readonly TraceRecord[], hosts: readonly string[],
 
 export function awayOf(trace: readonly TraceRecord[], hosts: readonly string[], endUs: number): readonly PageRole[] {
   return spansOf(trace, hosts, endUs, ({ action }) => {
-    if (action === "host.kill" || action === "host.power-loss") return "down";
-    if (action === "host.pause") return "paused";
-    return action === "host.boot" || action === "host.resume" ? null : undefined;
+    const status = STATUS_AFTER.get(action);
+    return status === "up" ? null : status;
   });
 }
 

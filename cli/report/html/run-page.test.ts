@@ -4,6 +4,9 @@ import type { HistoryEvent } from "../../../checkers/history.ts";
 import type { RunOutcome, RunResult } from "../../../run/result.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { RunModel } from "./page/model.ts";
+import { addressOf, recordAtAddress } from "./page/address.ts";
+import { Search } from "./page/search.ts";
+import { stepsIn } from "./page/selection.ts";
 import { type RunPageDocument, runPage } from "./run-data.ts";
 import { formatPage } from "./write-page.ts";
 
@@ -63,8 +66,8 @@ const outcome: RunOutcome = {
 test("the file loads nothing, and what runs hold cannot end its elements", async () => {
   const document = runPage(outcome, { replay: `replay ${HOSTILE}` });
   const html = await formatPage(document);
-  expect(html.match(/<script/g)).toHaveLength(3);
-  expect(html.match(/<\/script>/g)).toHaveLength(3);
+  expect(html.match(/<script/g)).toHaveLength(4);
+  expect(html.match(/<\/script>/g)).toHaveLength(4);
   expect(html).not.toMatch(/\bsrc=|@import|https?:\/\/(?!www\.w3\.org\/)/);
   const textIn = (id: string): string =>
     gunzipSync(Buffer.from(new RegExp(`id="${id}">([^<]+)<`).exec(html)![1]!, "base64")).toString();
@@ -79,6 +82,8 @@ function modelOf({ page, texts }: RunPageDocument): RunModel {
 }
 
 const model = modelOf(runPage(outcome, { replay: "" }));
+const search = new Search(model);
+search.extend();
 const indexOf = (action: string, event: number): number =>
   TRACE.findIndex((record) => record.action === action && record.event === event);
 const names = (records: readonly number[]): string[] => records.map((i) => `${model.hostOf(i)} ${model.actionOf(i)}`);
@@ -101,12 +106,22 @@ test("shows when a host led, was down, what it had shown of itself, and which me
     { host: n1, role: "leader", fromUs: 5, toUs: 40 },
     { host: n1, role: "down", fromUs: 40, toUs: 50 },
   ]);
-  const shownBy = (i: number): string[] => [...model.stateAt(n1, i)!.observed.keys()];
+  const shownBy = (i: number): string[] => [...model.statesAfter(i)!.of(n1).observed.keys()];
   expect(shownBy(indexOf("net.send", 3))).toEqual(["state"]);
   expect(shownBy(TRACE.length - 1)).toEqual([]);
   expect(model.changeBefore(indexOf("net.send", 3))).toBe(indexOf("host.observe", 1));
   expect([...model.lost, ...model.lostTo]).toEqual([indexOf("net.drop", 6), n1]);
-  expect(model.page.faults).toEqual([{ kind: "kill", startUs: 40, endUs: 50, hosts: [n1], effects: 1, details: "" }]);
+  expect(model.page.faults).toEqual([
+    {
+      kind: "kill",
+      record: indexOf("nemesis.strike", 5),
+      startUs: 40,
+      endUs: 50,
+      hosts: [n1],
+      effects: 1,
+      details: "",
+    },
+  ]);
 });
 
 test("operations have their answers, and stay open without one", () => {
@@ -143,13 +158,55 @@ test("an operation without an answer lasts until its client goes down, or until 
 });
 
 test("finds records by action and by data", () => {
-  expect([...model.search("CLOSED")]).toEqual([indexOf("net.drop", 6)]);
-  expect(model.search("client.")).toHaveLength(3);
-  expect(model.search("[(.*")).toHaveLength(0);
+  expect([...search.find("CLOSED")]).toEqual([indexOf("net.drop", 6)]);
+  expect(search.find("client.")).toHaveLength(3);
+  expect(search.find("[(.*")).toHaveLength(0);
 });
 
 test("a search finds what is not ASCII, and once where it stands twice", () => {
-  expect([...model.search("\u2028")]).toEqual([indexOf("client.ok", 4)]);
-  expect([...model.search("</SCRIPT>")]).toEqual([indexOf("client.ok", 4)]);
+  expect([...search.find("\u2028")]).toEqual([indexOf("client.ok", 4)]);
+  expect([...search.find("</SCRIPT>")]).toEqual([indexOf("client.ok", 4)]);
   expect(model.dataOf(indexOf("client.ok", 4))["value"]).toBe(HOSTILE);
+});
+
+test.each([
+  ["c1 loses a packet", "net.drop", 6],
+  ["role leader", "host.observe", 1],
+  ['role "Leader"', "host.observe", 1],
+  ["kill n1", "nemesis.strike", 5],
+  ["client c1 read ->", "client.ok", 4],
+])("a search finds the words %s, which the page shows", (query, action, event) => {
+  expect([...search.find(query)]).toEqual([indexOf(action, event)]);
+});
+
+test("a host is down after the fault that kills it, and up after its boot", () => {
+  const statusAfter = (i: number): string => model.statesAfter(model.settledAt(i))!.of(0).status;
+  const records = [indexOf("client.ok", 4), indexOf("nemesis.strike", 5), indexOf("host.boot", 7)];
+  expect(records.map(statusAfter)).toEqual(["up", "down", "up"]);
+});
+
+test("every record has its own address, and no other address names a record", () => {
+  for (const i of TRACE.keys()) expect(recordAtAddress(model, addressOf(model, i))).toBe(i);
+  for (const address of ["#event=99999", "#event=2&record=3", "#event=2&record=0", "#event=x", "#top"])
+    expect(recordAtAddress(model, address), address).toBeNull();
+});
+
+test("a step that left no record gets one, and the other steps keep theirs", () => {
+  const line = (text: string, record: number, hasNoRecord: boolean) => {
+    const { event, timeUs } = TRACE[record]!;
+    return { text, step: { event, timeUs, mark: "", record, hasNoRecord, host: "n1" } };
+  };
+  const lines = [line("a", 4, false), line("b", 4, true), line("c", 4, true), line("d", 5, false)];
+  const own = modelOf(runPage(outcome, { replay: "", explanation: { lines, curve: [], decisiveEvent: null } }));
+  const selected = stepsIn(own).map(({ record }) => own.dataOf(record!)["text"] ?? own.actionOf(record!));
+  expect(selected).toEqual(["net.deliver", "b", "c", "net.send"]);
+});
+
+test("an exposed state loses the fields that a record removes", () => {
+  const change = (event: number, data: object) => ({ ...TRACE[1]!, event, data: { observed: "state", ...data } });
+  const trace = [change(1, { "log[0]": 1, "log[1]": 2 }), change(2, { path: "/a", $removed: ["log[1]"] })];
+  const { observed } = modelOf(runPage({ ...outcome, trace }, { replay: "" }))
+    .statesAfter(1)!
+    .of(0);
+  expect(Object.fromEntries(observed.get("state")!)).toEqual({ "log[0]": 1, path: "/a" });
 });

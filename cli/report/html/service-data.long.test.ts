@@ -58,7 +58,10 @@ test("the cause of a lost update is the overwriting statement, though the databa
   const write = (event) =>
     record(event, "net.write", { to: "db", protocol: "postgres", connection: event, requests: ["UPDATE t SET n = 1"] });
   const trace = [write(1), record(2, "host.observe", { observed: "sql.access" }), write(3)];
-  const line = (name, event, mark) => ({ text: `${name}: api to db: UPDATE t SET n = 1`, step: { event, mark } });
+  const line = (name, event, mark) => ({
+    text: `${name}: api to db: UPDATE t SET n = 1`,
+    step: { event, record: event - 1, mark },
+  });
   const lines = [line("A", 1, "this update is lost"), line("B", 3, OVERWRITES)];
   const { steps, cause } = serviceOf(trace, { lines }, { from: 0, to: 3 });
   expect(steps[cause]).toMatchObject({ record: 2, text: "B: UPDATE t SET n = 1" });

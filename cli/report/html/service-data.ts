@@ -58,14 +58,12 @@ export function serviceOf(
   const stepRows = new Map<Exchange | number, PageActivity>();
   const steps = (explanation?.lines ?? []).flatMap(({ text, step }): PageActivity[] => {
     if (step === null) return [];
-    const { event, mark } = step;
+    const { record: at, mark } = step;
+    // One write can carry several requests.
     const exchange = exchanges.find(
-      (each) =>
-        each.record.event === event && !stepRows.has(each) && text.includes(each.request.slice(0, REQUEST_START)),
+      (each) => each.at === at && !stepRows.has(each) && text.includes(each.request.slice(0, REQUEST_START)),
     );
     if (exchange !== undefined) polling.delete(exchange);
-    const at = exchange?.at ?? recordOfStep(trace, event, text);
-    if (at < 0) return [];
     const { host, action } = trace[at]!;
     const withoutHost = text.startsWith(`${host} `) ? text.slice(host!.length + 1) : text;
     const own = action === "host.print" ? textOf(trace[at]!) : withoutHost;
@@ -87,22 +85,6 @@ export function serviceOf(
     .sort((x, y) => x.record! - y.record!);
   const cause = CAUSES.map((mark) => steps.findIndex((step) => step.mark.startsWith(mark))).find((i) => i >= 0) ?? null;
   return { steps, cause, activity, noise: noiseOf(trace, exchanges, polling).slice(from, to) };
-}
-
-/**
- * Returns the index of the event's record that a step's text describes. Falls back to a disk or fault record, and then
- * to the event's first record. Returns -1 if the event has no record.
- */
-function recordOfStep(trace: readonly TraceRecord[], event: number, text: string): number {
-  const first = trace.findIndex((record) => record.event === event);
-  const own: TraceRecord[] = [];
-  while (trace[first + own.length]?.event === event) own.push(trace[first + own.length]!);
-  const places = [
-    own.findIndex((record) => text.includes(describeRecord(record).slice(0, REQUEST_START))),
-    own.findIndex(({ action, host }) => action.startsWith("disk.") && text.startsWith(`${host} `)),
-    own.findIndex(({ action }) => action === "nemesis.strike"),
-  ];
-  return first + (places.find((i) => i >= 0) ?? 0);
 }
 
 function textOf(record: TraceRecord): string {

@@ -55,7 +55,9 @@ async function store(): Promise<CampaignReport> {
     operations: { ok: 5, fail: 1, info: 1 },
     events: 10,
     floors: { wallMsMedian: 3 },
-    faults: {},
+    faults: { kill: { injected: 2, effective: 0 } },
+    allowedKinds: ["kill", "pause"],
+    tested: { properties: { linearizable: 3, idle: 0 } },
     failures: [failed("13", "two values"), failed("14", "two values"), failed("15", "no such value")],
     unknowns: [],
     unknownRuns: [],
@@ -63,6 +65,7 @@ async function store(): Promise<CampaignReport> {
   const totals = { runs: 3, wallMs: 9, eventsPerSecond: 1 };
   return {
     tool: "seedbed",
+    determinism: { checked: 1, differed: 0 },
     verdict: "failed",
     base: null,
     totals,
@@ -76,7 +79,13 @@ async function store(): Promise<CampaignReport> {
 test("the page of a campaign has each kind of failure once, with the pages of its runs and the smallest one", async () => {
   const report = await store();
   const file = await writePages(folder, report, (repro) => `replay ${repro}`);
-  const { findings } = dataOf(file) as CampaignPage;
+  const { findings, scenarios, leftOut } = dataOf(file) as CampaignPage;
+  expect(scenarios).toMatchObject([{ checks: { properties: [["linearizable", 3]] }, operations: { ok: 5 } }]);
+  expect(leftOut).toEqual([
+    "lesson-stale-read: properties that had nothing to check: idle",
+    "lesson-stale-read: faults that were never injected: pause",
+    "lesson-stale-read: faults that never had an effect: kill",
+  ]);
   expect(findings).toMatchObject([
     {
       property: "linearizable",

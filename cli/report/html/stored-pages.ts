@@ -1,19 +1,20 @@
 /**
- * Writes the HTML pages of a stored campaign: one for the campaign, and one for each failure with a stored trace. The
- * pages are written next to their source files and use relative links, so that the folder can be moved or archived as a
- * whole.
+ * Writes the HTML pages of a stored campaign: one for the campaign, one that explains each kind of failure, and one for
+ * each failure with a stored trace. The pages are written next to their source files and use relative links, so that
+ * the folder can be moved or archived as a whole.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { writeWhole } from "../../../campaign/store/store.ts";
 import { StoredCampaign, type StoredReport } from "../../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
+import { FAILURE_FILES } from "../../../campaign/store/store-files.ts";
 import { UsageError } from "../../../runtime/command/errors.ts";
 import { kindGroups } from "../../../campaign/failures/numbered-failures.ts";
 import { type ClientNames, clientsOf } from "../client-names.ts";
 import { leadingWith } from "../leading-kind.ts";
 import { campaignPage } from "./campaign-data.ts";
-import type { CampaignPageFinding } from "./page-data.ts";
+import type { CampaignPageFinding, PageLinks } from "./page-data.ts";
 import { type PageSource, runPage } from "./run-data.ts";
 import { formatPage } from "./write-page.ts";
 
@@ -21,43 +22,102 @@ import { formatPage } from "./write-page.ts";
 type ReplayOf = (repro: string) => string;
 
 /**
+ * Executes the repro in this file, and writes its page with `explainedMarker`. It may write nothing, for example
+ * because the run has changed.
+ */
+export type Explainer = (file: string) => Promise<void>;
+
+/**
  * A marker at the end of a run's page that was built from stored files. Only such pages are overwritten here, because
  * the page that `report <repro>` writes to the same path also has the explanation and the comparison.
  */
 const FROM_STORE = "<!-- made from the stored trace -->\n";
 
+/**
+ * Returns the marker at the end of a page that explains the run with this digest, and links to its campaign. The
+ * campaign's page reuses only such a page: one that was written after a fix shows another run.
+ */
+export function explainedMarker(digest: string | null): string {
+  return `<!-- explains the run ${encodeURIComponent(`${digest}`)} -->\n`;
+}
+
+/** Returns the default path of the page of a repro. A failure's original and shrunk runs have different pages. */
+export function pageFileOf(repro: string): string {
+  const failure = new StoredFailure(path.dirname(repro));
+  return failure.path(path.basename(repro) === FAILURE_FILES.shrunk ? "shrunkPage" : "page");
+}
+
+/**
+ * Returns the links from a run's page to the related pages of its campaign. With `hasAllPages`, the campaign's pages are
+ * being written, so they count as present.
+ */
+export function linksFrom(file: string, hasAllPages: boolean): PageLinks {
+  const failure = new StoredFailure(path.dirname(path.resolve(file)));
+  const campaign = new StoredCampaign(path.dirname(path.dirname(failure.folder)));
+  if (!campaign.has("config")) return {};
+  const link = (target: string): string => linkTo(target, failure.folder);
+  const isShrunk = path.basename(file) === FAILURE_FILES.shrunkPage;
+  const hasOriginal = failure.has("page") || (hasAllPages && failure.has("trace"));
+  return {
+    ...((hasAllPages || campaign.has("page")) && { campaign: link(campaign.path("page")) }),
+    ...(isShrunk && hasOriginal && { original: link(failure.path("page")) }),
+    ...(!isShrunk && hasShrunkPage(failure) && { shrunk: link(failure.path("shrunkPage")) }),
+  };
+}
+
 /** Writes the HTML pages of a stored campaign, and returns the path of its main page. Throws UsageError. */
-export async function writePages(folder: string, report: StoredReport, replayOf: ReplayOf): Promise<string> {
+export async function writePages(
+  folder: string,
+  report: StoredReport,
+  replayOf: ReplayOf,
+  explain: Explainer = async () => {},
+): Promise<string> {
   const stored = new StoredCampaign(folder);
   const runs = report.scenarios.flatMap(({ failures, unknowns }) => [...failures, ...unknowns]);
   const links = new Map<string | null, string>();
   const clients = new Map<string | null, ClientNames>();
   const kinds = new Map(kindGroups(report).map(([{ repro, kind }]) => [repro, kind]));
+  for (const repro of kinds.keys()) {
+    const failure = repro === null ? null : stored.failureOf(repro);
+    // A run that was neither shrunk nor traced may have crashed its worker, and would then end this process.
+    if (failure === null || !(failure.has("shrunk") || failure.has("trace"))) continue;
+    const file = failure.path(failure.has("shrunk") ? "shrunk" : "repro");
+    const { digest } = failure.shrunk() ?? failure.repro();
+    if (digest !== null && !contains(pageFileOf(file), explainedMarker(digest))) await explain(file);
+  }
   for (const { repro } of runs) {
     if (repro === null) continue;
     const failure = stored.failureOf(repro);
-    if (failure.has("trace") && !hasOwnPage(failure)) {
+    const file = failure.path("page");
+    if (failure.has("trace") && (!isFile(file) || contains(file, FROM_STORE))) {
       const source = leadingWith(sourceOf(failure), kinds.get(repro));
-      const page = await formatPage(runPage(source, { replay: replayOf(repro) }));
-      writePage(failure.path("page"), page + FROM_STORE);
+      const page = await formatPage(runPage(source, { replay: replayOf(repro), links: linksFrom(file, true) }));
+      writePage(file, page + FROM_STORE);
     }
     if (kinds.has(repro) && failure.has("trace")) clients.set(repro, clientsOf(failure.trace()));
-    if (failure.has("page")) links.set(repro, linkTo(failure.path("page"), folder));
+    if (failure.has("page")) links.set(repro, linkTo(file, folder));
   }
   const page = campaignPage(report, {
     pageOf: (repro) => links.get(repro) ?? null,
     replayOf,
     clientsOf: (repro) => clients.get(repro),
-    smallestOf: (repro) => (repro === null ? null : smallestOf(stored.failureOf(repro), repro, replayOf)),
+    smallestOf: (repro, property) => (repro === null ? null : smallestOf(stored, repro, property, replayOf)),
   });
   writePage(stored.path("page"), await formatPage({ page }));
   return stored.path("page");
 }
 
-function hasOwnPage(failure: StoredFailure): boolean {
-  const file = failure.path("page");
-  const isFile = fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true;
-  return isFile && !fs.readFileSync(file).includes(FROM_STORE.trim());
+function hasShrunkPage(failure: StoredFailure): boolean {
+  const shrunk = failure.has("shrunkPage") ? failure.shrunk() : null;
+  return shrunk !== null && contains(failure.path("shrunkPage"), explainedMarker(shrunk.digest));
+}
+
+function isFile(file: string): boolean {
+  return fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true;
+}
+
+function contains(file: string, marker: string): boolean {
+  return isFile(file) && fs.readFileSync(file).includes(marker.trim());
 }
 
 function writePage(file: string, text: string): void {
@@ -73,13 +133,20 @@ function linkTo(file: string, folder: string): string {
   return path.relative(folder, file).split(path.sep).map(encodeURIComponent).join("/");
 }
 
-/** Returns a summary of the failure's shrunk run, or null if it was not shrunk. */
-function smallestOf(failure: StoredFailure, repro: string, replayOf: ReplayOf): CampaignPageFinding["smallest"] {
-  const { after, reason } = failure.shrunk()?.shrunk ?? {};
-  if (after === undefined) return null;
+/** Returns a summary of the failure's shrunk run, or null if it has none that violates `property`. */
+function smallestOf(
+  stored: StoredCampaign,
+  repro: string,
+  property: string,
+  replayOf: ReplayOf,
+): CampaignPageFinding["smallest"] {
+  const failure = stored.failureOf(repro);
+  const { after, reason, signatures = [] } = failure.shrunk()?.shrunk ?? {};
+  if (after === undefined || !signatures.some((each) => each.property === property)) return null;
+  const page = hasShrunkPage(failure) ? linkTo(failure.path("shrunkPage"), stored.folder) : null;
   const { faults, messages = 0, operations } = after;
   const replay = replayOf(new StoredFailure(path.dirname(repro)).path("shrunk"));
-  return { faults: faults + messages, operations, replay, ...(reason && { reason, clients: after.clients }) };
+  return { faults: faults + messages, operations, replay, page, ...(reason && { reason, clients: after.clients }) };
 }
 
 function sourceOf(failure: StoredFailure): PageSource {

@@ -15,6 +15,12 @@ export type PageDocument = {
   readonly texts?: readonly string[];
 };
 
+/** The page's code comes last in the file, and sets `data-read` when it starts. Any truncation thus leaves that unset. */
+const IF_TRUNCATED = `addEventListener("load", () => {
+  if (document.documentElement.dataset.read === undefined)
+    document.getElementById("page").textContent = "This report cannot be read, because its file is truncated. Copy it again, or write it again with seedbed report.";
+});`;
+
 export async function formatPage({ page, texts = [] }: PageDocument): Promise<string> {
   const { script, style } = await pageBundle();
   return [
@@ -23,8 +29,9 @@ export async function formatPage({ page, texts = [] }: PageDocument): Promise<st
     '<meta charset="utf-8">',
     '<meta name="viewport" content="width=device-width, initial-scale=1">',
     "<title>Seedbed</title>",
+    '<div id="page">Reading the report … <noscript>It needs JavaScript.</noscript></div>',
+    `<script>${IF_TRUNCATED}</script>`,
     `<style>${style.replaceAll("</style", "<\\/style")}</style>`,
-    '<div id="page">Reading the run …</div>',
     `<script type="application/octet-stream" id="data">${pack(JSON.stringify(page))}</script>`,
     `<script type="application/octet-stream" id="texts">${texts.map(pack).join("\n")}</script>`,
     `<script>${script.replaceAll("</script", "<\\/script")}</script>`,

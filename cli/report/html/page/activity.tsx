@@ -7,6 +7,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { counted } from "../../../../runtime/text/numbers.ts";
 import type { PageActivity, PageService } from "../page-data.ts";
 import { milliseconds } from "./model.ts";
+import { useSelectedInView } from "./steps.tsx";
 
 /** Number of activity rows that are rendered before and after the selected row. */
 const AROUND = 150;
@@ -17,9 +18,13 @@ type Props = {
   readonly onSelect: (i: number) => void;
 };
 
-export function Steps({ service, ...props }: Props): JSX.Element {
+export function ServiceSteps({ service, ...props }: Props): JSX.Element {
   return (
-    <table class="activity steps" aria-label="Steps that led to the failure">
+    <table
+      class="activity steps"
+      aria-label="Steps that led to the failure"
+      ref={useSelectedInView<HTMLTableElement>(props.selected)}
+    >
       <tbody>
         {service.steps.map((row, i) => (
           <Row key={i} row={row} number={i + 1} {...props} />
@@ -50,7 +55,7 @@ export function Activity({ service, hasPolling, ...props }: Props & { readonly h
       <h2>
         Requests and log lines <small>{notes.join("; ")}</small>
       </h2>
-      <div ref={box}>
+      <div class="pane" ref={box}>
         <table class="activity">
           <tbody>
             {near.map((row, i) => (
@@ -75,8 +80,8 @@ function Row(props: Omit<Props, "service"> & { readonly row: PageActivity; reado
       )}
       <td class="time">{milliseconds(timeUs)}</td>
       <td class="who">{peer === undefined ? host : `${host} → ${peer}`}</td>
-      <td class="source">{code?.replaceAll(" < ", "\n")}</td>
-      <td class="what" colSpan={peer === undefined ? 2 : 1}>
+      <td class="source">{code}</td>
+      <td class="what">
         <button type="button" class="link" disabled={record === null} onClick={() => props.onSelect(record!)}>
           {text}
         </button>{" "}

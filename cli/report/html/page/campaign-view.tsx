@@ -1,16 +1,17 @@
 /**
- * Renders a campaign's HTML page: its verdict, its failures, a row for each scenario, and which faults had an effect in
- * which scenario.
+ * Renders a campaign's HTML page: its verdict and failures, what was checked, under which faults, and what was left
+ * out.
  */
 import type { JSX } from "preact";
 import { counted, grouped } from "../../../../runtime/text/numbers.ts";
 import type { CampaignPage, CampaignPageFinding, CampaignPageScenario } from "../page-data.ts";
 import { AccountView } from "./account-view.tsx";
+import { Command } from "./command.tsx";
 import { CostsView } from "./costs-view.tsx";
 import { EpisodesView } from "./episodes-view.tsx";
 
 export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Element {
-  const { verdict, base, runs, wallMs, eventsPerSecond, findings, episodes, missed, scenarios } = page;
+  const { verdict, base, runs, wallMs, eventsPerSecond, findings, episodes, scenarios } = page;
   return (
     <>
       <header>
@@ -38,11 +39,20 @@ export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Ele
         {page.notes?.map((note) => (
           <p key={note}>{note}</p>
         ))}
-        {missed.length > 0 && <p>Never reached, and so not tested: {missed.join(", ")}</p>}
       </header>
-      {scenarios.length > 0 && <Scenarios page={page} />}
+      {scenarios.length > 0 && (
+        <div class="questions">
+          <nav>
+            <a href="#checked">What was checked</a>
+            <a href="#faults">Under which faults</a>
+            <a href="#left-out">What was left out</a>
+          </nav>
+          <Checked page={page} />
+          <Faults page={page} />
+          <LeftOut page={page} />
+        </div>
+      )}
       {page.costs && <CostsView page={page} />}
-      <Faults page={page} />
       <Marks page={page} />
     </>
   );
@@ -56,7 +66,15 @@ function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.El
         {scenario}: {kind} <small>{[counted(runs, "run"), ...remarks].join(", ")}</small>
       </h2>
       <p>{reason.split("\n")[0]!.replace(`${property}: `, "")}</p>
-      <p>
+      {smallest !== null && (
+        <p>
+          {smallest.page === null ? "The shrunk run" : <a href={smallest.page}>Open the shrunk run</a>} (
+          {counted(smallest.faults, "fault")}, {counted(smallest.operations, "operation")}){" "}
+          <Command text={smallest.replay} />
+        </p>
+      )}
+      <p class="hint">
+        {smallest !== null && "Before shrinking, with other values and faults: "}
         {seeds.map(({ seed, page }) => (
           <span key={seed}>{page === null ? `run ${seed} ` : <a href={page}>run {seed}</a>} </span>
         ))}
@@ -64,15 +82,52 @@ function Finding({ finding }: { readonly finding: CampaignPageFinding }): JSX.El
       </p>
       {smallest === null && replay && (
         <p>
-          <code>{replay}</code>
+          <Command text={replay} />
         </p>
       )}
-      {smallest !== null && (
-        <p>
-          shrunk to {counted(smallest.faults, "fault")}, {counted(smallest.operations, "operation")}{" "}
-          <code>{smallest.replay}</code>
-        </p>
-      )}
+    </section>
+  );
+}
+
+function Checked({ page }: { readonly page: CampaignPage }): JSX.Element {
+  return (
+    <section id="checked">
+      <h2>What was checked</h2>
+      <Scenarios page={page} />
+      <p class="hint">
+        After each property is the number of runs in which it had something to check, without those of the corpus.
+      </p>
+      {page.scenarios.map(({ name, description, checks: { properties, specification } }) => (
+        <div key={name} class="scenario">
+          <p>
+            <b>{name}</b> {description}
+          </p>
+          <p class="properties">
+            {properties.map(([property, runs]) => (
+              <span key={property}>
+                {property} <small>{grouped(runs)}</small>
+              </span>
+            ))}
+            {properties.length === 0 && "The report lists no property."}
+          </p>
+          {specification !== null && <p>{specification}</p>}
+        </div>
+      ))}
+      <p>{page.determinism}</p>
+    </section>
+  );
+}
+
+function LeftOut({ page: { leftOut, vacuous = [] } }: { readonly page: CampaignPage }): JSX.Element {
+  return (
+    <section id="left-out">
+      <h2>What was left out</h2>
+      {leftOut.length === 0 && <p>The campaign recorded no {vacuous.length === 0 ? "gap" : "further gap"}.</p>}
+      <ul>
+        {leftOut.map((line) => (
+          <li key={line}>{line}</li>
+        ))}
+      </ul>
     </section>
   );
 }
@@ -85,12 +140,14 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
     "failed",
     ...(hasKnown ? ["known"] : []),
     "unknown",
-    "operations",
+    "successful operations",
+    "failed operations",
+    "operations with unknown outcome",
     "events",
     "ms per run",
     "completed per run",
     "invoked during faults",
-    "outcome unknown",
+    "faults with an effect",
     "faults with an effect per run",
   ];
   return (
@@ -126,7 +183,7 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
 /** Returns the cells of a scenario's row: totals over its runs, followed by medians per run and percentages. */
 function cellsOf(row: CampaignPageScenario, hasKnown: boolean): string[] {
   const { runs, held, failed, known = 0, unknown, operations, events, wallMsMedian, floors } = row;
-  const { completedMedian, invokedInFaultWindowPerCent, infoPerCent, effectiveFaultsMedian } = floors;
+  const { completedMedian, invokedInFaultWindowPerCent, effectiveFaultsMedian } = floors;
   return [
     ...[
       runs,
@@ -134,32 +191,42 @@ function cellsOf(row: CampaignPageScenario, hasKnown: boolean): string[] {
       failed,
       ...(hasKnown ? [known] : []),
       unknown,
-      operations,
+      operations.ok,
+      operations.fail,
+      operations.info,
       events,
       wallMsMedian,
       completedMedian,
     ].map(grouped),
     `${Math.round(invokedInFaultWindowPerCent)} %`,
-    `${Math.round(infoPerCent)} %`,
+    grouped(Object.values(row.faults).reduce((sum, { effective }) => sum + effective, 0)),
     grouped(effectiveFaultsMedian),
   ];
 }
 
-/** Renders how many faults of each kind were injected in each scenario, shaded by the share that had an effect. */
-function Faults({ page }: { readonly page: CampaignPage }): JSX.Element | null {
-  const kinds = [...new Set(page.scenarios.flatMap(({ faults }) => Object.keys(faults)))].sort();
-  if (kinds.length === 0) return page.episodes.length > 0 ? null : <p>No fault was injected.</p>;
+/** Renders how many faults of each kind were injected in each scenario, and how many of them had an effect. */
+function Faults({ page }: { readonly page: CampaignPage }): JSX.Element {
+  const named = page.scenarios.flatMap(({ faults, allowedKinds = [] }) => [...Object.keys(faults), ...allowedKinds]);
+  const cellOf = ({ faults, allowedKinds }: CampaignPageScenario, kind: string): Cell => {
+    const { injected = 0, effective = 0 } = faults[kind] ?? {};
+    if (injected > 0) return { text: `${grouped(effective)} / ${grouped(injected)}`, share: effective / injected };
+    return { text: allowedKinds?.includes(kind) === false ? "–" : "never", share: 0 };
+  };
   return (
-    <Matrix
-      title="Injected faults (darker: a larger share had an effect)"
-      page={page}
-      rows={kinds}
-      cellOf={({ name, faults }, kind) => {
-        const { injected = 0, effective = 0 } = faults[kind] ?? {};
-        const title = `${kind} in ${name}: ${injected} injected, ${effective} had an effect`;
-        return { count: injected, share: injected === 0 ? 0 : effective / injected, title };
-      }}
-    />
+    <section id="faults">
+      <h2>Under which faults</h2>
+      {named.length === 0 ? (
+        <p>No fault was injected.</p>
+      ) : (
+        <>
+          <p class="hint">
+            Each cell has the faults that had an effect / those injected, and its bar shows that share. "never": none
+            was injected. "–": the scenario does not allow this kind.
+          </p>
+          <Matrix page={page} rows={[...new Set(named)].sort()} cellOf={cellOf} />
+        </>
+      )}
+    </section>
   );
 }
 
@@ -174,40 +241,31 @@ function Marks({ page }: { readonly page: CampaignPage }): JSX.Element | null {
     <details>
       <summary>Marks: how often each marked code path was reached ({marks.length} in all)</summary>
       <Matrix
-        title="Marks"
         page={page}
         rows={marks}
-        cellOf={({ name, runs, marks: reached }, mark) => {
-          const count = reached[mark] ?? 0;
-          const share = Math.min(1, count / Math.max(runs, 1));
-          return { count, share, title: `${mark} in ${name}: ${count} times in ${runs} runs` };
-        }}
+        cellOf={({ marks: reached }, mark) => ({ text: grouped(reached[mark] ?? 0), share: 0 })}
       />
     </details>
   );
 }
 
-type Cell = { readonly count: number; readonly share: number; readonly title: string };
+type Cell = { readonly text: string; readonly share: number };
 
-/** Renders a table of shaded counts, with a column for each scenario. */
+/** Renders a table of counts with a column for each scenario. */
 function Matrix(props: {
-  readonly title: string;
   readonly page: CampaignPage;
   readonly rows: readonly string[];
   readonly cellOf: (scenario: CampaignPageScenario, row: string) => Cell;
 }): JSX.Element {
-  const { title: caption, page, rows, cellOf } = props;
+  const { page, rows, cellOf } = props;
   return (
     <div class="wide">
-      <h2>{caption}</h2>
       <table class="matrix">
         <thead>
           <tr>
             <th />
             {page.scenarios.map(({ name }) => (
-              <th key={name}>
-                <span>{name}</span>
-              </th>
+              <th key={name}>{name}</th>
             ))}
           </tr>
         </thead>
@@ -216,10 +274,10 @@ function Matrix(props: {
             <tr key={row}>
               <td>{row}</td>
               {page.scenarios.map((scenario) => {
-                const { count, share, title } = cellOf(scenario, row);
+                const { text, share } = cellOf(scenario, row);
                 return (
-                  <td key={scenario.name} title={title} style={{ "--share": `${Math.round(share * 70)}%` }}>
-                    {count === 0 ? "" : grouped(count)}
+                  <td key={scenario.name} style={{ "--share": `${Math.round(share * 100)}%` }}>
+                    {text}
                   </td>
                 );
               })}

@@ -1,4 +1,4 @@
-/** Helpers for the page's canvases: their width, and the colours of the browser's light or dark scheme. */
+/** Helpers for the page's canvases: their size, and the colours of the browser's light or dark scheme. */
 import type { RefObject } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { COLOR_NAMES, type Colors } from "./picture.ts";
@@ -35,4 +35,14 @@ export function useWidth(element: RefObject<HTMLElement | null>): number {
     return () => observer.disconnect();
   }, []);
   return width;
+}
+
+export function useWindowHeight(): number {
+  const [height, setHeight] = useState(innerHeight);
+  useEffect(() => {
+    const measure = (): void => setHeight(innerHeight);
+    addEventListener("resize", measure);
+    return () => removeEventListener("resize", measure);
+  }, []);
+  return height;
 }

@@ -3,21 +3,14 @@
  * the state of each host at that time.
  */
 import type { JSX } from "preact";
-import { useState } from "preact/hooks";
-import { counted } from "../../../../runtime/text/numbers.ts";
-import type { HostState } from "../host-states.ts";
+import { STEP_ACTION } from "../page-data.ts";
 import { milliseconds, type RunModel } from "./model.ts";
+import { States, textOf } from "./states.tsx";
 import { wordsOf } from "./words.ts";
 
 const EFFECTS_MAX = 12;
 const AROUND = 6;
 const LOGS = 5;
-/**
- * The other hosts' states are initially expanded if there are at most this many. With more than `HOSTS_LISTED`, the
- * list of hosts is collapsed too.
- */
-const HOSTS_OPEN = 4;
-const HOSTS_LISTED = 12;
 
 type Props = { readonly model: RunModel; readonly selected: number; readonly onSelect: (i: number) => void };
 
@@ -25,36 +18,41 @@ export function Details(props: Props & { readonly onPreviousChange: () => void }
   const { model, selected, onSelect } = props;
   const { service } = model.page;
   const chain = model.chainOf(selected).filter((i) => i !== selected && service?.noise[i] !== "packet");
+  const action = model.actionOf(selected);
+  const fields = Object.entries(model.dataOf(selected));
   const effects = model.effectsOf(selected, EFFECTS_MAX);
   // A service's page already shows log lines in its table of requests.
   const logs = service === null ? logsAround(model, selected) : [];
   return (
     <div class="details">
-      <div>
+      <div class="pane">
         <section class="record">
           <h2>
-            {model.actionOf(selected)} <small>on {model.hostOf(selected)}</small>
+            {model.hostOf(selected)} {wordsOf(model, selected)}
           </h2>
-          <p>
-            event {model.event[selected]}, {milliseconds(model.timeUs[selected]!)}
-          </p>
-          <Fields fields={Object.entries(model.dataOf(selected))} />
+          <small>
+            {action === STEP_ACTION ? "A step without a trace record" : action} on {model.hostOf(selected)}, event{" "}
+            {model.event[selected]}, {milliseconds(model.timeUs[selected]!)}
+          </small>
         </section>
         <States {...props} />
       </div>
-      <div>
+      <div class="pane">
+        {fields.length > 0 && (
+          <section class="fields">
+            <Fields fields={fields} />
+          </section>
+        )}
         <section>
           <h2>Causes</h2>
           {chain.length === 0 && <p>Started directly by the scenario.</p>}
           {chain.length > 0 && <Records model={model} records={chain.slice(-EFFECTS_MAX)} onSelect={onSelect} />}
         </section>
         <section>
-          <h2>Effects</h2>
+          <h2>Effects of event {model.event[selected]}</h2>
           {effects.length === 0 && <p>No recorded effects.</p>}
           {effects.length > 0 && <Records model={model} records={effects} onSelect={onSelect} />}
         </section>
-      </div>
-      <div>
         {model.host[selected]! >= 0 && <Around model={model} selected={selected} onSelect={onSelect} />}
         {logs.length > 0 && (
           <section>
@@ -94,87 +92,6 @@ function logsAround(model: RunModel, selected: number): number[] {
   return found;
 }
 
-function States(props: Props & { readonly onPreviousChange: () => void }): JSX.Element | null {
-  const { model, selected, onPreviousChange } = props;
-  const own = model.host[selected]!;
-  const hasOwnState = model.hasState[own] === true;
-  const clients = new Set(model.page.operations.map(({ host }) => host));
-  const others = model.page.hosts.flatMap((_, host) =>
-    host === own || clients.has(host) || !model.hasState[host]! || model.page.service !== null ? [] : [host],
-  );
-  if (!hasOwnState && others.length === 0) return null;
-  const list = others.map((host) => (
-    <OtherHost key={host} model={model} host={host} selected={selected} isFirstOpen={others.length <= HOSTS_OPEN} />
-  ));
-  return (
-    <section class="states">
-      {hasOwnState && (
-        <>
-          <h2>
-            State of {model.hostOf(selected)}{" "}
-            {model.page.actions.includes("host.observe") && (
-              <button type="button" onClick={onPreviousChange} title="p">
-                previous change
-              </button>
-            )}
-          </h2>
-          <StateOf model={model} host={own} selected={selected} />
-        </>
-      )}
-      {others.length > 0 && others.length <= HOSTS_LISTED && list}
-      {others.length > HOSTS_LISTED && (
-        <details>
-          <summary>{others.length} other hosts</summary>
-          {list}
-        </details>
-      )}
-    </section>
-  );
-}
-
-type OfHost = { readonly model: RunModel; readonly host: number; readonly selected: number };
-
-/** Renders another host's state as a collapsible section. The state is computed only while the section is open. */
-function OtherHost(props: OfHost & { readonly isFirstOpen: boolean }): JSX.Element {
-  const { model, host, selected, isFirstOpen } = props;
-  const [isOpen, setOpen] = useState(isFirstOpen);
-  return (
-    <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>
-        {model.page.hosts[host]} <small>{model.roleAt(host, model.timeUs[selected]!)}</small>
-      </summary>
-      {isOpen && <StateOf {...props} />}
-    </details>
-  );
-}
-
-function StateOf({ model, host, selected }: OfHost): JSX.Element {
-  const state = model.stateAt(host, selected);
-  return state === null ? <p>Loading …</p> : <State state={state} />;
-}
-
-function State({ state: { observed, files } }: { readonly state: HostState }): JSX.Element {
-  const open = [...files].filter(([, { unsynced }]) => unsynced > 0);
-  return (
-    <>
-      {observed.size === 0 && files.size === 0 && <p>No state recorded yet.</p>}
-      {[...observed].map(([name, fields]) => (
-        <p key={name}>
-          <b>{name}</b> {[...fields].map(([field, value]) => `${field} ${textOf(value)}`).join(", ")}
-        </p>
-      ))}
-      {files.size > 0 && (
-        <p>
-          <b>disk</b>{" "}
-          {open.length === 0
-            ? `all writes synced (${counted(files.size, "file")})`
-            : open.map(([path, { unsynced }]) => `${counted(unsynced, "unsynced write")} to ${path}`).join(", ")}
-        </p>
-      )}
-    </>
-  );
-}
-
 function Records(props: {
   readonly model: RunModel;
   readonly records: readonly number[];
@@ -208,8 +125,4 @@ function Fields({ fields }: { readonly fields: readonly (readonly [string, unkno
       ))}
     </dl>
   );
-}
-
-function textOf(value: unknown): string {
-  return typeof value === "string" ? value : JSON.stringify(value);
 }

@@ -4,7 +4,8 @@
  */
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { colorsNow, useDark, useWidth } from "./canvas.ts";
+import type { PageFault } from "../page-data.ts";
+import { colorsNow, useDark, useWidth, useWindowHeight } from "./canvas.ts";
 import { draw } from "./diagram.ts";
 import { nearestRecord } from "./draw-records.ts";
 import { reframed } from "./folds.ts";
@@ -12,8 +13,9 @@ import { milliseconds, type RunModel } from "./model.ts";
 import { AXIS, CURVE, FAULT_ROW, faultsTop, GUTTER, headOf, LANE, shareAt, timeAt, type View } from "./picture.ts";
 import { wordsOf } from "./words.ts";
 
-/** Maximum height of the diagram in pixels, enough for the lanes of about a dozen hosts. */
-const HEIGHT_MAX = 620;
+/** The diagram takes at most this share of the window's height, but always has room for `LANES_MIN` lanes. */
+const HEIGHT_SHARE = 0.4;
+const LANES_MIN = 3;
 const BORDERS = 2;
 /** A pointer that moves at most this many pixels while pressed makes a click, not a drag. */
 const DRAG_PIXELS = 4;
@@ -37,7 +39,10 @@ export function DiagramView(props: {
   const width = useWidth(canvas);
   const isDark = useDark();
   const whole = headOf(model) + model.page.hosts.length * LANE;
-  const height = Math.min(whole, HEIGHT_MAX);
+  const height = Math.min(
+    whole,
+    Math.max(headOf(model) + LANES_MIN * LANE, Math.round(useWindowHeight() * HEIGHT_SHARE)),
+  );
   const chain = useMemo(
     () => (selected === null ? [] : model.chainOf(selected)).filter((i) => model.page.service === null || isShown[i]!),
     [model, selected, isShown],
@@ -133,7 +138,7 @@ export function DiagramView(props: {
         </div>
       </div>
       <p class="pointed" aria-hidden="true">
-        {hovered ?? "Drag to pan, Shift+wheel to zoom, click a record for its causes and effects."}
+        {hovered ?? "Drag to pan, Shift+wheel to zoom, click a record or a fault to select it."}
       </p>
     </>
   );
@@ -164,19 +169,13 @@ function recordAtPoint(
     });
   if (y >= faultsTop(model)) {
     const row = Math.floor((y - faultsTop(model)) / FAULT_ROW);
-    const fault = model.page.faults.find(
-      ({ startUs, endUs }, i) =>
-        model.faultRows[i] === row && startUs - reachUs / 4 <= timeUs && (endUs ?? model.endUs) + reachUs / 4 >= timeUs,
-    );
-    return fault === undefined ? null : faultRecordAt(model, fault.startUs);
+    const distanceUs = ({ startUs, endUs }: PageFault): number =>
+      Math.max(startUs - timeUs, timeUs - (endUs ?? model.endUs), 0);
+    const near = model.page.faults.filter((fault, i) => model.faultRows[i] === row && distanceUs(fault) <= reachUs / 2);
+    // Bars can overlap in the last row, where the later one is drawn on top.
+    return near.reverse().sort((x, y) => distanceUs(x) - distanceUs(y))[0]?.record ?? null;
   }
   const { curve = [] } = model.page.explanation ?? {};
   const near = curve.find((point) => Math.abs(point.timeUs - timeUs) < reachUs);
   return y > AXIS && y < AXIS + CURVE && near !== undefined ? model.firstOf(near.event) : null;
-}
-
-function faultRecordAt(model: RunModel, timeUs: number): number | null {
-  for (let i = model.firstAt(timeUs); model.timeUs[i] === timeUs; i++)
-    if (model.actionOf(i) === "nemesis.strike") return i;
-  return null;
 }

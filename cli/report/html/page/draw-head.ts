@@ -1,6 +1,7 @@
 /** Draws the area above the diagram's lanes: the time axis, the failure rate curve, and the faults. */
 import { placeOf } from "./folds.ts";
 import { AXIS, band, CURVE, cutTo, FAULT_ROW, faultsTop, GUTTER, type Painter } from "./picture.ts";
+import { faultLabel } from "./words.ts";
 
 export function drawHead(painter: Painter): void {
   const { context, model, picture, head } = painter;
@@ -19,20 +20,24 @@ function drawFaults(painter: Painter): void {
   const top = faultsTop(model);
   context.fillStyle = colors.faint;
   if (model.page.faults.length > 0) context.fillText("faults", 8, top + FAULT_ROW / 2);
-  model.page.faults.forEach(({ kind, startUs, endUs, hosts, effects }, i) => {
+  model.page.faults.forEach((fault, i) => {
+    const { startUs, endUs, effects } = fault;
     const toUs = endUs ?? model.endUs;
     if (startUs > view.toUs || toUs < view.fromUs) return;
     const y = top + model.faultRows[i]! * FAULT_ROW;
     context.globalAlpha = effects > 0 ? 0.32 : 0.12;
     context.fillStyle = colors.fault;
+    if (fault.record !== null && fault.record === picture.selected) {
+      context.globalAlpha = 0.5;
+      context.fillStyle = colors.accent;
+    }
     band(painter, { fromUs: startUs, toUs }, y, FAULT_ROW - 2);
-    context.globalAlpha = effects > 0 ? 1 : 0.6;
-    context.fillStyle = colors.text;
+    context.globalAlpha = 1;
+    context.fillStyle = effects > 0 ? colors.text : colors.faint;
     const left = Math.max(x(startUs), GUTTER);
     const room = Math.min(x(toUs), width) - left - 6;
     if (room < 20) return;
-    const label = `${kind} ${hosts.map((host) => model.page.hosts[host]!).join(" ")}`;
-    context.fillText(cutTo(label, room), left + 4, y + FAULT_ROW / 2 - 1);
+    context.fillText(cutTo(faultLabel(model, fault), room), left + 4, y + FAULT_ROW / 2 - 1);
   });
   context.globalAlpha = 1;
 }
@@ -109,7 +114,9 @@ function drawAxis({ context, picture, x }: Painter): void {
       context.fillRect(x(at), AXIS - 5, 1, 5);
       context.fillStyle = colors.faint;
       const label = `${(at / 1000).toFixed(step < 1000 ? 2 : 0)} ms`;
-      if (x(at) + 56 < x(toUs)) context.fillText(label, x(at) + 4, AXIS / 2);
+      // The label of a fold can be wider than the fold.
+      const isClear = i === 0 || x(at) > x(fromUs) + 10;
+      if (isClear && x(at) + 56 < x(toUs)) context.fillText(label, x(at) + 4, AXIS / 2);
     }
   }
 }

@@ -1,5 +1,5 @@
 /** Draws the numbers of the explanation's steps at their positions in the diagram. */
-import type { Painter } from "./picture.ts";
+import { GUTTER, type Painter } from "./picture.ts";
 import { stepsIn } from "./selection.ts";
 
 const RADIUS = 7;
@@ -13,7 +13,7 @@ export function drawSteps({ context, model, picture, x, y }: Painter): void {
   for (const [i, { record, timeUs, mark }] of stepsIn(model).entries()) {
     const host = record === null ? -1 : model.host[record]!;
     if (host < 0 || timeUs < picture.view.fromUs) continue;
-    const left = Math.max(x(timeUs), (taken.get(host) ?? Number.NEGATIVE_INFINITY) + 2 * RADIUS + 1);
+    const left = Math.max(x(timeUs), GUTTER + RADIUS, (taken.get(host) ?? Number.NEGATIVE_INFINITY) + 2 * RADIUS + 1);
     // Draw the number below a client's line, because the client's operations are drawn above it.
     const top = y(host) + (clients.has(host) ? 1 : -1) * (RADIUS + 3);
     taken.set(host, left);

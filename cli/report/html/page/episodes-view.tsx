@@ -4,6 +4,7 @@
  */
 import type { JSX } from "preact";
 import type { PageEpisodes } from "../page-data.ts";
+import { Command } from "./command.tsx";
 
 type Finding = PageEpisodes["findings"][number];
 
@@ -77,11 +78,11 @@ function FindingView({ finding }: { readonly finding: Finding }): JSX.Element {
         <b>Remedy:</b> {remedy}
       </p>
       <p class="hint">
-        Or accept it in the scenario: <code>accept: [{[...entries].join(", ")}]</code>
+        Or accept it in the scenario: <Command text={`accept: [${[...entries].join(", ")}]`} />
       </p>
       {replay !== null && (
         <p class="hint">
-          Replay: <code>{replay}</code>
+          Replay: <Command text={replay} />
         </p>
       )}
     </section>

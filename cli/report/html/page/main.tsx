@@ -31,7 +31,7 @@ async function showRun(page: RunPage): Promise<void> {
   const show = (read: number): void => render(<RunView model={model} read={read} />, root);
   show(0);
   const slices = textIn("texts").split("\n");
-  model.texts.want(firstSelection(model) ?? 0);
+  model.texts.want(firstSelection(model, location.hash) ?? 0);
   let read = 0;
   for (let next = model.texts.next; next !== null; next = model.texts.next) {
     model.texts.add(next, await unpack(slices[next]!));
@@ -44,6 +44,7 @@ async function showRun(page: RunPage): Promise<void> {
   document.documentElement.dataset["read"] = "all";
 }
 
+document.documentElement.dataset["read"] = "some";
 const root = document.getElementById("page")!;
 unpack(textIn("data"))
   .then((text) => {

@@ -2,7 +2,7 @@
  * The in-memory model of a run in the HTML report: the trace records as typed arrays, with the queries that the views
  * need.
  */
-import { WRITES, changesState, type HostState } from "../host-states.ts";
+import { changesState, type HostStates } from "../host-states.ts";
 import type { PageRole, RunPage } from "../page-data.ts";
 import { RecordTexts, SLICE } from "../texts.ts";
 
@@ -36,8 +36,6 @@ export class RunModel {
   readonly lostTo: Int16Array;
   /** For each fault, the row in which it is drawn. Faults that overlap in time get different rows. */
   readonly faultRows: readonly number[];
-  /** For each host, whether it ever published an observation or wrote a file. */
-  readonly hasState: readonly boolean[];
   /** For each action index, whether a record with that action changes its host's tracked state. */
   readonly #changes: readonly boolean[];
   #effects: Effects | null = null;
@@ -69,8 +67,6 @@ export class RunModel {
     this.faultRows = rowsOf(page.faults.map(({ startUs, endUs }) => ({ fromUs: startUs, toUs: endUs ?? this.endUs })));
     this.ofHost = this.#byHost();
     this.#changes = page.actions.map(changesState);
-    const isState = page.actions.map((action) => action === "host.observe" || WRITES.has(action));
-    this.hasState = this.ofHost.map((records) => records.some((i) => isState[this.action[i]!]!));
     const roles: PageRole[][] = page.hosts.map(() => []);
     for (const role of [...page.roles, ...page.away]) roles[role.host]!.push(role);
     this.roles = roles;
@@ -105,8 +101,8 @@ export class RunModel {
 
   /** Returns the first record of the event, or of the next event that has records. Null if there is none. */
   firstOf(event: number): number | null {
-    const found = this.event.findIndex((each) => each >= event);
-    return found < 0 ? null : found;
+    const found = lowerBound(this.event, event);
+    return found < this.count ? found : null;
   }
 
   /**
@@ -128,21 +124,24 @@ export class RunModel {
     return this.#effects.of(i, most);
   }
 
-  /** Returns a host's state after the record `until`, or null if that record's data has not been unpacked yet. */
-  stateAt(host: number, until: number): HostState | null {
-    if (!this.texts.has(until)) return null;
-    const states = this.texts.statesBefore(until);
-    const records = this.ofHost[host]!;
-    for (let place = lowerBound(records, Math.floor(until / SLICE) * SLICE); records[place]! <= until; place++) {
-      const i = records[place]!;
-      if (this.#changes[this.action[i]!]!) states.add(host, this.actionOf(i), this.timeUs[i]!, this.texts.textOf(i));
-    }
-    return states.of(host);
+  /**
+   * Returns the record after which the hosts' state shows the effect of record `i`. An observation or a disk operation
+   * is itself a change of state. Any other effect is reported by the end of the record's event.
+   */
+  settledAt(i: number): number {
+    const action = this.actionOf(i);
+    if (action === "host.observe" || (action.startsWith("disk.") && changesState(action))) return i;
+    return lowerBound(this.event, this.event[i]! + 1) - 1;
   }
 
-  /** Returns the host's role at this time, which may be "down" or "paused". Empty if it has none. */
-  roleAt(host: number, timeUs: number): string {
-    return this.roles[host]!.findLast((role) => role.fromUs <= timeUs && role.toUs >= timeUs)?.role ?? "";
+  /** Returns the hosts' states after the record `until`, or null if that record's data has not been unpacked yet. */
+  statesAfter(until: number): HostStates | null {
+    if (!this.texts.has(until)) return null;
+    const states = this.texts.statesBefore(until);
+    for (let i = Math.floor(until / SLICE) * SLICE; i <= until; i++)
+      if (this.#changes[this.action[i]!]! && this.host[i]! >= 0)
+        states.add(this.host[i]!, this.actionOf(i), this.timeUs[i]!, this.texts.textOf(i));
+    return states;
   }
 
   /** Returns the last observation record of the same host before record `i`, or null if there is none. */
@@ -150,21 +149,6 @@ export class RunModel {
     const action = this.page.actions.indexOf("host.observe");
     for (let at = i - 1; at >= 0; at--) if (this.host[at] === this.host[i] && this.action[at] === action) return at;
     return null;
-  }
-
-  /** Returns the indexes of the records whose action or data contains the text, in order. */
-  search(text: string): Int32Array {
-    const wanted = text.toLowerCase();
-    const isAction = this.page.actions.map((action) => action.toLowerCase().includes(wanted));
-    const isFound = new Uint8Array(this.count);
-    let count = 0;
-    for (let i = 0; i < this.count; i++) if (isAction[this.action[i]!]!) count += isFound[i] = 1;
-    this.texts.search(text, (i) => {
-      if (isFound[i] === 0) count += isFound[i] = 1;
-    });
-    const found = new Int32Array(count);
-    for (let i = 0, place = 0; place < count; i++) if (isFound[i] === 1) found[place++] = i;
-    return found;
   }
 
   #arrowsOf(): Int32Array {
@@ -244,7 +228,7 @@ export function lowerBound(sorted: Int32Array, wanted: number): number {
 function rowsOf(spans: readonly Span[]): number[] {
   const ends: number[] = [];
   return spans.map(({ fromUs, toUs }) => {
-    const free = ends.findIndex((endUs) => endUs <= fromUs);
+    const free = ends.findIndex((endUs) => endUs < fromUs);
     const row = Math.min(free < 0 ? ends.length : free, FAULT_ROWS_MAX - 1);
     ends[row] = toUs;
     return row;

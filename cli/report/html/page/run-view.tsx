@@ -1,26 +1,43 @@
 /** Renders a run's HTML page: the verdict and its explanation, the diagram, and the details of the selected record. */
 import { Fragment, type JSX } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
-import { Activity, Steps } from "./activity.tsx";
+import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { Activity, ServiceSteps } from "./activity.tsx";
+import { addressOf } from "./address.ts";
 import { type Category, categoriesOf, HIDDEN_AT_FIRST, LABELS } from "./categories.ts";
 import { ChartsView, LatencyHistograms } from "./charts-view.tsx";
 import { Details } from "./details.tsx";
 import { shadeOf } from "./diagram.ts";
 import { DiagramView } from "./diagram-view.tsx";
+import { nearestRecord } from "./draw-records.ts";
+import { Header } from "./header.tsx";
 import type { RunModel } from "./model.ts";
 import type { View } from "./picture.ts";
+import { SearchBox, useSearch } from "./search-box.tsx";
 import {
-  around,
   failureOf,
   firstSelection,
   firstView,
   moved,
-  selectedByAddress,
+  revealing,
+  stepsIn,
   wholeOf,
   within,
   zoomed,
 } from "./selection.ts";
-import { Summary } from "./summary.tsx";
+import { Faults, Steps } from "./steps.tsx";
+import { Comparison, hasSteps, Summary } from "./summary.tsx";
+
+const KEYS = [
+  ["j k", "record"],
+  ["J K", "host"],
+  ["s S", "step"],
+  ["n N", "match"],
+  ["p", "previous change"],
+  ["e", "failure"],
+  ["← →", "pan"],
+  ["+ −", "zoom"],
+  ["0", "whole run"],
+];
 
 /**
  * Returns the lane shades that this run uses, for the legend. A system without elections has no leader or candidate.
@@ -35,23 +52,26 @@ function legendOf({ roles }: RunModel): readonly string[] {
  * that data.
  */
 export function RunView({ model, read }: { readonly model: RunModel; readonly read: number }): JSX.Element {
-  const [view, setView] = useState<View>(() => firstView(model));
-  const [selected, setSelected] = useState<number | null>(() => firstSelection(model));
+  const [selected, setSelected] = useState<number | null>(() => firstSelection(model, location.hash));
+  const [view, setView] = useState<View>(() => revealing(model, firstView(model), selected));
+  const [address, setAddress] = useState(location.hash);
   const [hidden, setHidden] = useState<ReadonlySet<Category>>(HIDDEN_AT_FIRST);
-  const [query, setQuery] = useState("");
-  const matches = useMemo(() => (query === "" ? null : model.search(query)), [model, query, read]);
+  const search = useSearch(model, read);
   const categories = useMemo(() => categoriesOf(model), [model]);
   const used = useMemo(() => (Object.keys(LABELS) as Category[]).filter((each) => categories.includes(each)), [model]);
   const isShown = useMemo(() => categories.map((category) => !hidden.has(category)), [model, hidden]);
-  const { service } = model.page;
+  const { service, comparison } = model.page;
+  const steps = useMemo(() => stepsIn(model), [model]);
 
-  const select = (i: number | null): void => {
+  const show = (i: number | null): void => {
     setSelected(i);
-    if (i === null) return;
-    model.texts.want(i);
-    history.replaceState(null, "", `#event=${model.event[i]}`);
-    const timeUs = model.timeUs[i]!;
-    setView((now) => (timeUs < now.fromUs || timeUs > now.toUs ? around(model, now, timeUs) : now));
+    setAddress(location.hash);
+    if (i !== null) model.texts.want(i);
+    setView((now) => revealing(model, now, i));
+  };
+  const select = (i: number | null): void => {
+    history.replaceState(null, "", i === null ? "#" : addressOf(model, i));
+    show(i);
   };
   const step = (by: 1 | -1): void => {
     const from = selected ?? Math.min(model.firstAt(view.fromUs), model.count - 1);
@@ -60,10 +80,26 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
     while (next >= 0 && next < model.count && !fits(next)) next += by;
     if (next >= 0 && next < model.count) select(next);
   };
-  const nextMatch = (): void => {
-    if (matches === null || matches.length === 0) return;
-    select(matches.find((i) => i > (selected ?? -1)) ?? matches[0]!);
+  const nextHost = (by: 1 | -1): void => {
+    const timeUs = selected === null ? view.fromUs : model.timeUs[selected]!;
+    for (let host = (model.host[selected ?? -1] ?? -1) + by; model.ofHost[host] !== undefined; host += by) {
+      const nearest = nearestRecord(model, host, isShown, { timeUs, reachUs: Infinity });
+      if (nearest === null) continue;
+      select(nearest);
+      break;
+    }
   };
+  /** Selects the next or previous of these records, which must be in order, and wraps around at the ends. */
+  const nextAmong = (records: Int32Array | null, by: 1 | -1): void => {
+    const next =
+      by > 0
+        ? (records?.find((i) => i > (selected ?? -1)) ?? records?.at(0))
+        : (records?.findLast((i) => i < (selected ?? Infinity)) ?? records?.at(-1));
+    if (next !== undefined) select(next);
+  };
+  const nextStep = (by: 1 | -1): void =>
+    nextAmong(Int32Array.from(steps.flatMap(({ record }) => record ?? [])).sort(), by);
+  const zoom = (factor: number): void => setView((now) => zoomed(model, now, factor, selected));
   const previousChange = (): void => {
     const before = selected === null ? null : model.changeBefore(selected);
     if (before !== null) select(before);
@@ -72,20 +108,25 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
   useKeys({
     ArrowLeft: () => setView((now) => moved(model, now, -0.25)),
     ArrowRight: () => setView((now) => moved(model, now, 0.25)),
-    "+": () => setView((now) => zoomed(model, now, 0.5)),
-    "-": () => setView((now) => zoomed(model, now, 2)),
+    "+": () => zoom(0.5),
+    "-": () => zoom(2),
     "0": showWhole,
     j: () => step(1),
     k: () => step(-1),
-    n: nextMatch,
+    J: () => nextHost(1),
+    K: () => nextHost(-1),
+    s: () => nextStep(1),
+    S: () => nextStep(-1),
+    n: () => nextAmong(search.matches, 1),
+    N: () => nextAmong(search.matches, -1),
     p: previousChange,
     e: () => select(failureOf(model)),
-    Escape: () => setSelected(null),
+    Escape: () => select(null),
     "/": () => document.getElementById("search")!.focus(),
   });
 
   useEffect(() => {
-    const follow = (): void => select(selectedByAddress(model));
+    const follow = (): void => show(firstSelection(model, location.hash));
     addEventListener("hashchange", follow);
     return () => removeEventListener("hashchange", follow);
   }, [model]);
@@ -97,97 +138,112 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
   };
   const states = useMemo(() => legendOf(model), [model]);
   // Memoize the parts around the diagram, so that panning and zooming do not render them again.
-  const summary = useMemo(
-    () => (
-      <Summary model={model} onSelect={select}>
-        {service !== null && <Steps service={service} selected={selected} onSelect={select} />}
-      </Summary>
-    ),
-    [model, service && selected],
-  );
-  const activity = useMemo(
-    () =>
-      service !== null && (
-        <Activity service={service} hasPolling={!hidden.has("polling")} selected={selected} onSelect={select} />
-      ),
-    [model, selected, hidden],
-  );
+  const header = useMemo(() => <Header model={model} />, [model]);
+  const side = useMemo(() => {
+    const lists = { selected, onSelect: select };
+    return (
+      <div class="side">
+        <Summary model={model} onSelect={select} />
+        <div class="pane lists">
+          {hasSteps(model) ? (
+            <ServiceSteps service={service!} {...lists} />
+          ) : (
+            steps.length > 0 && <Steps model={model} {...lists} />
+          )}
+          {comparison !== null && <Comparison model={model} comparison={comparison} onSelect={select} />}
+          <Faults model={model} {...lists} />
+        </div>
+        {service !== null && <Activity service={service} hasPolling={!hidden.has("polling")} {...lists} />}
+      </div>
+    );
+  }, [model, selected, hidden]);
   const histograms = useMemo(() => <LatencyHistograms model={model} />, [model]);
   const details = useMemo(
     () =>
       selected !== null && (
-        <Details model={model} selected={selected} onSelect={select} onPreviousChange={previousChange} />
+        <Details key={selected} model={model} selected={selected} onSelect={select} onPreviousChange={previousChange} />
       ),
     [model, selected, read],
   );
   return (
     <>
-      {summary}
-      <div class="tools">
-        {used.map((category) => (
-          <label key={category}>
-            <input type="checkbox" checked={!hidden.has(category)} onChange={() => toggle(category)} />
-            <i class={`dot ${category}`} /> {LABELS[category]}
-          </label>
-        ))}
-        <span class="legend">
-          {states.map((state) => (
-            <Fragment key={state}>
-              <i class={`swatch ${state}`} /> {state === "down" ? "down or paused" : state}{" "}
-            </Fragment>
-          ))}
-        </span>
-        <input
-          id="search"
-          type="search"
-          placeholder="Search ( / )"
-          aria-label="Search actions and data"
-          value={query}
-          onInput={(event) => setQuery(event.currentTarget.value)}
-          onKeyDown={(event) => event.key === "Enter" && nextMatch()}
-        />
-        {matches !== null && <span role="status">{matches.length} found; n: next</span>}
-        <span class="zoom">
-          {model.page.verdict === "failed" && (
-            <button type="button" onClick={() => setView(firstView(model))}>
-              Failure
-            </button>
-          )}
-          <button type="button" onClick={showWhole}>
-            Whole run
-          </button>
-          <button type="button" onClick={() => setView(zoomed(model, view, 0.5))} aria-label="Zoom in">
-            +
-          </button>
-          <button type="button" onClick={() => setView(zoomed(model, view, 2))} aria-label="Zoom out">
-            −
-          </button>
-        </span>
+      <div class="debugger">
+        {header}
+        {side}
+        <div class="main">
+          <div class="tools">
+            <span class="categories">
+              {used.map((category) => (
+                <label key={category}>
+                  <input type="checkbox" checked={!hidden.has(category)} onChange={() => toggle(category)} />
+                  <i class={`dot ${category}`} /> {LABELS[category]}
+                </label>
+              ))}
+              <span class="legend">
+                {states.map((state) => (
+                  <Fragment key={state}>
+                    <i class={`swatch ${state}`} /> {state === "down" ? "down or paused" : state}{" "}
+                  </Fragment>
+                ))}
+              </span>
+            </span>
+            <SearchBox {...search} selected={selected} onNext={(by) => nextAmong(search.matches, by)} />
+            <span class="zoom">
+              {model.page.verdict === "failed" && (
+                <button type="button" onClick={() => setView(firstView(model))}>
+                  Failure
+                </button>
+              )}
+              <button type="button" onClick={showWhole}>
+                Whole run
+              </button>
+              <button type="button" onClick={() => zoom(0.5)} aria-label="Zoom in">
+                +
+              </button>
+              <button type="button" onClick={() => zoom(2)} aria-label="Zoom out">
+                −
+              </button>
+            </span>
+          </div>
+          <DiagramView
+            model={model}
+            view={view}
+            selected={selected}
+            isShown={isShown}
+            matches={search.matches}
+            onView={(next) => setView(within(model, next))}
+            onSelect={select}
+          />
+          {details ||
+            (address === "" ? (
+              <p class="hint">Select a record to see its causes, its effects and the state of every host.</p>
+            ) : (
+              <p class="hint" role="alert">
+                This page has no record at <code>{address}</code>. Its records belong to the events {model.event[0]} to{" "}
+                {model.event.at(-1)}, and some events leave none.
+              </p>
+            ))}
+          <p class="keys">
+            {KEYS.map(([keys, purpose]) => (
+              <span key={keys}>
+                <kbd>{keys}</kbd> {purpose}
+              </span>
+            ))}
+          </p>
+        </div>
       </div>
-      <DiagramView
-        model={model}
-        view={view}
-        selected={selected}
-        isShown={isShown}
-        matches={matches}
-        onView={(next) => setView(within(model, next))}
-        onSelect={select}
-      />
-      {activity}
-      <ChartsView model={model} view={view} />
-      {details || (
-        <p class="hint">
-          Click a record, or press j and k. Arrow keys pan, + and − zoom, 0 shows the whole run, e selects the failure.
-        </p>
-      )}
-      {histograms}
+      <div class="below">
+        <ChartsView model={model} view={view} />
+        {histograms}
+      </div>
     </>
   );
 }
 
 /** A hook that installs the page's keyboard shortcuts. They are disabled while the search box has the focus. */
 function useKeys(keys: { readonly [key: string]: () => void }): void {
-  useEffect(() => {
+  // An ordinary effect runs after the next frame, so a quick second key would still act on the previous selection.
+  useLayoutEffect(() => {
     const listen = (event: KeyboardEvent): void => {
       if (event.target instanceof HTMLInputElement && event.target.type === "search") return;
       if (event.ctrlKey || event.metaKey || event.altKey) return;

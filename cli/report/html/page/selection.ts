@@ -1,5 +1,6 @@
 /** Chooses the record that is selected when a run's page opens, and the visible time range around it. */
 import type { PageActivity } from "../page-data.ts";
+import { recordAtAddress } from "./address.ts";
 import { foldedView, placeOf, reframed, timeOf, type View } from "./folds.ts";
 import type { RunModel } from "./model.ts";
 
@@ -8,10 +9,13 @@ import type { RunModel } from "./model.ts";
  * that record.
  */
 export function recordOf(model: RunModel, operation: number): number | null {
-  const { callUs, returnUs, host } = model.page.operations[operation]!;
+  const { callUs, returnUs, host, process } = model.page.operations[operation]!;
   const wanted = returnUs ?? callUs;
   for (let i = model.firstAt(wanted); i < model.count && model.timeUs[i] === wanted; i++) {
-    if (model.host[i] === host && model.actionOf(i).startsWith("client.")) return i;
+    const action = model.actionOf(i);
+    const isOwnEnd = action.startsWith("client.") && (action === "client.invoke") === (returnUs === null);
+    // A client may have several operations open. The process tells them apart, once the record's data is unpacked.
+    if (model.host[i] === host && isOwnEnd && (model.dataOf(i)["process"] ?? process) === process) return i;
   }
   return null;
 }
@@ -22,33 +26,21 @@ export function recordOf(model: RunModel, operation: number): number | null {
  * run.
  */
 export function failureOf(model: RunModel): number | null {
-  const wrong = model.page.explanation?.lines.find(({ step }) => step?.mark.includes("violation") === true)?.step
-    ?.event;
+  const wrong = stepsIn(model).find(({ mark }) => mark.includes("violation"))?.record ?? null;
   const proof = provingOf(model);
-  if (wrong !== undefined) return recordIn(model, wrong, "client.") ?? model.firstOf(wrong);
+  if (wrong !== null) return wrong;
   if (proof.length > 0) return recordOf(model, proof.at(-1)!);
   if (model.page.verdict !== "failed" || model.count === 0) return null;
   const wrongUs = model.page.properties.find(({ verdict }) => verdict === "invalid")?.timeUs;
-  if (wrongUs !== undefined) return Math.min(model.firstAt(wrongUs), model.count - 1);
-  const violated = model.page.actions.indexOf("property.violated");
-  const first = model.action.indexOf(violated);
-  return violated < 0 || first < 0 ? model.count - 1 : first;
+  const from = Math.min(model.firstAt(wrongUs ?? 0), model.count - 1);
+  const violated = model.action.indexOf(model.page.actions.indexOf("property.violated"), from);
+  if (wrongUs === undefined) return violated < 0 ? model.count - 1 : violated;
+  return model.timeUs[violated] === wrongUs ? violated : from;
 }
 
-function recordIn(model: RunModel, event: number, action: string): number | null {
-  for (let i = model.firstOf(event) ?? model.count; model.event[i] === event; i++)
-    if (model.actionOf(i).startsWith(action)) return i;
-  return null;
-}
-
-export function selectedByAddress(model: RunModel): number | null {
-  const wanted = /event=(\d+)/.exec(location.hash)?.[1];
-  const found = wanted === undefined ? -1 : model.event.indexOf(Number(wanted));
-  return found < 0 ? null : found;
-}
-
-export function firstSelection(model: RunModel): number | null {
-  return selectedByAddress(model) ?? causeOf(model)?.record ?? failureOf(model);
+/** Returns the record that the page's address names. Without an address, returns the cause or the failure. */
+export function firstSelection(model: RunModel, address: string): number | null {
+  return address === "" ? (causeOf(model)?.record ?? failureOf(model)) : recordAtAddress(model, address);
 }
 
 /** Returns the step at which a service first went wrong, which may be long before the failure became visible. */
@@ -60,19 +52,14 @@ function provingOf({ page }: RunModel): readonly number[] {
   return page.properties.flatMap(({ proof }) => proof);
 }
 
-/**
- * Returns the steps of the explanation, each with its first record on a host. `record` is null if the page has no such
- * record.
- */
-export function stepsIn(model: RunModel): readonly Pick<PageActivity, "record" | "timeUs" | "mark">[] {
-  const { service, explanation } = model.page;
-  if (service !== null && service.steps.length > 0) return service.steps;
+type Step = Pick<PageActivity, "record" | "timeUs" | "mark" | "text"> & { readonly source?: string };
+
+/** Returns the steps of the explanation. `record` is null for a step outside the page's part of a long run. */
+export function stepsIn({ page: { explanation, window }, count }: RunModel): readonly Step[] {
   return (explanation?.lines ?? []).flatMap(({ text, step }) => {
     if (step === null) return [];
-    const records: number[] = [];
-    for (let i = model.firstOf(step.event) ?? model.count; model.event[i] === step.event; i++)
-      if (model.host[i]! >= 0) records.push(i);
-    return [{ ...step, record: records.find((i) => text.startsWith(model.hostOf(i))) ?? records[0] ?? null }];
+    const record = step.record - (window?.first ?? 0);
+    return { ...step, text, record: record >= 0 && record < count ? record : null };
   });
 }
 
@@ -111,11 +98,26 @@ export function moved(model: RunModel, view: View, share: number): View {
   return within(model, reframed(view, share, 1 + share));
 }
 
-export function zoomed(model: RunModel, view: View, factor: number): View {
-  return within(model, reframed(view, (1 - factor) / 2, (1 + factor) / 2));
+/** Zooms so that the selected record keeps its position, or the middle of the view if that record is not visible. */
+export function zoomed(model: RunModel, view: View, factor: number, selected: number | null): View {
+  const share = selected === null ? -1 : shareOf(view, model.timeUs[selected]!);
+  const at = share >= 0 && share <= 1 ? share : 0.5;
+  return within(model, reframed(view, at - at * factor, at + (1 - at) * factor));
 }
 
-export function around(model: RunModel, view: View, timeUs: number): View {
+/** Returns a view at the same scale that shows the record. If the record is in a fold, the new view has no folds. */
+export function revealing(model: RunModel, view: View, record: number | null): View {
+  if (record === null) return view;
+  const timeUs = model.timeUs[record]!;
+  const share = shareOf(view, timeUs);
+  if (view.folds?.spans.some(({ fromUs, toUs }) => fromUs < timeUs && timeUs < toUs) !== true)
+    return share >= 0 && share <= 1 ? view : moved(model, view, share - 0.5);
+  const halfUs = (placeOf(view, view.toUs) - placeOf(view, view.fromUs)) / 2;
+  return within(model, { fromUs: timeUs - halfUs, toUs: timeUs + halfUs });
+}
+
+/** Returns the position of a time as a fraction of the view's width. */
+function shareOf(view: View, timeUs: number): number {
   const from = placeOf(view, view.fromUs);
-  return moved(model, view, (placeOf(view, timeUs) - from) / (placeOf(view, view.toUs) - from) - 0.5);
+  return (placeOf(view, timeUs) - from) / (placeOf(view, view.toUs) - from);
 }

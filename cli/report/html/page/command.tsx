@@ -1,0 +1,21 @@
+/** Renders a command with a button that copies it. */
+import type { JSX } from "preact";
+import { useRef, useState } from "preact/hooks";
+
+export function Command({ text }: { readonly text: string }): JSX.Element {
+  const code = useRef<HTMLElement>(null);
+  const [label, setLabel] = useState("Copy");
+  const copy = (): void => {
+    getSelection()!.selectAllChildren(code.current!);
+    // `navigator.clipboard` does not exist in a page that a CI server serves over plain HTTP.
+    setLabel(document.execCommand("copy") ? "Copied" : "Press Ctrl+C");
+  };
+  return (
+    <span class="command">
+      <code ref={code}>{text}</code>
+      <button type="button" onClick={copy} onBlur={() => setLabel("Copy")} aria-live="polite">
+        {label}
+      </button>
+    </span>
+  );
+}
