@@ -23,21 +23,29 @@ export class ClientCalls {
   readonly #copier: Copier = new Copier();
   readonly #calls: ClientCall[] = [];
   readonly #positions: Map<CallRecord, number> = new Map();
-  #frozen: readonly ClientCall[] | null = null;
+  /** The entries of the history that `all` does not reflect yet. Many tests never read the calls. */
+  #pending: Parameters<ClientCalls["record"]>[] = [];
+  #frozen: readonly ClientCall[] = Object.freeze([]);
 
   get all(): readonly ClientCall[] {
-    this.#frozen ??= Object.freeze([...this.#calls]);
+    if (this.#pending.length === 0) return this.#frozen;
+    for (const entry of this.#pending) this.#apply(...entry);
+    this.#pending = [];
+    this.#frozen = Object.freeze([...this.#calls]);
     return this.#frozen;
   }
 
   /** Adds an invocation, or updates its call with an outcome. A late reply updates the call a second time. */
-  record(host: string, record: CallRecord, { type, f, key, value, result = value }: HistoryEvent): void {
+  record(host: string, record: CallRecord, event: HistoryEvent): void {
+    this.#pending.push([host, record, event]);
+  }
+
+  #apply(host: string, record: CallRecord, { type, f, key, value, result = value }: HistoryEvent): void {
     const position = this.#positions.get(record) ?? this.#calls.length;
     this.#positions.set(record, position);
     const input = type === "invoke" ? valueIn(this.#copier.copy(value)) : this.#calls[position]!.input;
     const output = type === "ok" ? valueIn(this.#copier.copy(result)) : null;
     const call = { __proto__: UNKNOWN_FIELDS, host, f, key, input, output, status: type === "invoke" ? "open" : type };
     this.#calls[position] = Object.freeze(call) as ClientCall;
-    this.#frozen = null;
   }
 }

@@ -17,7 +17,7 @@ import { HostStates } from "./host-states.ts";
 import { CALLS, type Invariant, type Moment } from "./invariant.ts";
 
 /** The budget, as a number of values that may be traversed. */
-const VISITS = { atStart: 100_000, perEvent: 100 };
+const VISITS = { atStart: 30_000, perEvent: 50 };
 
 export class InvariantChecker {
   readonly invariants: Invariant[] = [];
@@ -107,20 +107,11 @@ export class InvariantChecker {
 
   #moment(): Moment {
     const { hosts, nowUs } = this.#control;
-    const calls = this.#calls;
     const states = this.#current();
     const damaged = Object.freeze(hosts.filter(({ disk }) => disk.hasLastingHarm).map(({ name }) => name));
     const previous = { ...states, ...this.#checked };
     for (const host of this.states.started) if (damaged.includes(host)) previous[host] = states[host];
-    const cluster = {
-      states,
-      previous,
-      down: Object.freeze(this.states.down()),
-      damaged,
-      get calls() {
-        return calls.all;
-      },
-    };
-    return { cluster, timeUs: nowUs, hosts: () => hosts.map(({ name }) => name) };
+    const cluster = { states, previous, down: Object.freeze(this.states.down()), damaged };
+    return { cluster, calls: this.#calls, timeUs: nowUs, hosts: () => hosts.map(({ name }) => name) };
   }
 }

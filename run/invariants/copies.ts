@@ -20,6 +20,8 @@ export class NotData extends Error {}
 
 /** A state that is nested deeper than this is taken to contain a cycle. */
 const DEPTH_MAX = 200;
+/** Building a changed container takes about as long, for each of its items, as this many visits. */
+const BUILD_VISITS = 8;
 const NONE: Copies = [];
 
 export class Copier {
@@ -43,6 +45,7 @@ export class Copier {
     const items = this.#copyAll(itemsOf(shape, value), old?.items ?? NONE, depth);
     if (keys === old?.keys && items === old.items) return old;
     if (shape === "Object" && keys !== old?.keys) for (const key of keys) this.fields.add(key as string);
+    this.visits += BUILD_VISITS * items.length;
     return { shape, keys, items, value: BUILDERS[shape](items.map(valueIn), keys.map(valueIn), value) };
   }
 

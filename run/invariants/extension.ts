@@ -48,7 +48,9 @@ export function invariants({ invariants = {} }: Scenario): Extension {
 function followCalls({ workload }: Run, checkers: ReadonlyMap<string, InvariantChecker>): void {
   workload.onRecord = (host, record, event) => {
     for (const [prefix, checker] of checkers)
-      if (event.f.startsWith(prefix)) checker.noteCall(host, record, { ...event, f: event.f.slice(prefix.length) });
+      if (prefix === "") checker.noteCall(host, record, event);
+      else if (event.f.startsWith(prefix))
+        checker.noteCall(host, record, { ...event, f: event.f.slice(prefix.length) });
   };
 }
 

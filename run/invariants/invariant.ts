@@ -8,11 +8,17 @@ import { nearest } from "../../sim/suggest.ts";
 import { globalsOf } from "../definition/under-guards.ts";
 import { describeThrown } from "../place.ts";
 import { SCENARIO_PROPERTY } from "../verdict/run-error.ts";
+import type { ClientCalls } from "./calls.ts";
 import type { ClientCall, ClusterState, Invariants } from "./definition.ts";
 import { describeReads, Reads } from "./reads.ts";
 
 /** The inputs of one evaluation. `hosts` returns the names of all hosts of the run, with or without a state. */
-export type Moment = { readonly cluster: ClusterState; readonly timeUs: number; readonly hosts: () => string[] };
+export type Moment = {
+  readonly cluster: Omit<ClusterState, "calls">;
+  readonly calls: ClientCalls;
+  readonly timeUs: number;
+  readonly hosts: () => string[];
+};
 
 type States = ClusterState["states"];
 
@@ -100,19 +106,19 @@ export class Invariant {
 
   /** Calls the user's function. With `reads`, the function gets proxies that record what it reads. */
   #call(moment: Moment, reads: Reads | null): unknown {
-    const { cluster } = moment;
+    const { cluster, calls } = moment;
     this.#running = { moment, reads };
     const hosts = Object.keys(cluster.states);
     if (this.#views?.count !== hosts.length)
       this.#views = { count: hosts.length, states: this.#viewOf(hosts, false), previous: this.#viewOf(hosts, true) };
     const views = this.#views;
-    const argument = new Proxy(cluster, {
+    const argument = new Proxy(cluster as ClusterState, {
       get: (_, field) => {
         if (field === "states" || field === "previous") return views[field];
         if (typeof field === "string" && field !== "toJSON") requireField(cluster, field);
         if (field !== "calls") return Reflect.get(cluster, field);
         this.#inputs.add(CALLS);
-        return reads === null ? cluster.calls : cluster.calls.map((call, i) => followCall(call, i, reads));
+        return reads === null ? calls.all : calls.all.map((call, i) => followCall(call, i, reads));
       },
     });
     const result: unknown = runAs(this.#globals, () => this.#holds(argument));
@@ -178,7 +184,7 @@ export class Invariant {
     const { timeUs, cluster } = moment;
     const reads = this.#follow(moment, READS_MAX.failure);
     const states = reads.last();
-    const call = cluster.calls[reads.lastCall];
+    const call = moment.calls.all[reads.lastCall];
     const lines = [sentence, ...states.map((each) => describeReads(each, cluster.down))];
     if (call !== undefined) lines.push(describeCall(call));
     const values = states.flat().map(({ value, ...place }) => ({ ...place, value: showCompactly(value) }));
@@ -195,8 +201,10 @@ function whatWentWrong(error: unknown): string {
 }
 
 function requireField(record: object, field: string): void {
-  if (field in record) return;
-  throw new Mistake(`reads "${field}" of its argument. ${suggestion(field, Object.keys(record), "The fields")}`);
+  if (field in record || field === "calls") return;
+  throw new Mistake(
+    `reads "${field}" of its argument. ${suggestion(field, [...Object.keys(record), "calls"], "The fields")}`,
+  );
 }
 
 function followCall(call: ClientCall, index: number, reads: Reads): ClientCall {
