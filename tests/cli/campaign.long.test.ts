@@ -49,7 +49,7 @@ test("a campaign over a lesson fails, names a repro, and its replay has the same
   expect(told.stdout.split("\n").length).toBeLessThanOrEqual(17);
   const whole = await seedbed(["replay", failure.repro, "--verbose"], { cwd });
   expect(whole.stdout).toContain('"action":"nemesis.strike"');
-  expect(whole.stdout).toMatch(/ ms {2}process \d+ ok +write/);
+  expect(whole.stdout).toMatch(/ ms {2}c\d+ completes write/);
 });
 
 test("--bail hands out nothing after the first failure", async () => {

@@ -132,14 +132,18 @@ export function shapeOf({ record, protocol, request }: Exchange): string {
 
 /**
  * Fills in a request's missing source line from other requests of the same shape, if they all agree. A driver that
- * queues or resends a request loses that line.
+ * queues or resends a request loses that line. A line that has several callers is a helper, and gives way to its caller.
  */
 export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {
-  const { record } = exchange;
-  if (record.data.code !== undefined || /^EVAL/.test(exchange.request)) return exchange;
+  const { record, request } = exchange;
+  const codesOf = (isWanted: (each: Exchange) => boolean): string[] => [
+    ...new Set(all.flatMap((each) => (isWanted(each) ? (each.record.data.code ?? []) : []))),
+  ];
+  const isKnown = record.data.code !== undefined || /^EVAL/.test(request);
   const shape = shapeOf(exchange);
-  const codes = new Set(all.flatMap((each) => (shapeOf(each) === shape ? (each.record.data.code ?? []) : [])));
-  return codes.size === 1
-    ? { ...exchange, record: { ...record, data: { ...record.data, code: [...codes][0] } } }
-    : exchange;
+  const [stack, other] = isKnown ? [record.data.code] : codesOf((each) => shapeOf(each) === shape);
+  if (stack === undefined || other !== undefined) return exchange;
+  const [inner, caller = stack] = stack.split(" < ");
+  const isHelper = codesOf(({ record }) => record.data.code?.startsWith(`${inner} < `) === true).length > 1;
+  return { ...exchange, record: { ...record, data: { ...record.data, code: isHelper ? caller : stack } } };
 }
