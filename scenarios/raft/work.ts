@@ -15,6 +15,8 @@ type Leadership = {
   readonly sentUpTo: Map<number, number>;
   /** For each follower, the highest log index in any append that was sent to it. */
   readonly highestSent: Map<number, number>;
+  /** The number of commands that it has accepted since its last append, and that are not counted as held back yet. */
+  unsent: number;
   round: number;
   answeredRound: number;
 };
@@ -43,6 +45,7 @@ export function countRaftWork(control: Control): void {
       const leadership = leaderships.get(node) ?? {
         sentUpTo: new Map(),
         highestSent: new Map(),
+        unsent: 0,
         round: 0,
         answeredRound: 0,
       };
@@ -56,7 +59,13 @@ export function countRaftWork(control: Control): void {
 function countAppends({ input, sent, after }: RaftTurnRecord, leadership: Leadership, count: Count): void {
   const { sentUpTo, highestSent } = leadership;
   const isAccepted = input.kind === "propose" && input.index !== 0;
-  if (isAccepted && sentUpTo.size > 0 && !sent.some(({ kind }) => kind === "append")) count("raft.command-held-back");
+  if (isAccepted && sentUpTo.size > 0) leadership.unsent += 1;
+  if (sent.some(({ kind }) => kind === "append")) leadership.unsent = 0;
+  // A busy leader sends the commands of one turn of the event loop together, when it wakes.
+  if (input.kind === "wake") {
+    count("raft.command-held-back", leadership.unsent);
+    leadership.unsent = 0;
+  }
   for (const message of sent) {
     if (message.kind !== "append") continue;
     const lastIndex = message.prevIndex + message.entries.length;
