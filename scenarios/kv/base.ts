@@ -55,10 +55,17 @@ const DEPOSED_US = 1_500_000;
  * follower has missed.
  */
 const STALLED_US = 1_000_000;
+/** The marks in the middle of encoding, writing, sending and restoring a snapshot that is longer than a block. */
+const SNAPSHOT_STEPS = [
+  "raft.snapshot-slice",
+  "raft.snapshot-block-written",
+  "raft.snapshot-chunk-read",
+  "raft.restore-slice",
+];
 const POINTS = {
   disk: CORE_DISK_POINTS,
   message: ["append", "append-reply", "vote", "vote-reply", "snapshot-chunk", "heartbeat"],
-  mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried"],
+  mark: ["raft.segment-changed", "raft.snapshot-taken", "kv.write-retried", ...SNAPSHOT_STEPS],
   state: RAFT_STATES,
 };
 /**
@@ -223,11 +230,12 @@ function episodesOf(settings: KvContext["settings"], { proxy }: KvVariant): Faul
   const transfers = [transport === "datagrams" ? "snapshot-chunk" : "stream"];
   const message = [transport === "datagrams" ? "append" : "stream"];
   // Only with small chunks does a snapshot take enough messages for a fault to interrupt its transfer.
-  if (transport === "datagrams" && chunkBytes <= SMALL_CHUNK_BYTES) return { transfers, perMillion: 900_000 };
+  const mark = chunkBytes <= SMALL_CHUNK_BYTES ? { mark: SNAPSHOT_STEPS } : null;
+  if (transport === "datagrams" && mark !== null) return { transfers, recovery: mark, perMillion: 900_000 };
   return {
     // Failover chains direct clients to a particular server, so omit them if proxies choose the server.
     ...(proxy === undefined ? { failoverUs: 2 * electionTimeoutUsMin } : {}),
-    recovery: { disk: ["rename", "unlink", "sync"], message, state: ["snapshot-installed"] },
+    recovery: { disk: ["rename", "unlink", "sync"], message, state: ["snapshot-installed"], ...mark },
     ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
     ...(transport === "connections" ? { transfers, stalledUs: STALLED_US } : {}),
   };

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { crc32, openChecksum, sealChecksum } from "./checksum.ts";
+import { combineCrc32, crc32, openChecksum, sealChecksum } from "./checksum.ts";
 import { DecodeError } from "./decode-error.ts";
 
 it("the checksum is CRC-32 of IEEE 802.3, in one piece or in two", () => {
@@ -15,6 +15,15 @@ it("long bytes have the checksum of their short pieces", () => {
   expect(crc32(bytes)).toBe(expected);
   expect(crc32(bytes.subarray(7), crc32(bytes.subarray(0, 7)) | 0)).toBe(expected);
 });
+
+it.each([0, 1, 2, 255, 70_001])(
+  "checksums combine into that of the whole, with %i bytes in the second part",
+  (length) => {
+    const bytes = Uint8Array.from({ length: 24 + length }, (_, i) => i * i + (i >> 8));
+    const second = { checksum: crc32(bytes.subarray(24)), length };
+    expect(combineCrc32(crc32(bytes.subarray(0, 24)), second)).toBe(crc32(bytes));
+  },
+);
 
 it("refuses sealed bytes of which any bit was changed, or that are cut", () => {
   const sealed = sealChecksum(Uint8Array.of(0, 0, 0, 0, 1, 2, 3));

@@ -60,6 +60,31 @@ export function crc32OfRange(bytes: Uint8Array, start: number, end: number, befo
   return ~crc >>> 0;
 }
 
+/**
+ * Returns the CRC-32 of two byte sequences in a row, from their checksums and the length of the second. Appending a
+ * byte multiplies the first checksum by x^8 modulo the polynomial, so that factor is raised to the length by squaring.
+ */
+export function combineCrc32(first: number, second: { readonly checksum: number; readonly length: number }): number {
+  let crc = first;
+  let factor = 0x0080_0000; // x^8, since the highest bit stands for x^0.
+  for (let left = second.length; left > 0; left = Math.floor(left / 2)) {
+    if (left % 2 === 1) crc = multiply(crc, factor);
+    factor = multiply(factor, factor);
+  }
+  return (crc ^ second.checksum) >>> 0;
+}
+
+/** Multiplies two polynomials in reflected form, modulo that of CRC-32. */
+function multiply(a: number, b: number): number {
+  let product = 0;
+  let shifted = b;
+  for (let bit = 31; bit >= 0; bit--) {
+    product ^= shifted & -((a >>> bit) & 1);
+    shifted = (shifted >>> 1) ^ (POLYNOMIAL & -(shifted & 1));
+  }
+  return product;
+}
+
 /** Stores the CRC-32 of `bytes[4, end)` in the first four bytes, and returns the same array. */
 export function sealChecksum(bytes: Uint8Array, end: number = bytes.length): Uint8Array {
   setU32(bytes, 0, crc32OfRange(bytes, CHECKSUM_BYTES, end));

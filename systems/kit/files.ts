@@ -40,30 +40,21 @@ export function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<
 }
 
 /** Reads a whole file. Returns null if the file does not exist. */
-export async function readFile(host: DiskHost, path: string): Promise<Uint8Array | null> {
-  const file = await orNull(["ENOENT", "ENOTDIR"], () => host.disk.open(path));
-  if (file === null) return null;
-  return await closing(file, async () => readBlock(host, file, { path, start: 0, size: await file.size() }));
+export function readFile(host: DiskHost, path: string): Promise<Uint8Array | null> {
+  return withFile(host, path, async (file) => readBlock(host, file, { path, start: 0, size: await file.size() }));
 }
 
-/** Reads a whole file as blocks of at most `blockBytes`. Returns an empty array if the file does not exist. */
-export async function readBlocks(host: DiskHost, path: string, blockBytes: number): Promise<Uint8Array[]> {
+/** Opens a file, passes it to `read`, and closes it. Resolves with null if the file does not exist. */
+export async function withFile<T>(host: DiskHost, path: string, read: (file: File) => Promise<T>): Promise<T | null> {
   const file = await orNull(["ENOENT", "ENOTDIR"], () => host.disk.open(path));
-  if (file === null) return [];
-  const blocks: Uint8Array[] = [];
-  await closing(file, async () => {
-    const end = await file.size();
-    for (let start = 0; start < end; start += blockBytes)
-      blocks.push(await readBlock(host, file, { path, start, size: Math.min(blockBytes, end - start) }));
-  });
-  return blocks;
+  return file === null ? null : await closing(file, () => read(file));
 }
 
 /**
  * Runs `work`, and then closes the file. If `work` fails, this rejects without waiting for the close, because the
  * caller may have to exit at once.
  */
-async function closing<T>(file: File, work: () => Promise<T>): Promise<T> {
+export async function closing<T>(file: File, work: () => Promise<T>): Promise<T> {
   const result = await work().catch((error: unknown) => {
     file.close().catch(() => undefined);
     throw error;

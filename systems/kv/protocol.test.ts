@@ -1,9 +1,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DecodeError } from "../kit/decode-error.ts";
+import { Chunks } from "../raft/chunks.ts";
+import { decodeAtOnce, PieceReader } from "../raft/pieces.ts";
 import { COMMANDS, type Write } from "./command.ts";
 import { type KvMessage, type KvSubject, kvCodec } from "./protocol.ts";
-import { applyWrite, emptyStore, STORE_CODEC } from "./store.ts";
+import { applyWrite, emptyStore, STORE_CODEC, STORE_PIECES } from "./store.ts";
 
 const u48 = fc.integer({ min: 0, max: 281_474_976_710_655 });
 const text = fc.string({ unit: "grapheme", maxLength: 12 });
@@ -81,6 +83,21 @@ test("every command comes back from its bytes", () => {
       expect(COMMANDS.decode(COMMANDS.encode(sent))).toEqual(sent);
     }),
     { numRuns: 400 },
+  );
+});
+
+test("a snapshot in pieces has the store as it was at the start, whatever is written meanwhile", () => {
+  fc.assert(
+    fc.property(fc.array(write), fc.array(write), fc.integer({ min: 1, max: 50 }), (before, during, pieceBytes) => {
+      const store = emptyStore();
+      for (const each of before) applyWrite(store, each);
+      const expected = structuredClone(store);
+      const pieces = STORE_PIECES.encode(store, pieceBytes);
+      for (const each of during) applyWrite(store, each);
+      for (const key of store.values.keys()) store.values.set(key, "changed");
+      const blocks = [...new Chunks([...pieces]).blocks(pieceBytes)];
+      expect(decodeAtOnce(STORE_PIECES.decode(new PieceReader()), blocks)).toEqual(expected);
+    }),
   );
 });
 

@@ -10,7 +10,7 @@ import { EARLIER_LOG } from "./earlier-log.ts";
 import { demandMember, type KvOptions, type KvSettings, settingsOf } from "./options.ts";
 import { isRequest } from "./protocol.ts";
 import { Service } from "./service.ts";
-import { applyWrite, emptyStore, STORE_CODEC, type Store } from "./store.ts";
+import { applyWrite, emptyStore, STORE_CODEC, STORE_PIECES, type Store } from "./store.ts";
 import { acceptDatagrams, acceptStreams } from "./transport.ts";
 
 const MACHINE = { initial: emptyStore, apply: applyWrite, stateCodec: STORE_CODEC };
@@ -43,6 +43,7 @@ export async function startServer(host: Host, settings: KvSettings): Promise<Rep
   const service = new Service(host, members);
   const machine: MachineDefinition<Store, Write> = {
     ...MACHINE,
+    pieceCodec: STORE_PIECES,
     format: { ...FORMAT, onApplied: (applied) => service.onApplied(applied) },
   };
   service.member = await startMember(host, memberSettingsOf(host, settings), machine);

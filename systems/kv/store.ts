@@ -1,7 +1,8 @@
 /** The state machine of the KV store: a map of strings, with the encoding of its snapshots. */
-import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { type ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { DecodeError } from "../kit/decode-error.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
-import type { StateCodec } from "../raft/index.ts";
+import { type Decoding, type PieceCodec, type PieceReader, type StateCodec, wholeCodec } from "../raft/pieces.ts";
 import type { Write } from "./command.ts";
 import { refuseOperation } from "./operation.ts";
 
@@ -42,36 +43,63 @@ export function applyWrite({ values }: Store, write: Write): boolean {
 }
 
 /** A snapshot has a time that is not used (8 bytes), the sessions, and the pairs of keys and values. */
-export const STORE_CODEC: StateCodec<Store> = {
-  encode: ({ values, earlierSessions }) => {
-    let bytes = 16 + SESSION_BYTES * earlierSessions.size;
-    for (const [key, value] of values) bytes += sizeOfText32(key) + sizeOfText32(value);
-    const writer = new ByteWriter(bytes);
+export const STORE_PIECES: PieceCodec<Store> = {
+  isIsolated: true,
+  // Strings never change, so copies of the references isolate the snapshot from later writes.
+  encode: ({ values, earlierSessions }, pieceBytes) =>
+    encodePairs(encodeHead(earlierSessions, values.size), [...values.keys()], [...values.values()], pieceBytes),
+  decode: decodeStore,
+};
+
+export const STORE_CODEC: StateCodec<Store> = wholeCodec(STORE_PIECES);
+
+function encodeHead(sessions: Store["earlierSessions"], pairCount: number): Uint8Array {
+  const writer = new ByteWriter(16 + SESSION_BYTES * sessions.size);
+  writer.u64(0);
+  writer.u32(sessions.size);
+  for (const [id, { sequence, isSwapped }] of sessions) {
+    writer.u48(id);
+    writer.u48(sequence);
+    writer.byte(isSwapped ? 1 : 0);
     writer.u64(0);
-    writer.u32(earlierSessions.size);
-    for (const [id, { sequence, isSwapped }] of earlierSessions) {
-      writer.u48(id);
-      writer.u48(sequence);
-      writer.byte(isSwapped ? 1 : 0);
-      writer.u64(0);
+  }
+  writer.u32(pairCount);
+  return writer.finish();
+}
+
+function* encodePairs(
+  head: Uint8Array,
+  keys: readonly string[],
+  values: readonly string[],
+  pieceBytes: number,
+): Generator<Uint8Array> {
+  yield head;
+  for (let start = 0, end = 0; start < keys.length; start = end) {
+    let bytes = 0;
+    for (; end < keys.length && bytes < pieceBytes; end++)
+      bytes += sizeOfText32(keys[end]!) + sizeOfText32(values[end]!);
+    const writer = new ByteWriter(bytes);
+    for (let i = start; i < end; i++) {
+      writer.text32(keys[i]!);
+      writer.text32(values[i]!);
     }
-    writer.u32(values.size);
-    for (const [key, value] of values) {
-      writer.text32(key);
-      writer.text32(value);
-    }
-    return writer.finish();
-  },
-  decode: (bytes) => {
-    const reader = new ByteReader(bytes);
-    const store = emptyStore();
+    yield writer.finish();
+  }
+}
+
+function* decodeStore(input: PieceReader): Decoding<Store> {
+  const store = emptyStore();
+  const readPair = (reader: ByteReader): unknown => store.values.set(reader.text32(), reader.text32());
+  const pairCount = yield* input.read((reader) => {
     reader.u64();
     for (let left = reader.u32(); left > 0; left--) {
       store.earlierSessions.set(reader.u48(), { sequence: reader.u48(), isSwapped: reader.flag() });
       reader.u64();
     }
-    for (let left = reader.u32(); left > 0; left--) store.values.set(reader.text32(), reader.text32());
-    reader.end();
-    return store;
-  },
-};
+    return reader.u32();
+  });
+  for (let left = pairCount; left > 0; left--) yield* input.read(readPair);
+  const { length } = yield* input.readRest();
+  if (length > 0) throw new DecodeError(0, `${length} bytes follow the last pair of the store.`);
+  return store;
+}

@@ -1,14 +1,26 @@
 /**
  * Applies committed entries to a state machine in order. It makes one call at a time, and waits for asynchronous calls.
  */
+import type { Host } from "../../sim/host.ts";
+import { Chunks } from "./chunks.ts";
 import type { Configuration } from "./configuration.ts";
 import type { RaftCore } from "./core.ts";
 import type { DurableMachine } from "./durable-machine.ts";
 import type { Entry, Snapshot } from "./message.ts";
 import { nextAppliedHash } from "./observation.ts";
-import { decodeImage, encodeImage } from "./snapshot-image.ts";
-import type { StateMachine } from "./state-machine.ts";
-import { isDurable } from "./stored-state.ts";
+import { FiledData } from "./snapshot-data.ts";
+import { decodeImage, encodeImage, HEAD_BYTES_MAX, type Image } from "./snapshot-image.ts";
+import type { MemoryMachine, PiecewiseMachine } from "./state-machine.ts";
+import { isDurable, markerOf } from "./stored-state.ts";
+
+/** The state of a machine in memory at one log index. `appliedBytes` is the value of `Applier.bytes` at that index. */
+export type Capture = {
+  readonly index: number;
+  readonly term: number;
+  readonly appliedBytes: number;
+  /** Returns the next piece of the snapshot's data, or null after the last. It may throw UnstorableStateError. */
+  nextPiece(): Uint8Array | null;
+};
 
 export class Applier {
   // The index of the last applied entry. Invariant: all calls up to it have completed, and `#term` and `#hash` belong
@@ -18,12 +30,16 @@ export class Applier {
   #hash = 0;
   /** The total size of the entries that were applied since this node started. */
   #bytes = 0;
-  readonly #stateMachine: StateMachine | DurableMachine;
+  readonly #host: Pick<Host, "timers" | "mark">;
+  readonly #stateMachine: MemoryMachine | DurableMachine;
   #inFlight: Promise<void> | null = null;
-  #isHeld = false;
+  /** No entry is applied while a snapshot is taken from the live state, or is being restored. */
+  #isCapturing = false;
+  #isRestoring = false;
   #isInCall = false;
 
-  constructor(stateMachine: StateMachine | DurableMachine) {
+  constructor(host: Pick<Host, "timers" | "mark">, stateMachine: MemoryMachine | DurableMachine) {
+    this.#host = host;
     this.#stateMachine = stateMachine;
   }
 
@@ -42,7 +58,7 @@ export class Applier {
   get isBusy(): boolean {
     return this.#inFlight !== null;
   }
-  /** True while the state machine's `snapshot` or `restore` is on the call stack, so that its state may be partial. */
+  /** True while the state machine is encoding or restoring on the call stack, so that its state may be partial. */
   get isInCall(): boolean {
     return this.#isInCall;
   }
@@ -53,8 +69,8 @@ export class Applier {
    * caller must not call this again from inside `apply`.
    */
   advance({ commit, log }: Pick<RaftCore, "commit" | "log">, onLate: () => void, isPaused?: () => boolean): void {
-    if (this.#isHalted()) return;
-    while (this.#index < commit && this.#inFlight === null && !this.#isHeld && isPaused?.() !== true) {
+    if (this.#isHalted() || this.#isCapturing || this.#isRestoring) return;
+    while (this.#index < commit && this.#inFlight === null && isPaused?.() !== true) {
       const entry = log.at(this.#index + 1);
       const isCommand = entry.data.length > 0 && entry.isConfiguration !== true;
       if (isCommand && "defers" in this.#stateMachine && this.#stateMachine.defers?.(entry) === true) return;
@@ -82,42 +98,95 @@ export class Applier {
     this.#term = entry.term;
   }
 
-  /**
-   * Takes a snapshot of the state machine, after waiting for any `apply` in progress. For a DurableMachine, which
-   * stores its own state, it returns a marker: a snapshot with only the metadata.
-   */
-  snapshot(core: Pick<RaftCore, "configurationAt">): Snapshot | Promise<Snapshot> {
-    const snapshotOf = (state: readonly Uint8Array[]): Snapshot => {
-      const data = encodeImage({ appliedHash: this.#hash, configuration: core.configurationAt(this.#index), state });
-      return { index: this.#index, term: this.#term, data, checksum: data.checksum() };
-    };
-    const machine = this.#stateMachine;
-    if (isDurable(machine)) return { ...snapshotOf([]), isMarker: true };
-    const take = (): ReturnType<StateMachine["snapshot"]> => this.#call(() => machine.snapshot());
-    const state = this.#inFlight?.then(take) ?? take();
-    return state instanceof Promise ? this.#holdUntil(state.then(snapshotOf)) : snapshotOf(state);
+  /** Returns a snapshot with only the metadata, for a DurableMachine. No `apply` may be in progress. */
+  marker(core: Pick<RaftCore, "configurationAt">): Snapshot {
+    const head = { appliedHash: this.#hash, configuration: core.configurationAt(this.#index) };
+    return markerOf({ index: this.#index, term: this.#term }, head);
   }
 
   /**
-   * Restores the state machine from a snapshot, and resolves with the configuration at the snapshot's index. For a
-   * DurableMachine, it calls `install` to load the state.
+   * Begins a snapshot of a machine in memory, after any `apply` in progress. If the pieces are encoded from the live
+   * state, no entry is applied until `endCapture`. Call that also if this rejects.
    */
-  async restore(snapshot: Snapshot, install?: () => Promise<void>): Promise<Configuration> {
-    const { appliedHash, configuration, state } = decodeImage(snapshot.data);
+  async capture(core: Pick<RaftCore, "configurationAt">, pieceBytes: number): Promise<Capture> {
+    const machine = this.#stateMachine as MemoryMachine;
+    const isPiecewise = "snapshotPieces" in machine;
+    this.#isCapturing = true;
+    if (this.#inFlight !== null) await this.#inFlight;
+    const state = isPiecewise
+      ? this.#call(() => machine.snapshotPieces(pieceBytes))
+      : await this.#call(() => machine.snapshot());
+    this.#isCapturing = isPiecewise && !machine.appliesDuringSnapshot;
+    const head = encodeImage({ appliedHash: this.#hash, configuration: core.configurationAt(this.#index), state: [] });
+    const unread = [...head.parts];
+    const pieces = state[Symbol.iterator]();
+    const nextPiece = (): Uint8Array | null => unread.shift() ?? this.#call(() => pieces.next()).value ?? null;
+    return { index: this.#index, term: this.#term, appliedBytes: this.#bytes, nextPiece };
+  }
+
+  endCapture(): void {
+    this.#isCapturing = false;
+  }
+
+  /**
+   * Restores the state machine from a snapshot whose data is `blocks`, and resolves with the configuration at the
+   * snapshot's index. For a DurableMachine, it calls `install` to load the state.
+   */
+  async restore(
+    snapshot: Snapshot,
+    blocks: AsyncIterable<Uint8Array>,
+    install?: () => Promise<void>,
+  ): Promise<Configuration> {
     const machine = this.#stateMachine;
     if (snapshot.isMarker === true && !isDurable(machine))
       throw new Error("This log continues a state that is stored on disk. A state machine in memory cannot use it.");
-    const load = (): void | Promise<void> => (isDurable(machine) ? install?.() : machine.restore(state));
-    const loaded = Promise.resolve(this.#inFlight).then(() => this.#call(load));
+    this.#isRestoring = true;
+    await this.#inFlight;
+    let image: Image;
+    if ("restorePieces" in machine) image = await this.#restorePieces(machine, snapshot, blocks);
+    else {
+      const parts: Uint8Array[] = [];
+      for await (const block of blocks) parts.push(block);
+      image = decodeImage(new Chunks(parts));
+      await this.#call(() => (isDurable(machine) ? install?.() : machine.restore(image.state)));
+    }
     // Move to the snapshot's index before applying resumes. Otherwise, a message or timer in between would apply
     // entries that the restored state already includes.
-    const moveToSnapshot = (): void => {
-      this.#index = snapshot.index;
-      this.#term = snapshot.term;
-      this.#hash = appliedHash;
+    this.#index = snapshot.index;
+    this.#term = snapshot.term;
+    this.#hash = image.appliedHash;
+    this.#isRestoring = false;
+    return image.configuration;
+  }
+
+  /** Passes the blocks to the machine's decoder. If they come from a file, other events run in between. */
+  async #restorePieces(
+    machine: PiecewiseMachine,
+    { data }: Snapshot,
+    blocks: AsyncIterable<Uint8Array>,
+  ): Promise<Image> {
+    const decoding = machine.restorePieces();
+    const feed = (piece: Uint8Array | null): boolean => this.#call(() => decoding.next(piece)).done === true;
+    const pause = async (): Promise<void> => {
+      if (!(data instanceof FiledData)) return;
+      this.#host.mark("raft.restore-slice");
+      await this.#host.timers.sleep(0);
     };
-    await this.#holdUntil(loaded.then(moveToSnapshot));
-    return configuration;
+    let head = new Chunks([]);
+    let image: Image | undefined;
+    feed(null); // The first step only runs up to the first `yield`.
+    for await (const block of blocks) {
+      if (image !== undefined) feed(block);
+      else {
+        head = new Chunks([...head.parts, block]);
+        if (head.length < Math.min(data.length, HEAD_BYTES_MAX)) continue;
+        image = decodeImage(head);
+        for (const part of image.state) feed(part);
+      }
+      await pause();
+    }
+    while (!feed(null)) await pause();
+    return image!; // The last block at the latest completes the head.
   }
 
   #call<T>(method: () => T): T {
@@ -127,12 +196,5 @@ export class Applier {
     } finally {
       this.#isInCall = false;
     }
-  }
-
-  async #holdUntil<T>(done: Promise<T>): Promise<T> {
-    this.#isHeld = true;
-    const value = await done;
-    this.#isHeld = false;
-    return value;
   }
 }

@@ -11,8 +11,10 @@ import type { Message, NodeId, Snapshot } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { fetchSnapshot } from "./repair.ts";
-import { decodeImage, encodeImage } from "./snapshot-image.ts";
-import type { StateMachine } from "./state-machine.ts";
+import { blockBytesOf } from "./snapshot-data.ts";
+import { decodeImage, encodeImage, type Image } from "./snapshot-image.ts";
+import { loadData } from "./snapshot-reader.ts";
+import type { MemoryMachine } from "./state-machine.ts";
 import { discardStorage, type OpenedStorage, openStorage, type StorageInit } from "./storage.ts";
 import { importState, isDurable, markerAt, markerOf } from "./stored-state.ts";
 import { datagramTransport, type Member, type Transport } from "./transport.ts";
@@ -29,7 +31,7 @@ export type RaftNodeInit = {
   /** The members from which a damaged node requests a repair. Default: the initial members. */
   readonly repairPeers?: readonly NodeId[];
   readonly options: RaftOptions;
-  readonly stateMachine: StateMachine | DurableMachine;
+  readonly stateMachine: MemoryMachine | DurableMachine;
   /** The initial state of a new group, as a snapshot of the state machine. It must be the same on all of `members`. */
   readonly firstState?: readonly Uint8Array[];
   /**
@@ -98,7 +100,7 @@ export function openDisk(host: Host, init: RaftNodeInit): Promise<OpenedStorage>
   const { stateMachine, members, firstState } = init;
   if (isDurable(stateMachine)) return openDurably(host, init, stateMachine);
   const first = firstState && { ...firstSnapshot(members, firstState), ...init.firstPosition };
-  return openFiles(host, init, { own: first === undefined ? {} : { first } });
+  return openFiles(host, init, { own: { blockBytes: blockBytesOf(init.options), ...(first && { first }) } });
 }
 
 /**
@@ -111,7 +113,7 @@ async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachi
   const clear = async (): Promise<undefined> => void (stored !== null && (await machine.clear()));
   const format = async (): Promise<Snapshot | undefined> => {
     if (firstImage === undefined) return await clear();
-    const marker = markerOf({ index: 1, term: 1 }, decodeImage(firstSnapshot(members, []).data));
+    const marker = markerOf({ index: 1, term: 1 }, firstHead(members));
     await importState(machine, marker, firstImage);
     return marker;
   };
@@ -121,7 +123,7 @@ async function openDurably(host: Host, init: RaftNodeInit, machine: DurableMachi
   if (snapshot === null || snapshot.isMarker === true) return opened;
   // A full snapshot file comes from a repair, or from an earlier state machine in memory. Import it into the machine,
   // and replace the file only after that is durable.
-  const { state, ...head } = decodeImage(snapshot.data);
+  const { state, ...head } = decodeImage(await loadData(host, init.directory, snapshot));
   const marker = markerOf(snapshot, head);
   host.mark("raft.import-begun");
   await importState(machine, marker, state);
@@ -180,7 +182,11 @@ function repairOf(host: Host, init: RaftNodeInit): Pick<StorageInit, "repair"> {
   return { repair: (wanted) => fetchSnapshot(host, { ...wanted, peers, options, connect }) };
 }
 
+function firstHead(members: readonly Member[]): Omit<Image, "state"> {
+  return { appliedHash: 0, configuration: configurationOf(members.map(({ id }) => id)) };
+}
+
 function firstSnapshot(members: readonly Member[], state: readonly Uint8Array[]): Snapshot {
-  const data = encodeImage({ appliedHash: 0, configuration: configurationOf(members.map(({ id }) => id)), state });
+  const data = encodeImage({ ...firstHead(members), state });
   return { index: 1, term: 1, data, checksum: data.checksum() };
 }

@@ -10,6 +10,7 @@ import { RaftLog } from "./log.ts";
 import type { Entry, Message, NodeId, Snapshot } from "./message.ts";
 import { nextAppliedHash, observationOf, suffixChange, wholeChange } from "./observation.ts";
 import { RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
+import { chunksOf } from "./snapshot-data.ts";
 import { decodeImage, encodeImage } from "./snapshot-image.ts";
 
 /** mulberry32: small, seeded, good enough to choose steps. */
@@ -111,7 +112,7 @@ export class TestCluster {
     node.installing = null;
     node.snapshot = base;
     node.applied = base?.index ?? 0;
-    const image = base === null ? null : decodeImage(base.data);
+    const image = base === null ? null : decodeImage(chunksOf(base));
     node.appliedHash = image?.appliedHash ?? 0;
     const log = new RaftLog(base ?? { index: 0, term: 0 }, entries);
     const configuration = image?.configuration ?? node.first;
@@ -228,7 +229,7 @@ export class TestCluster {
     disk.hardState = { ...disk.hardState, commit: installing.index };
     node.snapshot = installing;
     node.applied = installing.index;
-    const { appliedHash, configuration } = decodeImage(installing.data);
+    const { appliedHash, configuration } = decodeImage(chunksOf(installing));
     node.appliedHash = appliedHash;
     core.snapshotInstalled(installing, configuration, this.nowUs);
     this.#after(node, wholeChange(core, "install"));

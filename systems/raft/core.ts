@@ -6,7 +6,7 @@
  * The protocol follows the Raft paper, with PreVote and CheckQuorum from Ongaro's thesis (sections 9.6 and 6.2).
  *
  * The driver (node.ts) calls one input method at a time. It then collects the outputs with the `take…` methods, and
- * applies the committed entries. The core's only callbacks are `onStep` and `randomBetween`.
+ * applies the committed entries. The core's only callbacks are those of `CoreInit`.
  */
 import { crc32 } from "../kit/checksum.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
@@ -26,13 +26,14 @@ import type {
   ReadIndexReply,
   Snapshot,
   SnapshotChunk,
+  SnapshotPart,
   VoteMessage,
   VoteReply,
 } from "./message.ts";
 import type { RaftOptions } from "./options.ts";
 import { Outbox } from "./outbox.ts";
 import { type StepListener, stepOfMessage } from "./step.ts";
-import { SnapshotAssembly } from "./snapshot-assembly.ts";
+import { SnapshotAssembly, type SnapshotSink } from "./snapshot-assembly.ts";
 
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
@@ -74,6 +75,8 @@ export type CoreInit = {
    * not change it.
    */
   readonly onStep?: StepListener;
+  /** Returns the place for the data of a snapshot that begins to arrive. By default, the data stays in memory. */
+  readonly sinkFor?: ((first: SnapshotPart) => SnapshotSink) | undefined;
 };
 
 /**
@@ -149,7 +152,7 @@ export class RaftCore {
   #marks: string[] = [];
   #changedFrom = 0;
   #stepChangedFrom = 0;
-  readonly #assembly = new SnapshotAssembly();
+  readonly #assembly: SnapshotAssembly;
   #install: Snapshot | null = null;
   #isInstalling = false;
   /**
@@ -176,6 +179,7 @@ export class RaftCore {
     this.#unsavedFrom = init.log.lastIndex + 1;
     this.#nowUs = init.nowUs;
     this.#onStep = init.onStep ?? (() => undefined);
+    this.#assembly = new SnapshotAssembly(init.sinkFor);
     this.#outbox = new Outbox((message) => stepOfMessage(message, this.#onStep));
     if (this.#commit > init.log.lastIndex) {
       throw new RaftInvariantError(`The commit index ${this.#commit} is above the last index ${init.log.lastIndex}.`);
@@ -271,6 +275,10 @@ export class RaftCore {
   /** The latest durable snapshot, or null if there is none. */
   get snapshot(): Snapshot | null {
     return this.#snapshot;
+  }
+  /** Returns the snapshot that this node, as the leader, is sending to a follower. It may be older than the latest. */
+  snapshotSentTo(id: NodeId): Snapshot | null {
+    return this.#leadership?.snapshotSentTo(id) ?? null;
   }
   get isTransferring(): boolean {
     return this.#leadership?.isTransferring ?? false;
@@ -601,6 +609,11 @@ export class RaftCore {
     if (compactTo <= this.#log.baseIndex) return;
     this.#log.compactTo(compactTo);
     this.#configurations.compactTo(compactTo);
+  }
+
+  /** Gives up sending a snapshot to a follower. Its next reply starts a new transfer. The call produces no outputs. */
+  abandonSnapshot(to: NodeId): void {
+    this.#leadership?.abandonSnapshot(to);
   }
 
   /**

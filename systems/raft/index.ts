@@ -11,4 +11,4 @@ export { type BackupOptions, backUpFolder } from "./replica/offline-backup.ts";
 export { type JoinOptions, REPLICA_DEFAULTS, type ReplicaOptions, type VersionOptions } from "./replica/options.ts";
 export type { AppliedEvent } from "./replica/watchers.ts";
 export type { ApplyContext } from "./replica/versions.ts";
-export type { StateCodec } from "./replica-json.ts";
+export type { StateCodec } from "./pieces.ts";

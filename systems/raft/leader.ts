@@ -309,6 +309,15 @@ export class Leadership {
     return true;
   }
 
+  snapshotSentTo(id: NodeId): Snapshot | null {
+    return this.#followerOf(id)?.snapshot ?? null;
+  }
+
+  abandonSnapshot(id: NodeId): void {
+    const follower = this.#followerOf(id);
+    if (follower?.state === "snapshot") follower.backTrack(follower.next);
+  }
+
   #sendChunk(follower: Progress, nowUs: number): void {
     const { id, term, options } = this.#context;
     const { snapshot, snapshotOffset: offset } = follower;

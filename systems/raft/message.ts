@@ -6,8 +6,8 @@
  * reads, 9.6 on PreVote and 10.2 on pipelining). All these values are immutable, because a simulation may pass them by
  * reference, and logs share entries.
  */
-import type { Chunks } from "./chunks.ts";
 import type { GroupId } from "./group-id.ts";
+import type { SnapshotData } from "./snapshot-data.ts";
 
 /** The id of a member of a Raft group. Ids start at 1, and 0 means no member. */
 export type NodeId = number;
@@ -33,7 +33,7 @@ export type Entry = {
 export type Snapshot = {
   readonly index: number;
   readonly term: number;
-  readonly data: Chunks;
+  readonly data: SnapshotData;
   /** The CRC-32 of `data`. */
   readonly checksum: number;
   /**

@@ -10,6 +10,9 @@
  * The state machine and the callbacks of reads may call the node. Such a call reaches the core at once, but no entry is
  * applied, no read served and no snapshot taken until the callback has returned.
  *
+ * The snapshots of a state machine in memory pass through files, beside that loop (snapshot-taker.ts,
+ * snapshot-sender.ts, snapshot-receiver.ts). Only the loop makes such a file the node's snapshot.
+ *
  * With a DurableMachine, the core's snapshots are only markers with the metadata (stored-state.ts), and the state is
  * transferred outside the core (image-sender.ts, image-receiver.ts).
  *
@@ -24,7 +27,6 @@ import type {
   RaftTurnRecord,
 } from "../../checkers/raft/record.ts";
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
-import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
 import { Applier } from "./applier.ts";
 import { AbandonedError, openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
@@ -34,16 +36,22 @@ import type { DurableMachine } from "./durable-machine.ts";
 import { ImageReceiver } from "./image-receiver.ts";
 import { ImageSender } from "./image-sender.ts";
 import { RaftLog } from "./log.ts";
-import type { ForwardMessage, Message, NodeId, Snapshot } from "./message.ts";
+import type { ForwardMessage, Message, NodeId, Snapshot, SnapshotChunk } from "./message.ts";
 import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./observation.ts";
 import { checkRaftOptions, commandBytesMax, type RaftOptions, withDriftOf } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
 import { RepairSource } from "./repair.ts";
+import { blockBytesOf } from "./snapshot-data.ts";
+import type { SnapshotFolder } from "./snapshot-draft.ts";
 import { SnapshotLimit } from "./snapshot-limit.ts";
 import { messageOfNote, noteOfMessage, type SnapshotNote } from "./snapshot-notes.ts";
+import { readData } from "./snapshot-reader.ts";
+import { SnapshotReceiver } from "./snapshot-receiver.ts";
+import { SnapshotSender } from "./snapshot-sender.ts";
+import { SnapshotTaker, type Taken } from "./snapshot-taker.ts";
 import { SnapshotTurns } from "./snapshot-turns.ts";
-import { type StateMachine, UnstorableStateError } from "./state-machine.ts";
+import type { MemoryMachine } from "./state-machine.ts";
 import { type RaftStep, type StepListener, stepOfMessage, stepRecord } from "./step.ts";
 import type { OpenedStorage, Storage } from "./storage.ts";
 import { isDurable, positionOf } from "./stored-state.ts";
@@ -59,8 +67,9 @@ export async function startRaftNode(host: Host, init: RaftNodeInit): Promise<Raf
   try {
     const opened = await openDisk(host, init);
     if (init.onOpened !== undefined) await init.onOpened();
-    const applier = new Applier(init.stateMachine);
-    const configuration = opened.snapshot === null ? null : await applier.restore(opened.snapshot);
+    const applier = new Applier(host, init.stateMachine);
+    const { snapshot } = opened;
+    const configuration = snapshot && (await applier.restore(snapshot, readData(host, init.directory, snapshot)));
     return new RaftNode(host, init, { ...opened, applier, configuration });
   } catch (error) {
     if (error instanceof UntrustedDiskError) {
@@ -96,6 +105,8 @@ type Booted = OpenedStorage & { readonly applier: Applier; readonly configuratio
 
 type Durable = { readonly machine: DurableMachine; readonly sender: ImageSender; readonly receiver: ImageReceiver };
 
+type InMemory = { readonly taker: SnapshotTaker; readonly sender: SnapshotSender; readonly receiver: SnapshotReceiver };
+
 export class RaftNode {
   readonly #host: Host;
   readonly #core: RaftCore;
@@ -104,13 +115,12 @@ export class RaftNode {
   // Invariant: the applied index is at most the core's commit index.
   readonly #applier: Applier;
   readonly #repairSource = new RepairSource();
+  readonly #folder: SnapshotFolder;
+  // Invariant: exactly one of these two is null.
   readonly #durable: Durable | null;
-  /**
-   * Returns true while applying entries must pause. A DurableMachine pauses while a snapshot is due, which bounds its
-   * unsaved changes. A state machine in memory pauses from when its peers let it take a large snapshot until that
-   * snapshot starts.
-   */
-  readonly #isPaused: () => boolean;
+  readonly #inMemory: InMemory | null;
+  /** A DurableMachine applies no entries while a snapshot is due, which bounds its unsaved changes. */
+  readonly #isPaused = (): boolean => this.#durable !== null && this.#isSnapshotNeeded();
   /** Coordinates large snapshots with the other members. Null for a DurableMachine, or without `largeSnapshotBytes`. */
   readonly #snapshotTurns: SnapshotTurns | null;
   readonly #snapshotLimit: SnapshotLimit;
@@ -143,6 +153,8 @@ export class RaftNode {
   #snapshotBytes = 0;
   /** No snapshot is taken before this time. It is 0 until a snapshot has to be postponed. */
   #snapshotFromUs = 0;
+  /** A snapshot whose file could not be read. If it is the latest, another is due. */
+  #unreadable: Snapshot | undefined;
   /** The received snapshot that is being written and installed, or null. */
   #install: Snapshot | null = null;
   /** The configuration whose members were last passed to the transport. */
@@ -209,12 +221,12 @@ export class RaftNode {
       snapshot,
       nowUs: host.clock.monotonicUs(),
       onStep: this.#step,
+      sinkFor: isDurable(machine) ? undefined : (first) => this.#inMemory!.receiver.begin(first),
     });
+    this.#folder = { host: init.storageHost ?? host, directory: init.directory, blockBytes: blockBytesOf(options) };
     this.#durable = isDurable(machine) ? this.#durableOf(machine, init.directory) : null;
     this.#snapshotTurns = isDurable(machine) ? null : this.#snapshotTurnsOf(machine);
-    this.#isPaused = isDurable(machine)
-      ? () => this.#isSnapshotNeeded()
-      : () => this.#snapshotTurns?.isHolding === true;
+    this.#inMemory = isDurable(machine) ? null : this.#inMemoryOf();
     this.#snapshotLimit = new SnapshotLimit({
       host,
       core: this.#core,
@@ -228,7 +240,7 @@ export class RaftNode {
     this.#runInput(() => ({ kind: "boot", options }), wholeChange(this.#core, "boot"));
   }
 
-  #snapshotTurnsOf(machine: StateMachine): SnapshotTurns | null {
+  #snapshotTurnsOf(machine: MemoryMachine): SnapshotTurns | null {
     const options = this.#options;
     if (options.largeSnapshotBytes === undefined) return null;
     return new SnapshotTurns({
@@ -258,6 +270,36 @@ export class RaftNode {
     this.#snapshotTurns?.onNote(message.from, note);
     this.#snapshotLimit.onNote(message.from, note);
   }
+
+  #inMemoryOf(): InMemory {
+    const common = {
+      host: this.#host,
+      folder: this.#folder,
+      core: this.#core,
+      send: (message: Message) => (this.#isStopped ? undefined : this.#transport.send(message)),
+      onFailed: this.#onFlushFailed,
+    };
+    const taker = new SnapshotTaker({
+      ...common,
+      applier: this.#applier,
+      turns: this.#snapshotTurns,
+      isWanted: () => !this.#isStopped && this.#install === null,
+      resume: this.#resume,
+      postpone: () => this.#postponeSnapshot(),
+    });
+    const sender = new SnapshotSender({ ...common, options: this.#options, onUnreadable: this.#onUnreadable });
+    return { taker, sender, receiver: new SnapshotReceiver(common) };
+  }
+
+  /** Ends a transfer whose file is replaced or damaged. The state in memory is intact, so a new snapshot can be sent. */
+  readonly #onUnreadable = (to: NodeId, snapshot: Snapshot, error: DiskError): void => {
+    this.#host.mark("raft.snapshot-unreadable");
+    if (this.#core.snapshotSentTo(to) === snapshot) this.#core.abandonSnapshot(to);
+    this.#repairSource.abandon(to);
+    if (snapshot.index < this.#takenIndex || snapshot === this.#unreadable) return;
+    this.#unreadable = snapshot;
+    this.#host.log(`The snapshot cannot be sent, so another is taken. ${error.message}`, undefined, "warn");
+  };
 
   #durableOf(machine: DurableMachine, directory: string): Durable {
     const send = (message: Message): void => {
@@ -428,6 +470,8 @@ export class RaftNode {
     this.#timer?.cancel();
     this.#transport.close();
     await this.#flushed;
+    const { taker, sender, receiver } = this.#inMemory!;
+    await Promise.allSettled([taker.cancel(), sender.close(), receiver.close()]);
     await this.#storage.close();
   }
 
@@ -493,9 +537,9 @@ export class RaftNode {
     }
     try {
       if (message.kind === "repair-request") {
-        const chunk = this.#repairSource.chunkFor(message, this.#core, this.#options);
-        if (chunk !== null && this.#durable !== null) this.#durable.sender.sendRepair(message);
-        else if (chunk !== null) this.#transport.send(chunk);
+        const found = this.#repairSource.chunkFor(message, this.#core, this.#options);
+        if (found !== null && this.#durable !== null) this.#durable.sender.sendRepair(message);
+        else if (found !== null) this.#inMemory!.sender.send(found.chunk, found.snapshot);
       } else this.#core.step(message, this.#host.clock.monotonicUs());
       this.#processOutputs(message, null);
     } catch (error) {
@@ -584,10 +628,20 @@ export class RaftNode {
     for (const context of core.takeReadFailures()) this.#reads.fail(context);
     if (!this.#reads.isEmpty) this.#reads.serve(this.#applier.index, this.#host.clock.monotonicUs());
     this.#armTimer();
+    this.#reviewSnapshots();
     // Starting the write loop keeps this handler synchronous, because the loop first awaits an operation that completes
     // in a later event.
     if (!this.#isFlushing && this.#hasWork()) this.#flushed = this.#flush().then(undefined, this.#onFlushFailed);
     this.#onSettled?.();
+  }
+
+  /** Releases the files of finished transfers, and starts a snapshot of a state machine in memory if one is due. */
+  #reviewSnapshots(): void {
+    if (this.#inMemory === null || this.#isStopped) return;
+    const { taker, sender, receiver } = this.#inMemory;
+    sender.review();
+    receiver.review(this.#core.commit);
+    if (!taker.isBusy && this.#isSnapshotNeeded() && this.#snapshotTurns?.mayStart() !== false) taker.start();
   }
 
   #followConfiguration(): void {
@@ -602,9 +656,17 @@ export class RaftNode {
       this.#acks.publish(ackOf(message, this.#host.name));
     if (message.kind === "heartbeat") this.#snapshotLimit.onHeartbeat();
     if (message.kind === "timeout-now") this.#observeHandOver(message.term);
-    if (this.#durable === null) this.#transport.send(message);
-    else if (message.kind === "snapshot-chunk") this.#durable.sender.offer(message);
-    else if (message.kind !== "snapshot-reply") this.#transport.send(message);
+    if (message.kind === "snapshot-chunk") this.#sendChunk(message);
+    else if (message.kind === "snapshot-reply") this.#inMemory?.receiver.reply(message);
+    else this.#transport.send(message);
+  }
+
+  #sendChunk(chunk: SnapshotChunk): void {
+    this.#durable?.sender.offer(chunk);
+    const snapshot = this.#core.snapshotSentTo(chunk.to);
+    // A later input may have ended the transfer before the core's outputs were processed.
+    if (snapshot?.index === chunk.snapshotIndex && snapshot.checksum === chunk.snapshotChecksum)
+      this.#inMemory?.sender.send(chunk, snapshot);
   }
 
   /**
@@ -692,12 +754,13 @@ export class RaftNode {
     return this.#core.hasUnsaved || this.#install !== null || this.#isSnapshotDue();
   }
 
+  /** Returns true if the write loop can store a snapshot now. The entries that it covers must be durable. */
   #isSnapshotDue(): boolean {
+    const { durableIndex } = this.#core;
+    if (this.#inMemory !== null)
+      return this.#install === null && (this.#inMemory.taker.taken?.snapshot.index ?? Infinity) <= durableIndex;
     return (
-      this.#isSnapshotNeeded() &&
-      this.#snapshotTurns?.mayStart() !== false &&
-      this.#applier.index <= this.#core.durableIndex &&
-      (this.#durable === null || !(this.#applier.isBusy || this.#isStopped))
+      this.#isSnapshotNeeded() && this.#applier.index <= durableIndex && !(this.#applier.isBusy || this.#isStopped)
     );
   }
 
@@ -706,7 +769,7 @@ export class RaftNode {
     const isWanted = this.#takenIndex < wantedIndex && wantedIndex <= this.#applier.index;
     const isDue = isWanted || this.#takenIndex < this.#requestedIndex || this.#isLogLarge();
     return (
-      (isDue || this.#isLogLong()) &&
+      (isDue || this.#isLogLong() || this.#unreadable === this.#core.snapshot) &&
       this.#install === null &&
       (this.#snapshotFromUs === 0 || this.#host.clock.monotonicUs() >= this.#snapshotFromUs) &&
       // A new member takes no snapshot until it has applied a configuration entry, because the snapshot's configuration
@@ -744,7 +807,8 @@ export class RaftNode {
     let unconfirmed: UnsavedState | null = null;
     while (!this.#isClosed) {
       if (this.#isSnapshotDue()) {
-        await this.#takeSnapshot();
+        await (this.#durable === null ? this.#storeSnapshot(this.#inMemory!.taker.taken!) : this.#takeMarker());
+        this.#inMemory?.taker.finish();
         this.#afterSnapshot();
       }
       const unsaved = this.#core.takeUnsaved();
@@ -759,8 +823,8 @@ export class RaftNode {
         unconfirmed = null;
         this.#saved(confirmed);
       } else if (this.#install !== null) {
-        this.#snapshotTurns?.beginInstall(this.#install.data.length);
         await this.#installSnapshot(this.#install);
+        this.#snapshotTurns?.finish();
         this.#afterSnapshot();
       } else if (!this.#isSnapshotDue()) {
         this.#isFlushing = false;
@@ -770,8 +834,8 @@ export class RaftNode {
   }
 
   #afterSnapshot(): void {
-    this.#snapshotTurns?.finish();
     this.#snapshotLimit.review();
+    this.#reviewSnapshots();
   }
 
   #saved(unsaved: UnsavedState): void {
@@ -781,67 +845,47 @@ export class RaftNode {
     });
   }
 
-  async #takeSnapshot(): Promise<void> {
+  /** Makes a DurableMachine save its state, unless the disk is too full. */
+  async #takeMarker(): Promise<void> {
+    // Continue in a later event, because a DurableMachine must not be called from a synchronous handler.
+    await this.#host.timers.sleep(0);
+    if (!this.#isSnapshotDue()) return;
+    if (this.#durable!.machine.hasRoom?.() !== false)
+      return await this.#storeSnapshot({
+        snapshot: this.#applier.marker(this.#core),
+        appliedBytes: this.#applier.bytes,
+      });
+    // Waiting for space would block the log's writes, and use up the space that the log still has.
+    this.#postponeSnapshot();
+    this.#resume();
+  }
+
+  #postponeSnapshot(): void {
+    this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
+  }
+
+  async #storeSnapshot({ snapshot, appliedBytes, draft }: Taken): Promise<void> {
     const durable = this.#durable;
-    if (durable !== null) {
-      // Continue in a later event, because a DurableMachine must not be called from a synchronous handler.
-      await this.#host.timers.sleep(0);
-      if (!this.#isSnapshotDue()) return;
-    }
-    const taken =
-      this.#snapshotTurns === null ? this.#trySnapshot() : this.#snapshotTurns.run(() => this.#trySnapshot());
-    // Resume from a timer. Returning at once would continue the write loop in a microtask, which a synchronous handler
-    // must not queue.
-    if (taken === null) return await this.#host.timers.sleep(0);
-    // Await only an actual promise. This code may still run inside a synchronous handler, which must not queue a
-    // microtask.
-    const snapshot = taken instanceof Promise ? await taken.finally(this.#resume) : taken;
     const { index } = snapshot;
-    // The snapshot may include an entry whose `apply` was still in progress, and which is not yet in this node's
-    // durable log. Discard it in that case.
-    if (index > this.#core.durableIndex) return;
-    // Postpone a snapshot that does not fit on the disk. Waiting for space would block the log's writes, and use up the
-    // space that the log still has.
-    const fits =
-      durable === null
-        ? hasRoom(this.#host.disk, snapshot.data.length + RESERVE_BYTES / 4)
-        : durable.machine.hasRoom?.() !== false;
-    if (!fits) {
-      this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
-      if (durable !== null) this.#resume();
-      return;
-    }
     this.#host.mark("raft.snapshot-taken");
     this.#step("take-snapshot", index, snapshot.term);
     const compactTo = this.#compactionPoint(index);
+    // Continue in a later event, because this code may still run inside a synchronous handler.
+    if (draft !== undefined) await this.#host.timers.sleep(0);
     this.#takenIndex = index;
-    this.#snapshotBytes = this.#applier.bytes;
+    this.#snapshotBytes = appliedBytes;
     if (durable !== null) await this.#save(durable, snapshot, compactTo);
-    await this.#storage.saveSnapshot(snapshot);
+    // A snapshot that rewrites an unreadable one keeps its flags, since an installed one replaces entries on the disk.
+    const latest = this.#core.snapshot;
+    const stored = latest?.index === index ? { ...latest, ...snapshot } : snapshot;
+    await this.#storage.saveSnapshot(stored, draft);
     this.#snapshotIndex = index;
     this.#step("snapshot-taken", index);
     if (durable !== null) durable.sender.isStoring = false;
     this.#runInput(() => {
-      this.#core.snapshotTaken(snapshot, compactTo);
+      this.#core.snapshotTaken(stored, compactTo);
       return { kind: "snapshot-taken" };
     });
-  }
-
-  /**
-   * Takes a snapshot, or postpones it and returns null if the state cannot be serialized. Throwing would crash every
-   * member, again at every boot.
-   */
-  #trySnapshot(): Snapshot | Promise<Snapshot> | null {
-    try {
-      return this.#applier.snapshot(this.#core);
-    } catch (error) {
-      if (!(error instanceof UnstorableStateError)) throw error;
-      this.#host.mark("raft.state-unstorable");
-      const message = `The snapshot is postponed, and the log grows until the state can be stored. ${error.message}`;
-      this.#host.log(message, undefined, "warn");
-      this.#snapshotFromUs = this.#host.clock.monotonicUs() + SNAPSHOT_PAUSE_US;
-      return null;
-    }
   }
 
   /**
@@ -873,15 +917,19 @@ export class RaftNode {
     await sender.keepEntries(marker.index, compactTo);
   }
 
+  #dataOf(snapshot: Snapshot): AsyncIterable<Uint8Array> {
+    return readData(this.#host, this.#folder.directory, snapshot);
+  }
+
   /** Installs a received state into the DurableMachine, and resolves with the snapshot's configuration. */
   async #installImage({ sender, receiver }: Durable, snapshot: Snapshot): Promise<Configuration> {
-    const marker: Snapshot = { ...snapshot, isInstalled: true, isMarker: true };
+    const marker: Snapshot = { ...snapshot, isMarker: true };
     sender.isStoring = true;
     sender.endAll();
     await this.#host.timers.sleep(0);
     // `complete` is set, because the core installs only a snapshot that the receiver has delivered.
     const image = receiver.complete!;
-    return await this.#applier.restore(marker, async () => {
+    return await this.#applier.restore(marker, this.#dataOf(marker), async () => {
       if (this.#isStopped) return await new Promise(() => undefined);
       this.#host.mark("raft.install-begun");
       await image.install(positionOf(marker));
@@ -889,12 +937,19 @@ export class RaftNode {
     });
   }
 
-  async #installSnapshot(snapshot: Snapshot): Promise<void> {
+  async #installSnapshot(received: Snapshot): Promise<void> {
+    const snapshot: Snapshot = { ...received, isInstalled: true };
     const durable = this.#durable;
+    if (this.#inMemory !== null) {
+      // Continue in a later event, because this code may still run inside a synchronous handler.
+      await this.#host.timers.sleep(0);
+      await this.#inMemory.taker.cancel();
+      this.#snapshotTurns?.beginInstall(snapshot.data.length);
+    }
     this.#step("begin-install", snapshot.index, snapshot.term);
-    if (durable === null) await this.#storage.saveSnapshot({ ...snapshot, isInstalled: true });
+    if (this.#inMemory !== null) await this.#storage.saveSnapshot(snapshot, this.#inMemory.receiver.take());
     const configuration = await (durable === null
-      ? this.#applier.restore(snapshot)
+      ? this.#applier.restore(snapshot, this.#dataOf(snapshot))
       : this.#installImage(durable, snapshot));
     if (durable !== null) {
       durable.sender.isStoring = false;

@@ -97,7 +97,7 @@ export type RaftOptions = {
   /**
    * If set, members whose in-memory state has about this size or more take their snapshots one at a time. Each tells
    * its peers that it will block, so that its silence causes no election. A leader first transfers its leadership if it
-   * can.
+   * can. The KV store keeps applying commands during a snapshot, so it takes no turns.
    */
   readonly largeSnapshotBytes?: number;
   /**
@@ -119,7 +119,7 @@ export type RaftOptions = {
   readonly hasCommitNotices?: boolean;
   /** Size in bytes at which a segment file of the write-ahead log is closed and the next is started. */
   readonly segmentBytes: number;
-  /** Maximum number of snapshot bytes in one message. */
+  /** Maximum number of snapshot bytes in one message. A snapshot is stored in blocks of twice this size, up to 256 KiB. */
   readonly chunkBytes: number;
   /** Whether members exchange messages in datagrams (UDP) or over connections (TCP). */
   readonly transport: "datagrams" | "connections";

@@ -7,6 +7,7 @@ import { crc32 } from "../kit/checksum.ts";
 import { blocksOf } from "./chunks.ts";
 import type { StoredImage } from "./durable-machine.ts";
 import type { Snapshot, SnapshotPart } from "./message.ts";
+import { chunksOf } from "./snapshot-data.ts";
 
 export type Part = Omit<SnapshotPart, "from" | "to" | "term">;
 
@@ -95,7 +96,7 @@ export class OutgoingImage {
   }
 
   async *#pieces(): AsyncGenerator<Uint8Array> {
-    yield* this.#init.marker.data.parts;
+    yield* chunksOf(this.#init.marker).parts;
     for await (const piece of this.#init.image.read()) {
       yield piece;
       await this.#init.timers.sleep(0);

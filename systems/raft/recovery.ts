@@ -8,11 +8,11 @@
  */
 import { concatenate } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { type DiskHost, readBlocks, readFile } from "../kit/files.ts";
-import { Chunks } from "./chunks.ts";
+import { type DiskHost, readFile } from "../kit/files.ts";
 import type { HardState } from "./core.ts";
 import type { Entry, Snapshot } from "./message.ts";
-import { decodeSnapshot, SNAPSHOT_BLOCK_BYTES, snapshotIndexOf } from "./snapshot-file.ts";
+import { PIECE_BYTES } from "./pieces.ts";
+import { readSnapshot, snapshotIndexOf, snapshotName } from "./snapshot-file.ts";
 import { type Batch, BLOCK_BYTES, decodeBatch, decodeExtentFile, type Extent } from "./wal-format.ts";
 
 /**
@@ -72,18 +72,24 @@ type Scan = {
   readonly isDamaged: boolean;
 };
 
+export type RecoveryOptions = {
+  /** The metadata of the state that a DurableMachine holds: null if it has none, and undefined without such a machine. */
+  readonly stored?: Snapshot | null | undefined;
+  /** The size of the blocks in which the snapshot is read. The data of a longer one is left in its file. */
+  readonly blockBytes?: number;
+};
+
 /**
- * Reads the snapshot and the write-ahead log, and writes nothing. `stored` is the metadata of the state that a
- * DurableMachine holds: null if it has none, and undefined without such a machine. Throws UntrustedDiskError for
- * damaged files, and DiskError if the disk fails.
+ * Reads the snapshot and the write-ahead log, and writes nothing. Throws UntrustedDiskError for damaged files, and
+ * DiskError if the disk fails.
  */
 export async function recover(
   host: DiskHost,
   directory: string,
   names: readonly string[],
-  stored?: Snapshot | null,
+  { stored, blockBytes = PIECE_BYTES }: RecoveryOptions = {},
 ): Promise<RecoveredLog> {
-  const filed = await readLatestSnapshot(host, directory, names);
+  const filed = await readLatestSnapshot(host, directory, names, blockBytes);
   if (filed?.isMarker === true && stored !== undefined && (stored?.index ?? 0) < filed.index)
     throw new UntrustedDiskError(`The stored state at entry ${filed.index} is lost or damaged.`);
   const snapshot = stored != null && stored.index > (filed?.index ?? 0) ? stored : filed;
@@ -113,17 +119,18 @@ async function readLatestSnapshot(
   host: DiskHost,
   directory: string,
   names: readonly string[],
+  blockBytes: number,
 ): Promise<Snapshot | null> {
-  let latest: string | null = null;
+  let index: number | null = null;
   // `names` is sorted, and snapshot names sort by index, so the last match is the newest.
-  for (const name of names) if (snapshotIndexOf(name) !== null) latest = name;
-  if (latest === null) return null;
-  const blocks = await readBlocks(host, `${directory}/${latest}`, SNAPSHOT_BLOCK_BYTES);
+  for (const name of names) index = snapshotIndexOf(name) ?? index;
+  if (index === null) return null;
   try {
-    return decodeSnapshot(new Chunks(blocks));
+    return await readSnapshot(host, { directory, index, blockBytes });
   } catch (error) {
     // A snapshot is synced before it is renamed into place, so this is corruption and not a torn write.
-    if (error instanceof DecodeError) throw new UntrustedDiskError(`${latest} is damaged: ${error.message}`);
+    if (error instanceof DecodeError)
+      throw new UntrustedDiskError(`${snapshotName(index)} is damaged: ${error.message}`);
     throw error;
   }
 }

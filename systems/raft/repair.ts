@@ -73,8 +73,17 @@ export class RepairSource {
    */
   readonly #sending: Map<NodeId, Snapshot> = new Map();
 
-  /** Returns the requested chunk of a snapshot, or null if this node has no recent enough snapshot to send. */
-  chunkFor({ from: to, index, offset }: RepairRequest, core: RaftCore, options: RaftOptions): RepairChunk | null {
+  /** Gives up the transfer to a peer. Its next request gets the latest snapshot. */
+  abandon(to: NodeId): void {
+    this.#sending.delete(to);
+  }
+
+  /** Returns the requested chunk with its snapshot, or null if this node has no recent enough snapshot to send. */
+  chunkFor(
+    { from: to, index, offset }: RepairRequest,
+    core: RaftCore,
+    options: RaftOptions,
+  ): { readonly chunk: RepairChunk; readonly snapshot: Snapshot } | null {
     const { chunkBytes } = options;
     const snapshot = this.#sending.get(to) ?? core.snapshot;
     this.#sending.delete(to);
@@ -84,6 +93,7 @@ export class RepairSource {
     }
     if (snapshot.data.length > snapshotBytesMaxOf(options)) return null;
     if (offset + chunkBytes < snapshot.data.length) this.#sending.set(to, snapshot);
-    return { kind: "repair-chunk", from: core.id, to, term: core.term, ...partOf(snapshot, { offset, chunkBytes }) };
+    const part = partOf(snapshot, { offset, chunkBytes });
+    return { chunk: { kind: "repair-chunk", from: core.id, to, term: core.term, ...part }, snapshot };
   }
 }

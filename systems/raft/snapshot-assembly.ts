@@ -2,8 +2,12 @@
 import { Chunks } from "./chunks.ts";
 import type { Snapshot, SnapshotPart } from "./message.ts";
 import { SNAPSHOT_BYTES_MAX } from "./options.ts";
+import type { SnapshotData } from "./snapshot-data.ts";
 
-type Transfer = { readonly first: SnapshotPart; readonly parts: Uint8Array[]; received: number };
+/** Collects the data of one transfer. */
+export type SnapshotSink = { add(bytes: Uint8Array): void; finish(): SnapshotData };
+
+type Transfer = { readonly first: SnapshotPart; readonly sink: SnapshotSink; received: number };
 
 export type AssemblyStep = {
   /** The byte offset of the chunk that is expected next, or the snapshot's size once it is complete. */
@@ -18,30 +22,37 @@ export function partOf(
   { index, term, checksum, data }: Snapshot,
   { offset, chunkBytes }: { readonly offset: number; readonly chunkBytes: number },
 ): Omit<SnapshotPart, "from" | "to" | "term"> {
+  const end = offset + chunkBytes;
   return {
     snapshotIndex: index,
     snapshotTerm: term,
     snapshotChecksum: checksum,
     totalBytes: data.length,
     offset,
-    data: data.read(offset, offset + chunkBytes),
+    data: data instanceof Chunks ? data.read(offset, end) : data.placeholder(offset, end),
   };
 }
 
 export class SnapshotAssembly {
+  readonly #sinkFor: (first: SnapshotPart) => SnapshotSink;
   #transfer: Transfer | null = null;
+
+  /** `sinkFor` is called with the first chunk of each transfer. By default, the data is collected in memory. */
+  constructor(sinkFor: (first: SnapshotPart) => SnapshotSink = memorySink) {
+    this.#sinkFor = sinkFor;
+  }
 
   add(chunk: SnapshotPart): AssemblyStep {
     const transfer = this.#transferOf(chunk);
     if (transfer === null) return { nextOffset: 0, complete: null, isDamaged: false };
     if (chunk.offset === transfer.received) {
-      transfer.parts.push(chunk.data);
+      transfer.sink.add(chunk.data);
       transfer.received += chunk.data.length;
     }
-    const { first, parts, received } = transfer;
+    const { first, sink, received } = transfer;
     if (received < first.totalBytes) return { nextOffset: received, complete: null, isDamaged: false };
     this.#transfer = null;
-    const data = new Chunks(parts);
+    const data = sink.finish();
     if (data.checksum() !== first.snapshotChecksum) return { nextOffset: 0, complete: null, isDamaged: true };
     const complete = { index: first.snapshotIndex, term: first.snapshotTerm, data, checksum: first.snapshotChecksum };
     return { nextOffset: first.totalBytes, complete, isDamaged: false };
@@ -56,9 +67,14 @@ export class SnapshotAssembly {
     if (!isInside) return null;
     if (this.#transfer !== null && isSameTransfer(this.#transfer.first, chunk)) return this.#transfer;
     if (chunk.offset !== 0) return null;
-    this.#transfer = { first: chunk, parts: [], received: 0 };
+    this.#transfer = { first: chunk, sink: this.#sinkFor(chunk), received: 0 };
     return this.#transfer;
   }
+}
+
+function memorySink(): SnapshotSink {
+  const parts: Uint8Array[] = [];
+  return { add: (bytes) => void parts.push(bytes), finish: () => new Chunks(parts) };
 }
 
 export function isSameTransfer(a: SnapshotPart, b: SnapshotPart): boolean {

@@ -1,6 +1,7 @@
 /**
- * Lets the members of a group take large snapshots one at a time, and without an election. Encoding a large state
- * blocks a member's thread for longer than an election timeout, so such a snapshot has these steps:
+ * Lets the members of a group take large snapshots one at a time, and without an election. While a member
+ * encodes a large state it applies no command, and a user's codec blocks its thread for longer than an election
+ * timeout. Such a snapshot therefore has these steps:
  *
  * 1. The member repeatedly requests a turn (a "claim"), until no peer is taking a snapshot or has precedence. The
  *    member with the oldest snapshot has precedence.
@@ -8,7 +9,8 @@
  * 3. The member announces how long it may block. During that pause, its silence starts no election (`RaftCore.excuse`).
  * 4. The member takes and stores the snapshot, and reports that it is done.
  *
- * If these messages are lost, two turns may overlap. That delays commands, but is safe.
+ * If these messages are lost, two turns may overlap. That delays commands, but is safe. A state machine that keeps
+ * applying commands during a snapshot needs no turns.
  */
 import type { Host } from "../../sim/host.ts";
 import { isQuorum, isVoter, membersOf } from "./configuration.ts";
@@ -16,12 +18,12 @@ import type { RaftCore } from "./core.ts";
 import type { NodeId } from "./message.ts";
 import { type RaftOptions, SNAPSHOT_BYTES_MAX } from "./options.ts";
 import type { SnapshotNote } from "./snapshot-notes.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { MemoryMachine } from "./state-machine.ts";
 
 export type TurnsInit = {
   readonly host: Host;
   readonly core: RaftCore;
-  readonly machine: StateMachine;
+  readonly machine: MemoryMachine;
   readonly options: RaftOptions;
   /** The state size from which members take their snapshots one at a time. */
   readonly largeBytes: number;
@@ -72,7 +74,7 @@ const ANNOUNCEMENTS = 2;
 const OVERRUN_FACTOR = 2;
 
 export class SnapshotTurns {
-  /** The total time for which encoding large snapshots has blocked the thread. */
+  /** The total time for which encoding snapshots has kept commands from being applied. */
   blockedUs: number = 0;
   readonly #init: TurnsInit;
   readonly #peers: Map<NodeId, Peer> = new Map();
@@ -82,19 +84,11 @@ export class SnapshotTurns {
    * pause.
    */
   #pauseEndUs = 0;
-  /** The time for which encoding the previous snapshot blocked the thread. */
+  /** The time that encoding the current or the previous snapshot has taken. */
   #encodeUs = 0;
 
   constructor(init: TurnsInit) {
     this.#init = init;
-  }
-
-  /**
-   * True while the node must apply no entries, because it is about to take a large snapshot. A snapshot can start only
-   * when all applied entries are durable, and a busy follower that kept applying might never reach that point.
-   */
-  get isHolding(): boolean {
-    return this.#phase === "granted" && this.#nowUs < this.#pauseEndUs;
   }
 
   /** Returns true if a snapshot that is due may start now. Otherwise, `onTurn` is called later. */
@@ -106,16 +100,18 @@ export class SnapshotTurns {
     return this.#phase !== "waiting";
   }
 
-  /** Calls `encode`, which takes the snapshot, and measures how long it blocks. */
+  /** Calls `encode`, which does one slice of the snapshot's work, and measures how long it blocks. */
   run<T>(encode: () => T): T {
-    const startUs = this.#nowUs;
+    if (this.#isNonBlocking) return encode();
+    if (this.#phase !== "running") this.#encodeUs = 0;
     this.#phase = "running";
+    const startUs = this.#nowUs;
     const result = encode();
-    this.#encodeUs = this.#nowUs - startUs;
-    if (!this.#isLong(this.#encodeUs)) return result;
-    this.blockedUs += this.#encodeUs;
-    // Storing the snapshot blocks again, so announce a pause even if the state had seemed small.
-    this.#announce();
+    const sliceUs = this.#nowUs - startUs;
+    this.#encodeUs += sliceUs;
+    this.blockedUs += sliceUs;
+    // The peers have heard nothing for a while, so announce a pause even if the state had seemed small.
+    if (this.#isLong(sliceUs)) this.#announce();
     return result;
   }
 
@@ -160,13 +156,18 @@ export class SnapshotTurns {
     return this.#init.core.snapshot?.data.length ?? 0;
   }
 
+  get #isNonBlocking(): boolean {
+    const { machine } = this.#init;
+    return "appliesDuringSnapshot" in machine && machine.appliesDuringSnapshot;
+  }
+
   #isLong(blockedUs: number): boolean {
     return blockedUs >= LONG_BLOCK_SHARE * this.#init.options.electionTimeoutUsMin;
   }
 
   #needsTurn(): boolean {
     const { core, machine, largeBytes } = this.#init;
-    if (membersOf(core.configuration).every((id) => id === core.id)) return false;
+    if (this.#isNonBlocking || membersOf(core.configuration).every((id) => id === core.id)) return false;
     if (this.#bytes >= largeBytes || this.#isLong(this.#encodeUs)) return true;
     const startUs = this.#nowUs;
     const isLarge = machine.isLargerThan?.(largeBytes) === true;

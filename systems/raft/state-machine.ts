@@ -6,6 +6,7 @@
  * come from synchronous handlers, so a promise must be settled by a later event, such as a timer or a disk operation.
  */
 import type { Entry } from "./message.ts";
+import type { Decoding } from "./pieces.ts";
 
 export type StateMachine = {
   /**
@@ -33,6 +34,18 @@ export type StateMachine = {
   /** Returns true if this entry must not be applied yet. The node asks again after its next input. */
   defers?(entry: Entry): boolean;
 };
+
+/** A state machine that encodes and restores its state in pieces (pieces.ts). Its `apply` must be synchronous. */
+export type PiecewiseMachine = Omit<StateMachine, "snapshot" | "restore"> & {
+  /** True if entries may be applied while the pieces of a snapshot are read. They then do not affect those pieces. */
+  readonly appliesDuringSnapshot: boolean;
+  /** Serializes the whole state, as `PieceCodec.encode` does. It or its result may throw UnstorableStateError. */
+  snapshotPieces(pieceBytes: number): Iterable<Uint8Array>;
+  /** Decodes a snapshot. The state must stay unchanged until the last step, which replaces it. */
+  restorePieces(): Decoding<void>;
+};
+
+export type MemoryMachine = StateMachine | PiecewiseMachine;
 
 /**
  * Thrown by a state machine if its current state cannot be serialized. The node keeps its log, and retries the snapshot

@@ -9,7 +9,7 @@
  * append, and so loses its leadership. Any other error rejects, in particular a failed sync.
  *
  * The directory contains `identity` (written once, as the last step of formatting), `extent`, `wal-<number>`,
- * `snapshot-<index>`, and temporarily `backlog-<number>` (backlog.ts).
+ * `snapshot-<index>`, and temporarily `backlog-<number>` (backlog.ts) and the drafts of snapshots (snapshot-draft.ts).
  */
 import type { File } from "../../sim/host.ts";
 import { ByteWriter } from "../kit/bytes.ts";
@@ -27,6 +27,7 @@ import {
 import { BACKLOG_PREFIX } from "./backlog.ts";
 import type { HardState, UnsavedState } from "./core.ts";
 import type { Entry, NodeId, Snapshot } from "./message.ts";
+import { PIECE_BYTES } from "./pieces.ts";
 import {
   EXTENT_NAME,
   type RecoveredLog,
@@ -38,7 +39,9 @@ import {
   UntrustedDiskError,
 } from "./recovery.ts";
 import { complete, type RepairSnapshot, salvage } from "./salvage.ts";
-import { encodeSnapshot, SNAPSHOT_BLOCK_BYTES, snapshotIndexOf, snapshotName } from "./snapshot-file.ts";
+import { FiledData, withoutLongData } from "./snapshot-data.ts";
+import type { SnapshotDraft } from "./snapshot-draft.ts";
+import { encodeSnapshot, snapshotIndexOf, snapshotName } from "./snapshot-file.ts";
 import {
   type Batch,
   BLOCK_BYTES,
@@ -58,6 +61,8 @@ export type StorageInit = {
   /** If true, a disk with another member id is accepted, and the node takes that id. Default: false. */
   readonly isNamedByDisk?: boolean;
   readonly segmentBytes: number;
+  /** The size from which the data of a snapshot is left in its file, and read in blocks. Default: `PIECE_BYTES`. */
+  readonly blockBytes?: number;
   /**
    * True on the cluster's first boot, the only time that an empty disk may be formatted. Later, an empty disk means
    * that data was lost.
@@ -129,7 +134,8 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
     await host.disk.syncDir("/");
     await replaceFile(host, { folder: directory, name: IDENTITY_NAME }, encodeIdentity(nodeId));
   }
-  const { hardState, snapshot, entries } = recovered;
+  const { hardState, entries } = recovered;
+  const snapshot = recovered.snapshot && withoutLongData(recovered.snapshot, init.blockBytes ?? PIECE_BYTES);
   return { nodeId: owner, storage, hardState, snapshot, entries };
 }
 
@@ -155,7 +161,7 @@ export async function verifyStorage(
   const owner = await readOwner(host, directory);
   if (owner === null) throw new UntrustedDiskError("The log or its identity is missing.");
   if (owner !== nodeId) throw new UntrustedDiskError(`The disk belongs to node ${owner}, this is node ${nodeId}.`);
-  return await recover(host, directory, await host.disk.list(directory), stored);
+  return await recover(host, directory, await host.disk.list(directory), { stored });
 }
 
 /**
@@ -174,7 +180,7 @@ function firstState(snapshot: Snapshot | undefined): RecoveredState {
 async function recoverOrRepair(init: StorageInit, owner: NodeId, names: readonly string[]): Promise<RecoveredState> {
   const { host, directory, repair } = init;
   try {
-    return await recover(host, directory, names, init.stored);
+    return await recover(host, directory, names, init);
   } catch (error) {
     if (error instanceof UntrustedDiskError) init.onDamage?.(error.message);
     if (!(error instanceof UntrustedDiskError) || repair === undefined) throw error;
@@ -211,7 +217,7 @@ async function writeCheckpoint({ host, directory }: StorageInit, recovered: Reco
 }
 
 function writeSnapshot({ host, directory }: StorageInit, snapshot: Snapshot): Promise<void> {
-  const blocks = encodeSnapshot(snapshot).blocks(SNAPSHOT_BLOCK_BYTES);
+  const blocks = encodeSnapshot(snapshot).blocks(PIECE_BYTES);
   return replaceFile(host, { folder: directory, name: snapshotName(snapshot.index) }, blocks);
 }
 
@@ -396,13 +402,13 @@ export class Storage {
   }
 
   /**
-   * Makes a snapshot durable, and removes the previous snapshot and the segments that the new snapshot covers. Rejects
-   * with DiskError.
+   * Makes a snapshot durable, and removes the previous snapshot and the segments that the new snapshot covers. Data
+   * that is not in memory must be in `draft`. Rejects with DiskError.
    */
-  async saveSnapshot(snapshot: Snapshot): Promise<void> {
+  async saveSnapshot(snapshot: Snapshot, draft?: SnapshotDraft): Promise<void> {
     const { host, directory } = this.#init;
     const olderIndex = this.#base.index;
-    await writeSnapshot(this.#init, snapshot);
+    await (snapshot.data instanceof FiledData ? draft!.commit(snapshot) : writeSnapshot(this.#init, snapshot));
     this.#base = { index: snapshot.index, term: snapshot.term };
     if (olderIndex > 0 && olderIndex !== snapshot.index) {
       await removeFile(host.disk, `${directory}/${snapshotName(olderIndex)}`);

@@ -9,9 +9,9 @@ import type { DurableMachine } from "./durable-machine.ts";
 import type { Snapshot } from "./message.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot-file.ts";
 import { encodeImage, type Image } from "./snapshot-image.ts";
-import type { StateMachine } from "./state-machine.ts";
+import type { MemoryMachine } from "./state-machine.ts";
 
-export function isDurable(machine: StateMachine | DurableMachine): machine is DurableMachine {
+export function isDurable(machine: MemoryMachine | DurableMachine): machine is DurableMachine {
   return "save" in machine;
 }
 

@@ -19,6 +19,7 @@ const RELEASED = { raft: await load("raft"), membership: await load("membership"
 const SETUPS = [
   ["connections, no snapshot", {}],
   ["datagrams, snapshots", { transport: "datagrams", snapshotThresholdEntries: 2, snapshotKeepEntries: 0 }],
+  ["connections, snapshots of many blocks", { chunkBytes: 16, snapshotThresholdEntries: 2, snapshotKeepEntries: 0 }],
 ] as const;
 
 test.each(SETUPS)("a group of 0.11.0 on %s is upgraded, rolled back and changed member by member", (_, raft) =>

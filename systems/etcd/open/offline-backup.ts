@@ -4,6 +4,7 @@ import type { DiskHost } from "../../kit/files.ts";
 import type { LsmHost } from "../../lsm/files.ts";
 import { type RecoveredState, UntrustedDiskError } from "../../raft/recovery.ts";
 import { decodeImage } from "../../raft/snapshot-image.ts";
+import { loadData } from "../../raft/snapshot-reader.ts";
 import { verifyStorage } from "../../raft/storage.ts";
 import { markerAt } from "../../raft/stored-state.ts";
 import { type OpenBackup, openBackup, restoreImage } from "../backup.ts";
@@ -77,7 +78,8 @@ export async function streamBackup(
     const queue = isOnDisk ? eagerQueue(disk.engine) : instantQueue(new MemoryEngine());
     if (isOnDisk)
       await queue.run(loadStore(disk.engine, database!, store)); // a snapshot that is a marker implies a database
-    else if (snapshot !== null) await queue.run(restoreImage(store, decodeImage(snapshot.data).state));
+    else if (snapshot !== null)
+      await queue.run(restoreImage(store, decodeImage(await loadData(host, RAFT_DIRECTORY, snapshot)).state));
     for (const { data, isConfiguration } of entries) {
       if (data.length === 0 || isConfiguration === true) continue;
       try {

@@ -52,20 +52,29 @@ export function applyPartEntry(parts: readonly Part[], entry: Entry): number {
  * serialized `state`.
  */
 export function wrap(parts: readonly Pick<Part, "name" | "save">[], state: Uint8Array): readonly Uint8Array[] {
+  return [...headOf(parts), state];
+}
+
+/** Returns the bytes of a snapshot that precede the user's state. */
+export function headOf(parts: readonly Pick<Part, "name" | "save">[]): readonly Uint8Array[] {
   const sections = parts.flatMap((part) => {
     const bytes = part.save();
     return bytes === null ? [] : [{ name: part.name, bytes }];
   });
-  return [MAGIC, encode(SECTIONS, sections), state];
+  return [MAGIC, encode(SECTIONS, sections)];
 }
 
 /**
  * Splits a snapshot that `wrap` has made into the sections of the library's own state, and the user's serialized state.
  */
 export function unwrap(bytes: Uint8Array): { readonly sections: readonly Section[]; readonly state: Uint8Array } {
-  const reader = new ByteReader(bytes.subarray(MAGIC.length));
-  const sections = SECTIONS.read(reader).map((section) => ({ ...section, bytes: section.bytes.slice() }));
-  return { sections, state: bytes.slice(bytes.length - reader.remaining) };
+  const reader = new ByteReader(bytes, MAGIC.length);
+  return { sections: readSections(reader), state: bytes.slice(reader.offset) };
+}
+
+/** Reads the sections that follow `MAGIC`. */
+export function readSections(reader: ByteReader): readonly Section[] {
+  return SECTIONS.read(reader);
 }
 
 /**

@@ -20,6 +20,7 @@ import { hostOf } from "../identities.ts";
 import type { NodeId } from "../message.ts";
 import { segmentOf, UntrustedDiskError } from "../recovery.ts";
 import { decodeImage } from "../snapshot-image.ts";
+import { loadData } from "../snapshot-reader.ts";
 import { IDENTITY_NAME, readOwner, verifyStorage } from "../storage.ts";
 import { BALLOT, type Ballot } from "./hello.ts";
 
@@ -222,7 +223,7 @@ async function checkCount(host: DiskHost, { folder }: Start, id: NodeId, count: 
   const senderOf = (data: Uint8Array): number =>
     Number(/^\{"from":(\d+)/.exec(decoder.decode(data.subarray(0, 16)))?.[1] ?? 0);
   const mentioned = entries.reduce((highest, { data }) => Math.max(highest, senderOf(data)), hardState.vote);
-  const exact = snapshot && decodeImage(snapshot.data).configuration.voters.length;
+  const exact = snapshot && decodeImage(await loadData(host, folder, snapshot)).configuration.voters.length;
   if (exact === null ? count >= mentioned : count === exact) return;
   const found = exact ?? `at least ${mentioned}`;
   throw new MismatchError(`options.members has length ${count}, but the group's list had ${found}. ${REMEDY}`);

@@ -7,19 +7,29 @@
  * `MAGIC` and the roster if the membership had ever changed.
  */
 import type { Host } from "../../../sim/host.ts";
-import { ByteReader, concatenate } from "../../kit/bytes.ts";
 import { crc32 } from "../../kit/checksum.ts";
 import { copyOfBytes, demand } from "../../kit/demands.ts";
 import { U16, U48 } from "../../kit/fixed-shapes.ts";
 import { withVersion } from "../../kit/sealed.ts";
 import { decode, encode, struct } from "../../kit/shape.ts";
 import type { Entry, NodeId } from "../message.ts";
-import { jsonState, type StateCodec, toJson } from "../replica-json.ts";
-import { type StateMachine, UnstorableStateError } from "../state-machine.ts";
+import { type Decoding, decodeAtOnce, type PieceCodec, PieceReader, type StateCodec } from "../pieces.ts";
+import { jsonPieces, jsonState, toJson } from "../replica-json.ts";
+import { type PiecewiseMachine, UnstorableStateError } from "../state-machine.ts";
 import type { CallOptions, SubmitOptions } from "./call-options.ts";
 import type { Calls } from "./calls.ts";
 import { type CommandFormat, type EarlierLog, jsonCommands } from "./command-format.ts";
-import { applyPartEntry, ENVELOPE_VERSION, hasMagic, loadParts, MAGIC, type Part, unwrap, wrap } from "./envelope.ts";
+import {
+  applyPartEntry,
+  ENVELOPE_VERSION,
+  hasMagic,
+  headOf,
+  loadParts,
+  MAGIC,
+  type Part,
+  readSections,
+  wrap,
+} from "./envelope.ts";
 import { GroupRecord, isRecordEntry, RESTORED_RECORD } from "./group-record.ts";
 import type { MachineDefinition } from "./options.ts";
 import { type Outcome, resultOf } from "./outcome.ts";
@@ -46,7 +56,7 @@ export function rosterEntry(roster: Roster): Uint8Array {
   return encode(ROSTER_ENTRY, { from: 0, number: 0, roster });
 }
 
-export class Machine<State, Command> implements StateMachine {
+export class Machine<State, Command> implements PiecewiseMachine {
   state: State;
   roster: Roster = firstRoster([]);
   /** This member's Raft id, which belongs to its disk. It is 0 while the member has none. */
@@ -79,6 +89,8 @@ export class Machine<State, Command> implements StateMachine {
   };
   readonly #definition: MachineDefinition<State, Command>;
   readonly #codec: StateCodec<State>;
+  /** Null if the user has a `stateCodec`, which handles the whole state in one call. */
+  readonly #pieceCodec: PieceCodec<State> | null;
   readonly #calls: Calls;
   readonly #encoder = new TextEncoder();
   readonly #format: CommandFormat<State, Command>;
@@ -91,6 +103,7 @@ export class Machine<State, Command> implements StateMachine {
     this.sessions = new Sessions(this.#format.recordsPerClient);
     this.#definition = definition;
     this.#codec = definition.stateCodec ?? jsonState();
+    this.#pieceCodec = definition.pieceCodec ?? (definition.stateCodec === undefined ? jsonPieces() : null);
     this.#calls = calls;
     this.state = this.#initialState();
     const migrate = (from: number, to: number): void => {
@@ -270,11 +283,18 @@ export class Machine<State, Command> implements StateMachine {
     return this.roster.version;
   }
 
-  snapshot(): readonly Uint8Array[] {
+  get appliesDuringSnapshot(): boolean {
+    return this.#pieceCodec?.isIsolated === true;
+  }
+
+  snapshotPieces(pieceBytes: number): Iterable<Uint8Array> {
     try {
-      return wrap(this.#allParts(), this.encodeState());
+      // Capture the library's parts and the user's state in the same call, so that they belong to the same entry.
+      const codec = this.isHalted ? null : this.#pieceCodec;
+      const state = codec === null ? [this.encodeState()] : codec.encode(this.state, pieceBytes);
+      return joined(headOf(this.#allParts()), state);
     } catch (error) {
-      throw new UnstorableStateError(String(error));
+      throw unstorable(error);
     }
   }
 
@@ -315,25 +335,58 @@ export class Machine<State, Command> implements StateMachine {
   }
 
   restore(chunks: readonly Uint8Array[]): void {
-    let bytes = concatenate(chunks);
+    decodeAtOnce(this.restorePieces(), chunks);
+  }
+
+  *restorePieces(): Decoding<void> {
+    const input = new PieceReader();
+    const start = yield* input.peek(MAGIC.length + 1);
+    const version = hasMagic(start) ? start[MAGIC.length] : null;
+    if (version !== null) input.offset += MAGIC.length;
+    const sections = version === ENVELOPE_VERSION ? yield* input.read(readSections) : [];
+    const roster = version === null || version === ENVELOPE_VERSION ? null : yield* input.read(STORED_ROSTER.read);
+    const decoded = yield* this.#decodeState(input);
     this.initialChecksum = null;
-    const envelope = hasMagic(bytes) && bytes[MAGIC.length] === ENVELOPE_VERSION ? unwrap(bytes) : null;
-    loadParts(this.#allParts(), envelope?.sections ?? []);
+    loadParts(this.#allParts(), sections);
     // Older code must not decode a newer state: its codec may throw, which would crash the host at every boot.
     if (this.isHalted) return;
-    if (envelope !== null) bytes = envelope.state;
-    else if (hasMagic(bytes)) {
-      const reader = new ByteReader(bytes.subarray(MAGIC.length));
-      const roster = STORED_ROSTER.read(reader);
-      if (roster.version > 0) this.roster = roster;
-      bytes = bytes.slice(bytes.length - reader.remaining);
-    }
-    this.state = this.#codec.decode(bytes);
+    if (roster !== null && roster.version > 0) this.roster = roster;
+    this.state = decoded();
     this.#calls.abandonSent();
     this.watchers.skip();
+  }
+
+  /** Consumes the user's state. Only the function that it returns calls the user's codec, or throws for invalid bytes. */
+  *#decodeState(input: PieceReader): Decoding<() => State> {
+    if (this.#pieceCodec === null) {
+      const bytes = yield* input.readRest();
+      return () => this.#codec.decode(bytes);
+    }
+    try {
+      const state = yield* this.#pieceCodec.decode(input);
+      return () => state;
+    } catch (error) {
+      yield* input.readRest();
+      return () => {
+        throw error;
+      };
+    }
   }
 
   #encode(state: State): Uint8Array {
     return copyOfBytes("the result of stateCodec.encode", this.#codec.encode(state));
   }
+}
+
+function* joined(head: readonly Uint8Array[], state: Iterable<Uint8Array>): Generator<Uint8Array> {
+  try {
+    yield* head;
+    yield* state;
+  } catch (error) {
+    throw unstorable(error);
+  }
+}
+
+function unstorable(error: unknown): unknown {
+  return new UnstorableStateError(String(error));
 }

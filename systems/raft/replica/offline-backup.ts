@@ -4,6 +4,7 @@ import { demand, releaseFolder, withFolders } from "../../kit/demands.ts";
 import { FROM_UPGRADE, textOfGroup } from "../group-id.ts";
 import { UntrustedDiskError } from "../recovery.ts";
 import { decodeImage } from "../snapshot-image.ts";
+import { loadData } from "../snapshot-reader.ts";
 import { readOwner, verifyStorage } from "../storage.ts";
 import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls, ReplicaError } from "./calls.ts";
@@ -90,7 +91,7 @@ async function replay<State, Command>(
     const cause = current > declared ? `options.version is ${declared}` : "options.upgrade threw";
     throw new UntrustedDiskError(`It needs the code of version ${current}, but ${cause}.`);
   };
-  if (snapshot !== null) machine.restore(decodeImage(snapshot.data).state);
+  if (snapshot !== null) machine.restore(decodeImage(await loadData(host, folder, snapshot)).state);
   for (const entry of entries) if (entry.data.length > 0 && entry.isConfiguration !== true) machine.apply(entry);
   machine.checkReplay(host);
   machine.adoptEarlierSessions();

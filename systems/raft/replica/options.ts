@@ -10,7 +10,8 @@ import {
   type RaftOptions,
   SNAPSHOT_BYTES_MAX,
 } from "../options.ts";
-import { jsonState, type StateCodec } from "../replica-json.ts";
+import type { PieceCodec, StateCodec } from "../pieces.ts";
+import { jsonState } from "../replica-json.ts";
 import { type ApplyContext, VERSION_MAX } from "./versions.ts";
 import type { CommandFormat } from "./command-format.ts";
 import { decodeBackup, type Restore } from "./backup.ts";
@@ -127,9 +128,11 @@ export type MachineOptions<State, Command, Result> = Pick<
       })
   );
 
-/** A state machine. Only a built-in one has its own format of commands. */
+/** A state machine. Only a built-in one has its own format of commands, or a codec that works in pieces. */
 export type MachineDefinition<State, Command> = MachineOptions<State, Command, unknown> & {
   readonly format?: CommandFormat<State, Command>;
+  /** It must have the same bytes as `stateCodec`. */
+  readonly pieceCodec?: PieceCodec<State>;
 };
 
 /** The options of any signature of `startReplica`. */

@@ -1,0 +1,32 @@
+/** What the encoder and the decoder of a JSON state share. Both walk the state with a stack, so that they can pause. */
+
+/**
+ * A correction to apply after parsing JSON. `at` numbers a value in the order of the JSON text. That value either gets
+ * the given kind, or becomes a reference to the earlier value `first`.
+ */
+export type Repair =
+  | readonly [at: number, kind: "no-prototype" | "undefined" | "-0"]
+  | readonly [at: number, first: number];
+
+export type Holder = { [key: string | number]: unknown };
+
+/** An object or array whose members are being visited. `keys` is null for an array. */
+export type Frame = {
+  readonly holder: Holder;
+  readonly keys: readonly string[] | null;
+  readonly length: number;
+  /** The number of members that have been reached. */
+  position: number;
+};
+
+/** Returns the frame of an object or array. Pass its `keys` if they are known. */
+export function frameOf(value: object, keys?: readonly string[]): Frame {
+  const own = Array.isArray(value) ? null : (keys ?? Object.keys(value));
+  return { holder: value as Holder, keys: own, length: (own ?? (value as unknown[])).length, position: 0 };
+}
+
+/** Moves to the next member, and returns its key or index. */
+export function nextKey(frame: Frame): string | number {
+  const position = frame.position++;
+  return frame.keys === null ? position : frame.keys[position]!;
+}

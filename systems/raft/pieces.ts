@@ -1,0 +1,93 @@
+/**
+ * Encodes and decodes a state in pieces, so that neither the whole encoding is in memory nor the thread is blocked for
+ * long. The work between two pauses is bounded by a size and not by time, so that runs stay deterministic.
+ */
+import { ByteReader, concatenate } from "../kit/bytes.ts";
+import { DecodeError } from "../kit/decode-error.ts";
+
+/** Converts the state to and from the bytes of a snapshot. */
+export type StateCodec<State> = { encode(state: State): Uint8Array; decode(bytes: Uint8Array): State };
+
+/**
+ * A decoder in progress. Each `yield` lets its caller pause, and evaluates to the next piece of the input, or to null
+ * from the end of the input on. The input may be split at any byte.
+ */
+export type Decoding<T> = Generator<undefined, T, Uint8Array | null>;
+
+export type PieceCodec<State> = {
+  /** True if changes after the call of `encode` do not affect its pieces. Otherwise the state must not change. */
+  readonly isIsolated: boolean;
+  /** Returns the encoding in pieces of about `pieceBytes`. An empty piece stands for as much work without output. */
+  encode(state: State, pieceBytes: number): Iterable<Uint8Array>;
+  decode(input: PieceReader): Decoding<State>;
+};
+
+/** The default size of a piece, and the largest. */
+export const PIECE_BYTES: number = 262_144;
+
+/** Returns a codec with the same bytes that does all its work in one call. */
+export function wholeCodec<State>(codec: PieceCodec<State>): StateCodec<State> {
+  return {
+    encode: (state) => concatenate([...codec.encode(state, PIECE_BYTES)]),
+    decode: (bytes) => decodeAtOnce(codec.decode(new PieceReader()), [bytes]),
+  };
+}
+
+export function decodeAtOnce<T>(decoding: Decoding<T>, pieces: readonly Uint8Array[]): T {
+  let step = decoding.next();
+  for (let i = 0; step.done !== true; i++) step = decoding.next(pieces[i] ?? null);
+  return step.value;
+}
+
+/** The part of a decoder's input that has arrived. The bytes before `offset` are consumed. */
+export class PieceReader {
+  bytes: Uint8Array = new Uint8Array(0);
+  offset: number = 0;
+
+  /**
+   * Waits for more input, and returns false if there is none. It at least doubles the unconsumed bytes, so that
+   * retries of a value that spans many pieces take linear time.
+   */
+  *extend(): Decoding<boolean> {
+    const rest = this.bytes.subarray(this.offset);
+    const pieces: Uint8Array[] = [];
+    for (let length = 0; length <= rest.length; ) {
+      const piece = yield;
+      if (piece === null) break;
+      pieces.push(piece);
+      length += piece.length;
+    }
+    if (pieces.length === 0) return false;
+    this.bytes = rest.length === 0 && pieces.length === 1 ? pieces[0]! : concatenate([rest, ...pieces]);
+    this.offset = 0;
+    return true;
+  }
+
+  /** Consumes one value. `parse` is called again with more input whenever it throws DecodeError. */
+  *read<T>(parse: (reader: ByteReader) => T): Decoding<T> {
+    for (;;) {
+      const reader = new ByteReader(this.bytes, this.offset);
+      try {
+        const value = parse(reader);
+        this.offset = reader.offset;
+        return value;
+      } catch (error) {
+        if (!(error instanceof DecodeError && (yield* this.extend()))) throw error;
+      }
+    }
+  }
+
+  /** Returns the next `count` bytes without consuming them, or fewer if the input ends. */
+  *peek(count: number): Decoding<Uint8Array> {
+    while (this.bytes.length - this.offset < count) if (!(yield* this.extend())) break;
+    return this.bytes.subarray(this.offset, this.offset + count);
+  }
+
+  /** Consumes the rest of the input, and returns a copy of it. */
+  *readRest(): Decoding<Uint8Array> {
+    const pieces = [this.bytes.subarray(this.offset)];
+    this.offset = this.bytes.length;
+    for (let piece = yield; piece !== null; piece = yield) pieces.push(piece);
+    return concatenate(pieces);
+  }
+}

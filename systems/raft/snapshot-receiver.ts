@@ -1,0 +1,71 @@
+/**
+ * Writes the snapshot that the core is receiving to a draft. The leader sends the next chunk only after a reply, so
+ * holding that reply back keeps it from outrunning the disk.
+ */
+import type { Host } from "../../sim/host.ts";
+import type { Message, SnapshotPart, SnapshotReply } from "./message.ts";
+import { SnapshotDraft, type SnapshotFolder } from "./snapshot-draft.ts";
+
+export type SnapshotReceiverInit = {
+  readonly host: Host;
+  readonly folder: SnapshotFolder;
+  readonly send: (message: Message) => void;
+  /** Called with the error of a failed write. */
+  readonly onFailed: (error: unknown) => void;
+};
+
+export class SnapshotReceiver {
+  readonly #init: SnapshotReceiverInit;
+  /** The draft of the latest transfer, and the index of its snapshot. */
+  #current: { readonly draft: SnapshotDraft; readonly index: number } | null = null;
+  /** The drafts of earlier transfers whose files may still exist. */
+  readonly #abandoned: Set<SnapshotDraft> = new Set();
+  #count = 0;
+
+  constructor(init: SnapshotReceiverInit) {
+    this.#init = init;
+  }
+
+  /** Abandons any earlier transfer, and returns the draft for the transfer that begins with this chunk. */
+  begin({ snapshotIndex: index }: SnapshotPart): SnapshotDraft {
+    this.#abandon();
+    this.#current = { draft: new SnapshotDraft(this.#init.folder, `incoming-${this.#count++}`), index };
+    return this.#current.draft;
+  }
+
+  /** Sends the core's reply to a chunk, and writes what has arrived. A synchronous handler may call this. */
+  reply(message: SnapshotReply): void {
+    const { host, send, onFailed } = this.#init;
+    const draft = this.#current?.draft;
+    const isHeld = draft?.isBacklogged === true;
+    if (!isHeld) send(message);
+    if (draft === undefined || !(isHeld || draft.hasBlocks)) return;
+    host.timers.after(0, () => draft.flush().then(() => (isHeld ? send(message) : undefined), onFailed));
+  }
+
+  /** Abandons the transfer if the log is committed up to its snapshot. Call it after each input of the core. */
+  review(commit: number): void {
+    if (this.#current !== null && this.#current.index <= commit) this.#abandon();
+  }
+
+  /** Returns the draft of the snapshot that the core has decided to install. */
+  take(): SnapshotDraft {
+    const { draft } = this.#current!; // The core has received the snapshot through `begin`.
+    this.#current = null;
+    return draft;
+  }
+
+  /** Abandons the transfer, and resolves when no file is being written. */
+  async close(): Promise<void> {
+    this.#abandon();
+    await Promise.allSettled([...this.#abandoned].map((draft) => draft.discard()));
+  }
+
+  #abandon(): void {
+    if (this.#current === null) return;
+    const { host, onFailed } = this.#init;
+    const draft = this.take();
+    this.#abandoned.add(draft);
+    host.timers.after(0, () => draft.discard().then(() => void this.#abandoned.delete(draft), onFailed));
+  }
+}
