@@ -161,7 +161,7 @@ test("every other mistake has a message that says where, what and what next", ()
     Give either a time ("atUs") or a trigger ("when").
 
     an unknown point:
-    plan.json: faults[0].when.on: expected one of "disk", "message", "mark", "state", "observation", "command", "code", found "dsk".
+    plan.json: faults[0].when.on: expected one of "disk", "message", "mark", "state", "observation", "command", "code", "clients", found "dsk".
     docs/simulation/faults.md lists the kinds and their fields.
 
     a rate above one:

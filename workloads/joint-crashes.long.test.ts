@@ -37,6 +37,8 @@ const FAULTS = { also: { servers: ["kill", "power-loss"] } };
 const toy = (bug, options = {}) =>
   learnTiming(replicas({ server: serverWith(bug), participant, guarantee: "durable", faults: FAULTS, ...options }));
 const SEEDS = Array.from({ length: 20 }, (_, i) => `${i + 1}`);
+/** The endings crash all hosts too, and would find the same bugs. */
+const NO_ENDINGS = { hasColdStart: false, endsSuddenly: false };
 
 async function failuresOf(subject, settings) {
   const reasons = [];
@@ -49,8 +51,8 @@ async function failuresOf(subject, settings) {
 
 test.each(["does not wait for its sync", "writes a second later"])("they show a server that %s", async (bug) => {
   const subject = await toy(bug);
-  const found = await failuresOf(subject, { hasJointCrashes: true });
-  const usual = await failuresOf(subject, { hasJointCrashes: false });
+  const found = await failuresOf(subject, { ...NO_ENDINGS, hasJointCrashes: true });
+  const usual = await failuresOf(subject, { ...NO_ENDINGS, hasJointCrashes: false });
   for (const reason of found) expect(reason).toContain("is on no replica");
   expect(found.length).toBeGreaterThan(2 * usual.length + 2);
 });

@@ -34,7 +34,7 @@ function local({ steps = 1, lost = -1 } = {}) {
 
 async function sizesOf(subject) {
   const learned = await learnTiming(subject);
-  return Array.from({ length: 30 }, (_, seed) => resolveInput(learned, { seed: `${seed}` }).workload.length);
+  return Array.from({ length: 150 }, (_, seed) => resolveInput(learned, { seed: `${seed}` }).workload.length);
 }
 
 test("the seed draws from a few operations to hundreds, unless they are costly", async () => {
