@@ -3,6 +3,7 @@ import type { SettingValue } from "../settings.ts";
 
 /** One row of a table of classes. The first row describes the usual run. */
 export type RunClass = {
+  /** The name by which the first runs of a campaign, and the parts of a composition, refer to the class. */
   readonly name: string;
   /**
    * The share of a campaign's events, relative to the other classes. If a test cannot have a class, the others gain in
