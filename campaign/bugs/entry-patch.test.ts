@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { listCorpus } from "../corpus/edit.ts";
 import { readEntryPatch } from "./entry-patch.ts";
 
 const outside = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-patch-")));
@@ -57,4 +58,11 @@ test.each([
   ["no hunk", "", "this is not a unified diff"],
 ])("a patch with %s is refused", (_, patch, message) => {
   expect(() => read(patch)).toThrow(message);
+});
+
+test("each patch of Seedbed's own corpus applies to the sources, and belongs to an entry", () => {
+  const patches = new Set(listCorpus().flatMap(({ repro }) => repro.kept?.bug ?? []));
+  expect([...patches].sort()).toEqual(fs.readdirSync("corpus/bugs").sort());
+  for (const name of patches)
+    expect.soft(() => expect(readEntryPatch(`corpus/bugs/${name}`, ".").isApplied).toBe(false), name).not.toThrow();
 });

@@ -48,7 +48,7 @@ export type VerifyOptions = {
   readonly patched: BatchRunner;
   readonly unpatched: BatchRunner;
   readonly seedsMax: number;
-  /** The time after which no variation or seed starts. Shrinking gets the same time again. */
+  /** The time for variations and seeds. Shrinking gets the same time again. */
   readonly timeLimitMs: number;
   readonly signal: AbortSignal;
 };
@@ -62,16 +62,15 @@ export class EntryVerifier {
   readonly #entry: Cataloged;
   readonly #as: RunsAs;
   readonly #options: VerifyOptions;
-  readonly #untilMs: number;
   readonly #others: Set<string> = new Set();
   #runs = 0;
+  #untilMs = 0;
 
   constructor(repro: Repro, entry: Cataloged, options: VerifyOptions) {
     this.#repro = repro;
     this.#entry = entry;
     this.#as = recordedAs(repro, entry);
     this.#options = options;
-    this.#untilMs = performance.now() + options.timeLimitMs;
   }
 
   async verify(): Promise<Finding> {
@@ -83,6 +82,8 @@ export class EntryVerifier {
     const own = failures.find(({ kind, details }) => this.#isOwn(kind, details));
     if (own !== undefined) return { status: "live", kind: own.kind };
     if (failures[0] !== undefined) return { status: "moved", by: "entry", isCaught: true, ...failures[0] };
+    // Start the clock only now, because the first runs include the start of the workers.
+    this.#untilMs = performance.now() + this.#options.timeLimitMs;
     const origins = recorded.flatMap((run, i) => {
       const result = results[i];
       return result?.type === "done" ? { ...run, ...costOf(result.summary) } : [];
@@ -175,17 +176,20 @@ export class EntryVerifier {
     return this.#options.patched.run(this.#as, inputs);
   }
 
-  /** Returns a run's failure if it has the entry's kind, or at least violates the entry's property. */
+  /**
+   * Returns a run's failure if it has the entry's kind, or at least violates the entry's property. An entry that was
+   * recorded after the fix has no property, and accepts any.
+   */
   #failureIn(result: PoolResult | undefined): Found | null {
     if (result?.type === "error") this.#others.add(result.message.split("\n")[0]!);
     if (result?.type === "killed") this.#others.add(result.reason);
     if (result?.type !== "done" || result.details === null) return null;
     const { details } = result;
-    const property = this.#repro.property ?? "";
+    const { property } = this.#repro;
     const kinds = describeKinds(details);
     const kind =
       kinds.find((each) => this.#isOwn(each, details)) ??
-      kinds.find((each) => isKindOf(each, property) && !OF_ANY_ERROR.test(property));
+      kinds.find((each) => (property === null || isKindOf(each, property)) && !OF_ANY_ERROR.test(each.split(":")[0]!));
     if (kind !== undefined) return { kind, details };
     for (const other of kinds) this.#others.add(other);
     return null;

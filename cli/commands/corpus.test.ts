@@ -13,7 +13,8 @@ beforeAll(() => {
   process.chdir(fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-corpus-")));
   vi.spyOn(process.stdout, "write").mockImplementation(() => true);
   const lines = fs.readFileSync(corpus, "utf8").split("\n");
-  fs.writeFileSync("one.json", JSON.stringify(JSON.parse(lines[0]!), null, 2));
+  const { kept: _kept, shrunk: _shrunk, reached: _reached, ...plain } = JSON.parse(lines[0]!);
+  fs.writeFileSync("one.json", JSON.stringify(plain, null, 2));
   fs.writeFileSync("two.json", `\uFEFF${lines[1]!}\r\n`);
 });
 afterAll(() => {

@@ -69,9 +69,6 @@ async function keepWithBug(given: readonly string[], bug: string): Promise<strin
   const ids = given.filter((each) => all.some((entry) => isNamed(entry, each)) || /^(?=.*[a-f])[\da-f]{8}$/.test(each));
   const failures = given.filter((each) => !ids.includes(each)).map(failureOf);
   const targets = [...entriesNamed(ids), ...failures.map(({ repro }) => ({ repro, file: corpusFileFor(repro) }))];
-  const held = targets.find(({ repro }) => repro.verdict !== "failed")?.repro;
-  if (held !== undefined)
-    throw new UsageError(`--bug: run ${held.input.seed} is not a failure, so it has no bug to find.`);
   const patches = new Map(targets.map(({ file }) => [file, patchFor(file, bug)]));
   // The sources may contain the patch because the bug is not fixed yet. If no failure recurs, the patch is the fix.
   if ([...patches.values()].some(({ isApplied }) => isApplied)) {
