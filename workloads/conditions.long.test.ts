@@ -135,10 +135,11 @@ test.each([
 });
 
 test("missed-bulk shows a bug of compaction, which the bulk alone does not", async () => {
-  const seeds = await seedsWith(toy("compaction"), 1, ({ settings }) => settings.hasBulk);
-  expect((await firstFailure(toy("compaction"), seeds))?.reason).toContain("after a removal");
-  expect(await firstFailure(toy(null), seeds)).toBeNull();
-  const input = resolveInput(await learnTiming(toy("compaction")), { seed: seeds[0] });
+  const settings = { hasBulk: true };
+  const failure = await firstFailure(toy("compaction"), ["1", "2", "3", "4"], settings);
+  expect(failure?.reason).toContain("after a removal");
+  expect(await firstFailure(toy(null), [failure.seed], settings)).toBeNull();
+  const input = resolveInput(await learnTiming(toy("compaction")), { seed: failure.seed, settings });
   expect((await run(toy("compaction"), { ...input, plan: { format: 1, faults: [] } })).verdict).toBe("held");
 });
 

@@ -194,6 +194,7 @@ class MembershipWatch {
         "host.resumed": runs,
         "host.paused": stands,
         "host.down": (host) => {
+          if (this.#quietUs !== null && this.#control.host(host).isHeldDown) this.#endQuiet();
           stands(host);
           this.#active.delete(host);
         },
@@ -237,12 +238,22 @@ class MembershipWatch {
     this.#protocol.healed();
     if (this.#quietUs === null) {
       if (this.#overlayFault() !== null) return "the overlay is not whole";
-      this.#quietUs = nowUs + SETTLE_US;
-      this.#half.quiet(this.#quietUs);
-      this.#detection.quiet(this.#quietUs);
-      this.#multicast.quiet(this.#quietUs);
+      this.#setQuiet(nowUs + SETTLE_US);
     }
-    return nowUs < this.#quietUs + QUIET_US ? "the quiet time is not over" : null;
+    return nowUs < this.#quietUs! + QUIET_US ? "the quiet time is not over" : null;
+  }
+
+  /** Checks the quiet period that a cold start ends. The next one begins once the overlay has healed again. */
+  #endQuiet(): void {
+    this.#multicast.finish(this.#control.nowUs);
+    this.#half.finish(this.#control.nowUs);
+    this.#setQuiet(null);
+  }
+
+  /** Sets the start of the quiet period, or null if it has not begun. */
+  #setQuiet(startUs: number | null): void {
+    this.#quietUs = startUs;
+    for (const monitor of [this.#half, this.#detection, this.#multicast]) monitor.quiet(startUs ?? Infinity);
   }
 
   #subscribers(): Subscriber[] {
