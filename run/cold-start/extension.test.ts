@@ -1,5 +1,6 @@
 /** Cold starts and sudden ends: what they expose, and that they demand only what a test allows. */
 import { expect, test } from "vitest";
+import { builtIn } from "../../index.ts";
 import { openJournal } from "../../systems/kit/json-journal.ts";
 import { rpc } from "../../systems/kit/rpc.ts";
 import { set, workload } from "../../workloads/index.ts";
@@ -154,4 +155,13 @@ test("a plan may only crash hosts after the final reads", async () => {
   };
   await expect(withFault("pause", "final-reads")).rejects.toThrow('"pause" cannot follow the final reads');
   await expect(withFault("pause", "final-read")).rejects.toThrow('Did you mean "final-reads"?');
+});
+
+test("the membership's monitors allow the overlay to heal again after a cold start", async () => {
+  const result = await run(await builtIn("membership"), {
+    seed: "b-10",
+    settings: { hasColdStart: true, endsSuddenly: false },
+  });
+  expect(result.input.plan.faults.filter(({ layer, struck }) => layer === "cold-start" && struck)).not.toEqual([]);
+  expect(result.verdict).toBe("held");
 });
