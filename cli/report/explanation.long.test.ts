@@ -148,20 +148,17 @@ test("a system that reports nothing is explained by its messages, with the step 
     1 other fault (partition on n2) had no observable effect before the failure.
     First difference, at 1037.570 ms: without the fault, n3 gets copy from n1: state (v70, version 1)
     Steps that led to it:
-          0.000 ms  #1   n1: state (version 0)
-          0.000 ms  #2   n2: state (version 0)
-          0.000 ms  #3   n3: state (version 0)
        1032.796 ms  #8   c1 invokes write "v70"  at systems/lessons/stale-read.ts:NN
        1032.796 ms  #8   c1 sends {"type":"write","value":"v70","id":1} to n1
                            at systems/lessons/stale-read.ts:NN
+       1035.183 ms  #9   n1 gets write from c1: state (v70, version 1)
        1035.183 ms  #9   n1 sends {"type":"copy","value":"v70","version":1,"id":1} to n2
                            at systems/lessons/stale-read.ts:NN
        1035.183 ms  #9   n1 sends {"type":"copy","value":"v70","version":1,"id":2} to n3 (never arrives:
                            partition)  at systems/lessons/stale-read.ts:NN
-       1035.183 ms  #9   n1 gets write from c1: state (v70, version 1)
        1035.254 ms  #10  partition of n3 until 1040.254 ms  <- fault
-       1037.570 ms  #11  n2 sends {"type":"copied","id":-1} to n1  at systems/lessons/stale-read.ts:NN
        1037.570 ms  #11  n2 gets copy from n1: state (v70, version 1)
+       1037.570 ms  #11  n2 sends {"type":"copied","id":-1} to n1  at systems/lessons/stale-read.ts:NN
        1085.180 ms  #15  n1 sends {"type":"written","id":-1} to c1  at systems/lessons/stale-read.ts:NN
        1087.567 ms  #16  c1 completes write "v70"
        2089.000 ms  #17  c1 invokes read  at systems/lessons/stale-read.ts:NN

@@ -6,7 +6,7 @@ import { MID_JOB } from "../../../nemesis/draw/job-kills.ts";
 import { ACKNOWLEDGED } from "../../../nemesis/draw/storms/joint-crashes.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
 import { STATE } from "../../../sim/channel.ts";
-import { isOfClient, isRecord, type Trace, typed } from "../../../sim/trace-records.ts";
+import { isOfClient, isRecord, recordsOf, type Trace, typed } from "../../../sim/trace-records.ts";
 import type { Recording, Report } from "../../reruns/recording.ts";
 import { reconnectionsIn } from "../../trace/breaks.ts";
 import { describeRecord } from "../../trace/describe.ts";
@@ -59,11 +59,20 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const { compared } = focus;
   const plain = reports.filter((report) => isPlain(report) && (compared === undefined || report.kind !== STATE));
   const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
+  const firstStates = new Map(plain.toReversed().flatMap((each) => (each.kind === STATE ? [[each.host, each]] : [])));
+  const deliveries = new Map(recordsOf(outcome.trace, "net.deliver", "net.data").map(({ event, at }) => [event, at]));
   const own = [
     ...sentenceLines(recording),
     ...restartLines(outcome.trace),
     ...(compared === undefined ? [] : stateLines(typed(outcome.trace), compared, focus.values)),
-    ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
+    ...steps.flatMap((step) => {
+      const line = stepLine(step, focus.values);
+      if (line === null || step.facts.some(({ report }) => report?.kind !== STATE)) return line ?? [];
+      // A host's initial state is the same in every run.
+      if (step.received === null && firstStates.get(step.host) === step.facts[0]!.report) return [];
+      // State is read at the end of an event. Show its change right after the delivery, before the replies.
+      return step.received === null ? line : { ...line, at: deliveries.get(step.event)! + 0.5 };
+    }),
     ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),
   ];
   // If a server reports or stores its own state changes, do not also count the requests that it receives as changes.

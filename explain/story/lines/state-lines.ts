@@ -33,7 +33,9 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
     const shown = changes.filter(
       ({ before, after }) => !/^(\[\]|\{\})$/.test(before ?? after ?? "") || (before && after),
     );
-    if (shown.length === 0) return [];
+    // An explanation needs an initial state only if the invariant compared a part of it.
+    const isIdle = cause === "starts with" && compared.length > 0 && !changes.some(isCompared);
+    if (shown.length === 0 || isIdle) return [];
     const text = textOf(shown.sort((x, y) => isCompared(y) - isCompared(x)));
     return {
       ...lineAt(trace, at, "observation", ""),
