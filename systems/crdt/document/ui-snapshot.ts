@@ -106,14 +106,30 @@ export function nextSnapshot(shape: Shape, state: unknown, before: unknown, chan
     default: {
       const splices = changes.own as Splice[];
       if (splices.length > SPLICES_MAX) return snapshotOf(shape, state);
-      if (typeof before === "string") return splices.reduce(spliceText, before);
+      if (typeof before === "string") return updateText(before, splices);
       return updateArray(before as readonly unknown[], splices);
     }
   }
 }
 
-function spliceText(text: string, { position, deleteCount, insert }: Splice): string {
-  return text.slice(0, position) + insert + text.slice(position + deleteCount);
+/** Applies the splices to a list of pieces, because slicing a concatenated string would copy all of it each time. */
+function updateText(before: string, splices: readonly Splice[]): string {
+  let pieces = [before];
+  for (const { position, deleteCount, insert } of splices)
+    pieces = [...cut(pieces, 0, position), insert as string, ...cut(pieces, position + deleteCount, Infinity)];
+  return pieces.reduce((text, piece) => text + piece);
+}
+
+/** Returns the pieces of the text between two positions. */
+function cut(pieces: readonly string[], start: number, end: number): string[] {
+  const found: string[] = [];
+  let offset = 0;
+  for (const piece of pieces) {
+    if (offset < end && offset + piece.length > start)
+      found.push(piece.slice(Math.max(0, start - offset), end - offset));
+    offset += piece.length;
+  }
+  return found;
 }
 
 function updateArray(before: readonly unknown[], splices: readonly Splice[]): readonly unknown[] {
