@@ -16,7 +16,7 @@ export type SnapshotFolder = { readonly host: DiskHost; readonly directory: stri
 type Write = { readonly offset: number; readonly bytes: Uint8Array };
 
 /** The number of blocks that may wait in memory. It also bounds how long one sync can delay the log's writes. */
-const BACKLOG_BLOCKS_MAX = 16;
+export const BACKLOG_BLOCKS_MAX: number = 16;
 
 export class SnapshotDraft {
   readonly #folder: SnapshotFolder;

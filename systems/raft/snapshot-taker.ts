@@ -1,5 +1,5 @@
 /**
- * Takes the snapshots of a state machine in memory. It encodes the state into a draft, a block at a time, and lets the
+ * Takes the snapshots of a state machine in memory. It encodes the state into a draft, in slices, and lets the
  * node handle other events in between. The node's write loop then makes the draft its snapshot.
  */
 import type { Host } from "../../sim/host.ts";
@@ -7,7 +7,7 @@ import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
 import type { Applier } from "./applier.ts";
 import type { RaftCore } from "./core.ts";
 import type { Snapshot } from "./message.ts";
-import { SnapshotDraft, type SnapshotFolder } from "./snapshot-draft.ts";
+import { BACKLOG_BLOCKS_MAX, SnapshotDraft, type SnapshotFolder } from "./snapshot-draft.ts";
 import type { SnapshotTurns } from "./snapshot-turns.ts";
 import { UnstorableStateError } from "./state-machine.ts";
 
@@ -29,6 +29,13 @@ export type SnapshotTakerInit = {
 
 /** A snapshot that is complete, but not durable. `appliedBytes` is the value of `Applier.bytes` at its index. */
 export type Taken = { readonly snapshot: Snapshot; readonly appliedBytes: number; readonly draft?: SnapshotDraft };
+
+/**
+ * A slice has the work of one block at first, and then this share of all the work before it, up to the backlog of a
+ * draft. A busy node gets only one slice in each turn of its event loop, so with small slices throughout, a large
+ * snapshot would take many times as long.
+ */
+const SLICE_SHARE = 1 / 16;
 
 export class SnapshotTaker {
   /** True from `start` until the attempt has failed, or `finish` is called. */
@@ -93,15 +100,16 @@ export class SnapshotTaker {
     const { blockBytes } = folder;
     const timed = <T>(work: () => T): T => (turns === null ? work() : turns.run(work));
     const { index, term, appliedBytes, nextPiece } = await timed(() => applier.capture(core, blockBytes));
-    let bytes = 0;
+    let work = 0;
+    let sliceEnd = blockBytes;
     for (let piece = timed(nextPiece); piece !== null; piece = timed(nextPiece)) {
-      // An empty piece stands for the work of a block, and a long one takes several slices.
+      // An empty piece stands for the work of a block, and a long one is added in blocks.
       for (let at = 0; at === 0 || at < piece.length; at += blockBytes) {
         const part = piece.length <= blockBytes ? piece : piece.subarray(at, at + blockBytes);
         draft.add(part);
-        bytes += part.length || blockBytes;
-        if (bytes < blockBytes) continue;
-        bytes = 0;
+        work += part.length || blockBytes;
+        if (work < sliceEnd) continue;
+        sliceEnd = work + Math.max(blockBytes, Math.min(SLICE_SHARE * work, BACKLOG_BLOCKS_MAX * blockBytes));
         if (!(await this.#pause(draft))) return null;
       }
     }
