@@ -6,10 +6,10 @@ test("the budget of the interpreter is for Node 20 alone: later ones do not star
   for (const node of ["22.12.0", "24.0.0", "26.15.0"]) expect(tierFlags(node).join()).not.toContain("interrupt");
 });
 
-test("a runner inlines more only if it has a hundred runs of each scenario ahead, and the time for them", () => {
-  const load = { runs: 400, scenarios: 2, runners: 2 };
+test("a runner inlines more only if it has 500 runs of each scenario ahead, and the time for them", () => {
+  const load = { runs: 2_000, scenarios: 2, runners: 2 };
   expect(isLongLived(load)).toBe(true);
-  for (const less of [{ runs: 399 }, { scenarios: 3 }, { runners: 3 }, { timeLimitMs: 60_000 }])
+  for (const less of [{ runs: 1_999 }, { scenarios: 3 }, { runners: 3 }, { timeLimitMs: 60_000 }])
     expect(isLongLived({ ...load, ...less })).toBe(false);
   expect(tierFlags("20.19.0", true)).toContain("--max-inlined-bytecode-size=800");
   expect(tierFlags("20.19.0")).toContain("--max-inlined-bytecode-size=120");

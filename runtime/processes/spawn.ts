@@ -30,8 +30,11 @@ export type SpawnOptions = {
   readonly env?: { readonly [name: string]: string };
 };
 
-/** Minimum number of runs per scenario and runner at which more aggressive JIT optimization pays off. */
-const LONG_RUNS_MIN = 100;
+/**
+ * Minimum number of runs per scenario and runner at which more aggressive JIT optimization pays off. Until the runs have
+ * met all rare settings, V8 discards and recompiles much of its code, and the cost of that grows with the inlining.
+ */
+const LONG_RUNS_MIN = 500;
 export const LONG_MS_MIN = 120_000;
 
 export type RunnerLoad = {

@@ -128,9 +128,9 @@ test("a pipe gets no colour and no redrawn line; NO_COLOR wins over FORCE_COLOR"
 });
 
 test.runIf(process.versions.node.startsWith("20.")).each([
-  [99, "--no-shrink", false],
-  [100, "--no-shrink", true],
-  [200, "--bail", false],
+  [499, "--no-shrink", false],
+  [500, "--no-shrink", true],
+  [600, "--bail", false],
   // By the counted clock, these take just over two minutes.
   [2_410, "--bail", true],
 ])("with %i runs and %s, a runner is tuned for a long life: %s", async (seeds, flag, isLongLived) => {
