@@ -13,6 +13,8 @@ import type { Run } from "./run.ts";
 const SAMPLE_PERIOD = 101;
 const FORM_DEPTH = 4;
 
+type Fields = { readonly [key: string]: unknown };
+
 export function checkCodecs({ control: { network, world }, scenario, warnings }: Run): void {
   // Skip upgrade tests, in which an older version drops new fields by design.
   if (scenario.upgrade !== undefined) return;
@@ -49,11 +51,15 @@ export function checkCodecs({ control: { network, world }, scenario, warnings }:
 function addForms(forms: Set<number>, value: unknown, place: number, depth: number): void {
   forms.add((place + formOf(value)) & 0xfff_ffff);
   if (typeof value !== "object" || value === null || depth === 0 || ArrayBuffer.isView(value)) return;
-  const inner = (step: number): number => Math.imul(place + step, 0x9e37_79b1);
-  if (Array.isArray(value)) addForms(forms, value.at(-1), inner(1), depth - 1);
+  if (Array.isArray(value)) addForms(forms, value.at(-1), inner(place, 1), depth - 1);
   else
     for (const key in value)
-      addForms(forms, Object(value)[key], inner(key.length * 128 + key.charCodeAt(0)), depth - 1);
+      addForms(forms, (value as Fields)[key], inner(place, key.length * 128 + key.charCodeAt(0)), depth - 1);
+}
+
+/** Returns the hash of the path of a field or item. `place` is that of its parent. */
+function inner(place: number, step: number): number {
+  return Math.imul(place + step, 0x9e37_79b1);
 }
 
 function formOf(value: unknown): number {

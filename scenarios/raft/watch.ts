@@ -112,7 +112,7 @@ function monitorsOf(
   // durable.
   const group = { voters: founders ?? nodes.length, isForgiven: (host: string) => control.quarantined.has(host) };
   const diskOf = (host: string): HostDisk => control.host(host).disk;
-  const readDisk = (host: string): RaftDurableLog => readDurableLog(diskOf(host).durableFiles());
+  const readDisk = durableLogs(diskOf);
   // Omit the monitors that are disabled in this run, so that they do not report a pass without having checked anything.
   return [
     ...(settings.isWatchedClosely
@@ -121,6 +121,27 @@ function monitorsOf(
     new RaftDistrustMonitor(),
     ...(settings.hasInputChecks ? [new RaftTurnsMonitor(), new RaftWireMonitor(), new RaftFilesMonitor(diskOf)] : []),
   ];
+}
+
+/**
+ * Returns a function that reads a host's durable log. A follower often acknowledges the same entry again, so results
+ * are kept until the disk's durable state changes.
+ */
+function durableLogs(diskOf: (host: string) => HostDisk): (host: string) => RaftDurableLog {
+  const latest = new Map<string, { readonly version: number; readonly log: RaftDurableLog }>();
+  return (host) => {
+    const disk = diskOf(host);
+    const known = latest.get(host);
+    if (known?.version === disk.durableVersion) return known.log;
+    const { snapshotIndex, at } = readDurableLog(disk.durableFiles());
+    const entries = new Map<number, ReturnType<typeof at>>();
+    const log: RaftDurableLog = {
+      snapshotIndex,
+      at: (index) => entries.get(index) ?? entries.set(index, at(index)).get(index),
+    };
+    latest.set(host, { version: disk.durableVersion, log });
+    return log;
+  };
 }
 
 type Counts = { leaderChanges: number; snapshotInstalls: number };

@@ -17,7 +17,7 @@ import type { DiskErrorCode } from "../host.ts";
 import { DiskError } from "../host.ts";
 import type { ActiveFault } from "../kernel.ts";
 import type { FileData } from "./file-data.ts";
-import { compareCodePoints, splitPath } from "./paths.ts";
+import { sortByCodePoints, splitPath } from "./paths.ts";
 import type { FileTimes } from "./system-calls.ts";
 
 export type FileNode = {
@@ -169,7 +169,7 @@ export class NameTree {
   }
 
   list(path: string): readonly string[] {
-    return [...this.directory("list", path).entries.keys()].sort(compareCodePoints);
+    return sortByCodePoints([...this.directory("list", path).entries.keys()]);
   }
 
   /**
@@ -311,7 +311,7 @@ export function eachFile(
   visit: (path: string, file: FileNode) => void,
   prefix = "",
 ): void {
-  for (const name of [...directory[which].keys()].sort(compareCodePoints)) {
+  for (const name of sortByCodePoints([...directory[which].keys()])) {
     const node = directory[which].get(name)!; // `name` is one of the map's keys.
     if (node.isDirectory) eachFile(node, which, visit, `${prefix}/${name}`);
     else visit(`${prefix}/${name}`, node);

@@ -32,6 +32,13 @@ function badPath(path: string, why: string): DiskError {
   return new DiskError("EINVAL", `the path ${JSON.stringify(path)} ${why}`);
 }
 
+/** Sorts names in place by code points. Without surrogates, that is the default order, which is much faster. */
+export function sortByCodePoints(names: string[]): string[] {
+  return SURROGATE.test(names.join("")) ? names.sort(compareCodePoints) : names.sort();
+}
+
+const SURROGATE = /[\ud800-\udfff]/;
+
 /** Compares two strings by code points, which is also the order of their UTF-8 bytes. */
 export function compareCodePoints(a: string, b: string): number {
   const length = Math.min(a.length, b.length);

@@ -88,6 +88,6 @@ export function positionOf(state: unknown): Position {
 
 /** Asserts that two values have the same JSON. A violation shows the fields that differ. */
 export function expectEqual(host: Host, property: string, about: string, actual: unknown, expected: unknown): void {
-  const isEqual = JSON.stringify(actual) === JSON.stringify(expected);
+  const isEqual = actual === expected || JSON.stringify(actual) === JSON.stringify(expected);
   host.always(isEqual, property, () => ({ about, actual, expected }) as PlainData);
 }

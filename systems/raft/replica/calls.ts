@@ -381,7 +381,8 @@ function usageOf(host: Host, folder: string): Usage {
 
 /** Returns a deep copy of the result of a command or query. Throws TypeError if it cannot be copied. */
 export function copyOfResult<T>(result: T, isQuery: boolean): T {
-  if (result == null || typeof result === "boolean" || typeof result === "number") return result;
+  const type = typeof result;
+  if (result == null || type === "boolean" || type === "number" || type === "string") return result;
   try {
     return structuredClone(result);
   } catch (cause) {

@@ -83,6 +83,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   #cancelFinalNotice: (() => void) | undefined;
   /** The host names of the group's initial members, as the folder records them. */
   #founders: readonly string[] = [];
+  /** The group's identity with its text, which is kept because listeners need the status after each input. */
+  #shownGroup: { readonly group: GroupId | null; readonly text: string | null } = { group: null, text: null };
   #stopped: Promise<void> | null = null;
   /** Resolves when the Raft node is closed. Null until a halt or the shutdown begins to close the node. */
   #closed: Promise<void> | null = null;
@@ -166,8 +168,14 @@ export class Member<State, Command> implements GroupMember, Requester {
       problem: this.problem,
       version: this.machine.versions.current,
       divergence: this.divergence.message,
-      group: textOfGroup(this.affiliation.group),
+      group: this.#groupText(),
     };
+  }
+
+  #groupText(): string | null {
+    const { group } = this.affiliation;
+    if (this.#shownGroup.group !== group) this.#shownGroup = { group, text: textOfGroup(group) };
+    return this.#shownGroup.text;
   }
 
   #role(): ReplicaStatus["role"] {

@@ -12,7 +12,7 @@
  */
 import { crc32 } from "../../kit/checksum.ts";
 import { withVersion } from "../../kit/sealed.ts";
-import { converted, decode, encode, TEXT } from "../../kit/shape.ts";
+import { decode, encode, TEXT } from "../../kit/shape.ts";
 import { ReplicaError } from "./calls.ts";
 import type { Part } from "./envelope.ts";
 import type { Outcome } from "./outcome.ts";
@@ -37,7 +37,8 @@ const LENGTH_KEPT = 8_388_608;
 /** Factor by which a limit is exceeded before an expiry. Expiring in batches avoids a scan for each command. */
 const SLACK = 1.125;
 const BUCKETS = 65_536;
-const STORED = withVersion(1, converted<Stored, string>(TEXT, JSON.stringify, JSON.parse));
+/** The JSON text of `Stored`. */
+const STORED = withVersion(1, TEXT);
 
 export class Sessions implements Part {
   readonly name: string = "sessions";
@@ -138,18 +139,28 @@ export class Sessions implements Part {
   }
 
   save(): Uint8Array | null {
-    return this.#sessions.size === 0 ? null : encode(STORED, [[...this.#sessions], [...this.#buckets]]);
+    if (this.#sessions.size === 0) return null;
+    return encode(STORED, JSON.stringify([[...this.#sessions], [...this.#buckets]] satisfies Stored));
   }
 
   load(bytes: Uint8Array | null): void {
-    const [sessions, buckets] = bytes === null ? [[], []] : decode(STORED, bytes);
-    const records = sessions.flatMap(([, session]) => session[1]);
-    this.#sessions = new Map(sessions);
+    const [sessions, buckets]: Stored = bytes === null ? [[], []] : JSON.parse(decode(STORED, bytes));
+    this.#sessions = new Map();
     this.#buckets = new Map(buckets);
-    this.#recordCount = records.length;
-    const floors = [...sessions.map(([, [floor]]) => floor), ...this.#buckets.values()];
-    this.highest = [...floors, ...records.map(([sequence]) => sequence)].reduce((a, b) => Math.max(a, b), 0);
-    this.#length = records.reduce((length, [, text]) => length + text.length, 0);
+    this.#recordCount = 0;
+    this.#length = 0;
+    this.highest = buckets.reduce((highest, [, floor]) => Math.max(highest, floor), 0);
+    // Make one pass without temporary arrays, because there may be 100,000 sessions.
+    for (const entry of sessions) {
+      const session = entry[1];
+      this.#sessions.set(entry[0], session);
+      this.#recordCount += session[1].length;
+      this.highest = Math.max(this.highest, session[0]);
+      for (const record of session[1]) {
+        this.highest = Math.max(this.highest, record[0]);
+        this.#length += record[1].length;
+      }
+    }
   }
 }
 
