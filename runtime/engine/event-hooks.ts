@@ -2,9 +2,10 @@
  * Hooks that a simulated host can register for the end of its events, its boot or the run. Guests use them; a run
  * without guests pays one comparison per event.
  *
- * Node's HTTP/2 sends from native immediates, which run only when the event loop iterates. For a host that uses it, the
- * loop iterates before the event counts as finished, until an iteration makes no callback. Other work of the process in
- * such an iteration must see the real globals, so the host becomes current only at its first callback (`resumeEvent`).
+ * Node's HTTP/2 sends from native immediates, which run only when Node's event loop iterates. Those sends must belong
+ * to the simulated event that caused them, so a host that uses HTTP/2 sets `needsTurn`. `finishEvent` then lets the
+ * loop iterate until an iteration makes no callback of that host. Other work of the process in such an iteration must
+ * see the real globals, so the host's simulated globals are switched on only at its first callback (`resumeEvent`).
  */
 import type { HostGlobals } from "../../sim/engine.ts";
 import type { Properties } from "../../sim/properties.ts";

@@ -93,8 +93,8 @@ export class JobSteps {
   }
 
   /**
-   * Moves the clocks back to the present until `request` has its response, so that its token is valid and its deadline
-   * has not passed. `request` defaults to the latest one.
+   * A job's `clock` moves the programs' clocks ahead, where a request's token and deadline would have expired. This
+   * moves them back to the present until `request` has its response. `request` defaults to the latest one.
    */
   during(request: Pick<Pending, "response"> | undefined = this.#request): void {
     this.#request = request;

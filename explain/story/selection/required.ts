@@ -79,7 +79,8 @@ export function requiredIn(
   }
   const required = stepsSoFar();
 
-  // The start of a file call is uninformative, so it is shown only if required.
+  // The ranking chooses among the optional lines. A line of the sort "file" that has no `file` is the start of a file
+  // call, or a journal's snapshot. Such a line explains little by itself, so it is shown only if a rule requires it.
   const isOptional = (line: Line): boolean => !marks.has(line) && (line.sort !== "file" || line.file !== undefined);
   const rest = before.filter((line) => required.has(line) || isOptional(line));
   const isLater = (line: Line): boolean => line.event > (last?.event ?? Infinity);
