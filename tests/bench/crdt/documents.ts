@@ -8,9 +8,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { gzipSync } from "node:zlib";
 import { buildSync } from "esbuild";
-import * as Y from "yjs";
 import { Random } from "../../../sim/random.ts";
-import { CrdtDocument, crdtRecord, fugueText, movableList } from "../../../systems/crdt/index.ts";
+import { CrdtDocument } from "../../../systems/crdt/index.ts";
 import { hasPublicData, SKIP_NOTICE } from "../../public-data.ts";
 import { headline, median, secondsOf } from "../measure.ts";
 import { type BenchDocument, BOARD, seedbedDocument, yjsDocument } from "./document-libraries.ts";
@@ -27,7 +26,6 @@ const LOAD_ROUNDS = 15;
 const EDITS = 5_000;
 const LOADS = 5;
 const CARDS = 1_000;
-const ERASED = 5_000;
 const EDITORS: readonly Create[] = [seedbedDocument, yjsDocument, (saved, agent) => yjsDocument(saved, agent, false)];
 
 /** Prints the figures. */
@@ -43,7 +41,6 @@ export async function benchDocuments(): Promise<void> {
   await compareEdits("1,000 cards", (create) => typeInCards(create, boards.get(create)!));
   await compareLoads("1,000 cards", [...boards.values()]);
   await compareSizes();
-  compareErased();
   compareBundles();
 }
 
@@ -158,24 +155,6 @@ async function compareSizes(): Promise<void> {
   const [largeMoves, smallMoves] = await inTurns(moving, { isCompared: false });
   const figures = `keystroke ${ratio(large!, small!)}, move ${ratio(largeMoves!, smallMoves!)}`;
   headline("one edit in 10,000 cards", figures, "relative to our own in 1,000 cards");
-}
-
-/** Adds items of 1 kB, and erases each at once. Yjs drops the content of a deleted item by default. */
-function compareErased(): void {
-  const ours = new CrdtDocument(crdtRecord({ items: movableList(fugueText) }));
-  const theirs = new Y.Doc();
-  const { items } = ours.fields;
-  for (let i = 0; i < ERASED; i++) {
-    const text = `Item ${i} `.padEnd(1_000, "x");
-    const id = items.push();
-    items.get(id).push(text);
-    items.erase(id);
-    theirs.getArray().push([new Y.Text(text)]);
-    theirs.getArray().delete(0);
-  }
-  const [size, theirSize] = [ours.save().length, Y.encodeStateAsUpdate(theirs).length];
-  const note = `${(size / 1e3).toFixed(0)} kB, and ${(theirSize / 1e3).toFixed(0)} kB in Yjs`;
-  headline("save after 5,000 items of 1 kB were erased", (size / theirSize).toFixed(2), note);
 }
 
 function compareBundles(): void {
