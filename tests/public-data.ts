@@ -1,6 +1,6 @@
 /**
  * Public test data of other projects, which the repository does not hold. SEEDBED_TEST_DATA names its folder;
- * CONTRIBUTING.md lists the sources and the layout.
+ * tests/README.md lists the sources and the layout.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -19,7 +19,7 @@ export function hasPublicData(...sets: readonly string[]): boolean {
   return sets.every((set) => !missing.includes(set));
 }
 
-export const SKIP_NOTICE: string = `SEEDBED_TEST_DATA ${folder === "" ? "is not set" : `lacks ${missing.join(", ")}`}: checks on ${folder === "" ? "public" : "that"} data are skipped (see CONTRIBUTING.md).`;
+export const SKIP_NOTICE: string = `SEEDBED_TEST_DATA ${folder === "" ? "is not set" : `lacks ${missing.join(", ")}`}: checks on ${folder === "" ? "public" : "that"} data are skipped (see tests/README.md).`;
 
 /** The path of a file or folder of the data. Throws if it is missing, so that an incomplete set cannot pass. */
 export function publicData(...parts: readonly string[]): string {
@@ -32,6 +32,6 @@ export function publicData(...parts: readonly string[]): string {
 /** The global setup of vitest: prints one line when the tests are skipped. */
 export function setup(project: TestProject): void {
   if (folder !== "" && missing.length === SETS.length)
-    throw new Error(`SEEDBED_TEST_DATA names ${folder}, which has none of the data (see CONTRIBUTING.md).`);
+    throw new Error(`SEEDBED_TEST_DATA names ${folder}, which has none of the data (see tests/README.md).`);
   if (missing.length > 0 && project.isRootProject()) process.stderr.write(`${SKIP_NOTICE}\n`);
 }

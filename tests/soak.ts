@@ -1,4 +1,6 @@
-/** `npm run soak`: the tests' sweeps at full size, and fresh runs of all scenarios that should hold (CONTRIBUTING.md). */
+/**
+ * `npm run soak`: the tests' sweeps at full size, and fresh runs of all scenarios that should hold (tests/README.md).
+ */
 import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";

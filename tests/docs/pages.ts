@@ -30,7 +30,7 @@ export function pageNames(): string[] {
       .readdirSync(path.join(repository, folder), { encoding: "utf8", recursive: folder === "docs" })
       .filter((name) => name.endsWith(".md"))
       .sort();
-  const pages = [".", "docs", "examples", path.dirname(SKILL)].flatMap((folder) =>
+  const pages = [".", "docs", "examples", "tests", path.dirname(SKILL)].flatMap((folder) =>
     pagesIn(folder).map((name) => path.join(folder, name)),
   );
   return [...pages, ...folderPages()];

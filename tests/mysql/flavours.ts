@@ -1,4 +1,4 @@
-/** The server programs that the tests can start. CONTRIBUTING.md describes the two variables. */
+/** The server programs that the tests can start. tests/README.md describes the two variables. */
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";

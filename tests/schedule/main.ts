@@ -45,7 +45,7 @@ function entriesOf(files: readonly string[]): Entry[] {
   const schedule = readSchedule();
   return files.map((file) => {
     const entry = schedule.find((each) => each.file === file);
-    if (entry === undefined) throw new Error(`${file} is not in the schedule. See "The schedule" in CONTRIBUTING.md.`);
+    if (entry === undefined) throw new Error(`${file} is not in the schedule. See "The schedule" in tests/README.md.`);
     return values.all ? { ...entry, when: "push", turn: null, names: [] } : entry;
   });
 }

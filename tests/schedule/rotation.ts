@@ -1,4 +1,4 @@
-/** Decides which files a push runs: the fixed files, and those of one turn. CONTRIBUTING.md describes the rule. */
+/** Decides which files a push runs: the fixed files, and those of one turn. tests/README.md describes the rule. */
 import { execFileSync } from "node:child_process";
 import { type Entry, isLong, secondsOnPush, TURN_COUNT } from "./schedule.ts";
 

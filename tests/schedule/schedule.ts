@@ -1,4 +1,6 @@
-/** Reads and writes schedule.tsv: when each test file runs, and what it costs. CONTRIBUTING.md describes the columns. */
+/**
+ * Reads and writes schedule.tsv: when each test file runs, and what it costs. tests/README.md describes the columns.
+ */
 import * as fs from "node:fs";
 import * as path from "node:path";
 

@@ -1,4 +1,6 @@
-/** Notices a weaker search by counting failures within a fixed number of events. CONTRIBUTING.md says how to renew it. */
+/**
+ * Notices a weaker search by counting failures within a fixed number of events. tests/README.md says how to renew it.
+ */
 import { expect, test } from "vitest";
 import { run } from "../../run/execute.ts";
 import { committed, planted } from "./planted.fixture.ts";

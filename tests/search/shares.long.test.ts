@@ -1,4 +1,6 @@
-/** Notices a change in what campaigns spend their time on. It only draws inputs. CONTRIBUTING.md says how to renew it. */
+/**
+ * Notices a change in what campaigns spend their time on. It only draws inputs. tests/README.md says how to renew it.
+ */
 import { expect, test } from "vitest";
 import { learnTiming } from "../../run/execute.ts";
 import { fittedSettings } from "../../run/fitted/draws.ts";

@@ -33,7 +33,7 @@ export function has(program: Program): boolean {
   if (mayLack !== undefined && !mayLack.split(" ").includes(program))
     throw new Error(
       `The tests cannot find ${program}, and SEEDBED_TEST_MAY_LACK does not allow them to skip it. ` +
-        'See "Programs that tests need" in CONTRIBUTING.md.',
+        'See "Programs that tests need" in tests/README.md.',
     );
   if (!reported.has(program)) console.warn(`The tests that need ${program} are skipped: it is not installed.`);
   reported.add(program);
