@@ -5,6 +5,7 @@
 import { parseArgs } from "node:util";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { benchBalancer } from "./balancer.ts";
+import { builtPackage } from "./built.ts";
 import { benchCampaign } from "./campaign.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
@@ -29,6 +30,8 @@ import { benchOrganizer } from "./organizer.ts";
 import { writeTable } from "./page.ts";
 import { benchProtocols } from "./protocols.ts";
 import { benchRaftLarge } from "./raft/large.ts";
+import { benchKvPuts } from "./raft/puts.ts";
+import { benchRaftSnapshots } from "./raft/snapshots.ts";
 import { benchRaftWrites } from "./raft/writes.ts";
 import { benchRanges } from "./ranges.ts";
 import { benchReports, REPORT_FLAGS } from "./reports.ts";
@@ -71,7 +74,9 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["membership-map", benchMapRepair],
   ["balancer", benchBalancer],
   ["raft-writes", () => benchRaftWrites(values.against)],
-  ["raft-large", benchRaftLarge],
+  ["kv-puts", () => benchKvPuts(builtPackage(), values.against)],
+  ["raft-snapshots", () => benchRaftSnapshots(builtPackage())],
+  ["raft-large", () => benchRaftLarge(builtPackage())],
   ["checkers", benchAllCheckers],
   ["tla", benchTla],
   ["crdt-documents", benchDocuments],
@@ -97,7 +102,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["sql-size", benchSqlSize],
   ["reports", benchAllReports],
 ];
-const COMPARING: readonly string[] = ["campaign", "go", "raft-writes", "sql-bulk"];
+const COMPARING: readonly string[] = ["campaign", "go", "kv-puts", "raft-writes", "sql-bulk"];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 const reportFlag = Object.keys(REPORT_FLAGS).find((flag) => flag in values);

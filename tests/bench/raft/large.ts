@@ -5,7 +5,6 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../etcd/servers.ts";
-import { builtPackage } from "../built.ts";
 import { headline } from "../measure.ts";
 import { FOUNDERS, Group, JOINER, post, type Status, sessionTo } from "./group.ts";
 
@@ -77,8 +76,9 @@ function report(statuses: readonly Status[], termBefore: number, load: Load, joi
   headline("peak resident memory of a member", `${Math.max(...each("peakMb"))} MB`, `${each("peakMb").join(", ")} MB`);
 }
 
-export async function benchRaftLarge(): Promise<void> {
-  const group = new Group(builtPackage(), true);
+/** `built` is the folder of a built package. */
+export async function benchRaftLarge(built: string): Promise<void> {
+  const group = new Group(built, true);
   const load: Load = { isOver: false, count: 0, longestMs: 0, failures: [] };
   try {
     await group.found();

@@ -8,20 +8,23 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { UsageError } from "../../../runtime/command/errors.ts";
 import { ETCD, Servers, until } from "../../etcd/servers.ts";
+import { ByteWriter } from "../../../systems/kit/bytes.ts";
 import { builtPackage } from "../built.ts";
 import { headline, median } from "../measure.ts";
 import { Group, post, sessionTo } from "./group.ts";
 
 const CLIENTS = 64;
-const KEYS = 1_000;
-/** Number of writes in a round. It is the default threshold of snapshots, so each round includes one on each member. */
-const WRITES = 10_000;
+/** The count is the default threshold of snapshots, so each round includes one on each member. */
+export const SMALL_WRITES: Writes = { value: "v".repeat(100), count: 10_000, keys: 1_000 };
 /** Maximum number of measured rounds. One more round before these warms the servers up. */
 const ROUNDS_MAX = 7;
 /** No further round starts after this time. */
 const ROUNDS_MS_MAX = 45_000;
 
-type Side = { readonly pids: readonly number[]; leaderPort(): Promise<number> };
+/** One round: `count` writes of `value`, which go to `keys` keys in turn. */
+export type Writes = { readonly value: string; readonly count: number; readonly keys: number };
+type Writer = { put(key: string, value: string, client: number): Promise<void>; close(): void };
+export type Side = { readonly pids: readonly number[]; connect(): Promise<Writer> };
 type Round = { readonly cpuUs: number; readonly perSecond: number; readonly p99Ms: number };
 
 /** Returns the processor time of all threads of the processes. It is more exact than the ticks in /proc/PID/stat. */
@@ -30,47 +33,68 @@ function cpuUsOf({ pids }: Side): number {
   return files.reduce((sum, file) => sum + Number.parseInt(fs.readFileSync(`${file}/schedstat`, "utf8"), 10) / 1e3, 0);
 }
 
-/** Returns etcd's PutRequest in a gRPC frame. */
-function putOf(number: number): Buffer {
-  const key = String(number % KEYS).padStart(8, "k");
-  return Buffer.from(`\0\0\0\0\x70\x0a\x08${key}\x12\x64${"v".repeat(100)}`, "latin1");
+export function keyOf(number: number): string {
+  return String(number).padStart(8, "k");
 }
 
-async function measure(side: Side): Promise<Round> {
-  const session = sessionTo(await side.leaderPort());
+/** Returns etcd's PutRequest in a gRPC frame. */
+function putOf(key: string, value: string): Uint8Array {
+  const request = new ByteWriter();
+  request.byte(0x0a);
+  request.text(key);
+  request.byte(0x12);
+  request.text(value);
+  const frame = Buffer.concat([Buffer.alloc(5), request.finish()]);
+  frame.writeUInt32BE(request.length, 1);
+  return frame;
+}
+
+function writerTo(port: number): Writer {
+  const session = sessionTo(port);
+  const put = async (key: string, value: string): Promise<void> => {
+    const { isOk, text } = await post(session, "/etcdserverpb.KV/Put", putOf(key, value));
+    if (!isOk) throw new Error(`A write failed: ${text}`);
+  };
+  return { put, close: () => session.destroy() };
+}
+
+async function measure(side: Side, { value, count, keys }: Writes): Promise<Round> {
+  const writer = await side.connect();
   const latenciesMs: number[] = [];
   const beforeUs = cpuUsOf(side);
   const startMs = performance.now();
   let sent = 0;
-  const client = async (): Promise<void> => {
-    while (sent < WRITES) {
+  const client = async (_: unknown, number: number): Promise<void> => {
+    while (sent < count) {
       const sentMs = performance.now();
-      const { isOk, text } = await post(session, "/etcdserverpb.KV/Put", putOf(sent++));
-      if (!isOk) throw new Error(`A write failed: ${text}`);
+      await writer.put(keyOf(sent++ % keys), value, number);
       latenciesMs.push(performance.now() - sentMs);
     }
   };
-  await Promise.all(Array.from({ length: CLIENTS }, client)).finally(() => session.destroy());
+  await Promise.all(Array.from({ length: CLIENTS }, client)).finally(() => writer.close());
   return {
-    cpuUs: (cpuUsOf(side) - beforeUs) / WRITES,
-    perSecond: (1_000 * WRITES) / (performance.now() - startMs),
-    p99Ms: latenciesMs.sort((a, b) => a - b)[Math.floor(0.99 * WRITES)]!,
+    cpuUs: (cpuUsOf(side) - beforeUs) / count,
+    perSecond: (1_000 * count) / (performance.now() - startMs),
+    p99Ms: latenciesMs.sort((a, b) => a - b)[Math.floor(0.99 * count)]!,
   };
 }
 
 async function sideOfGroup(group: Group): Promise<Side> {
   await group.found();
-  return { pids: group.pids, leaderPort: async () => group.portOf(await group.leader()) };
+  return { pids: group.pids, connect: async () => writerTo(group.portOf(await group.leader())) };
 }
 
-async function sideOfEtcd(servers: Servers): Promise<Side> {
+export async function sideOfEtcd(servers: Servers): Promise<Side> {
   const members = await servers.found(3);
   const findLeader = async (): Promise<number | undefined> => {
     for (const { url, port } of members)
       if (/^etcd_server_is_leader 1/m.test(await (await fetch(`${url}/metrics`)).text())) return port;
     return undefined;
   };
-  return { pids: members.map(({ pid }) => pid), leaderPort: () => until("etcd has a leader", findLeader) };
+  return {
+    pids: members.map(({ pid }) => pid),
+    connect: async () => writerTo(await until("etcd has a leader", findLeader)),
+  };
 }
 
 function describe(rounds: readonly Round[]): string {
@@ -78,33 +102,45 @@ function describe(rounds: readonly Round[]): string {
   return `${figure("cpuUs")} us, ${figure("perSecond")} writes a second, p99 ${figure("p99Ms")} ms`;
 }
 
-function compare(name: string, ours: readonly Round[], theirs: readonly Round[]): void {
-  const ratios = ours.map(({ cpuUs }, i) => cpuUs / theirs[i]!.cpuUs);
-  const range = `${ratios.length} rounds from ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
-  const details = `${describe(ours)}; ${name} ${describe(theirs)}; ${range}`;
-  headline(`processor time of a write, relative to ${name}`, median(ratios).toFixed(2), details);
+/** Returns the measured rounds of each side. */
+export async function takeTurns(sides: readonly Side[], writes: Writes): Promise<Round[][]> {
+  for (const side of sides) await measure(side, writes);
+  const rounds = sides.map((): Round[] => []);
+  const endMs = performance.now() + ROUNDS_MS_MAX;
+  for (let i = 0; i < ROUNDS_MAX && performance.now() < endMs; i++)
+    for (const [place, side] of sides.entries()) rounds[place]!.push(await measure(side, writes));
+  return rounds;
+}
+
+/** Reports the rounds of this build relative to those of etcd, and to those of another build if there is one. */
+export function compare(what: string, [etcd, ours = [], other]: readonly (readonly Round[])[]): void {
+  for (const [name, theirs] of Object.entries({ etcd, "the other build": other })) {
+    if (theirs === undefined) continue;
+    const ratios = ours.map(({ cpuUs }, i) => cpuUs / theirs[i]!.cpuUs);
+    const range = `${ratios.length} rounds from ${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`;
+    const details = `${describe(ours)}; ${name} ${describe(theirs)}; ${range}`;
+    headline(`processor time of ${what}, relative to ${name}`, median(ratios).toFixed(2), details);
+  }
+}
+
+/** Returns false, with a notice, if this machine cannot run etcd and measure it. Throws if `against` is not built. */
+export function canCompare(against: string | undefined): boolean {
+  if (against !== undefined && !fs.existsSync(path.join(against, "dist")))
+    throw new UsageError(`${against} has no dist/. Run npm run build there.`);
+  if (process.platform === "linux" && spawnSync("etcd", ["--version"]).status === 0) return true;
+  process.stdout.write("  skipped: it needs Linux and etcd (Debian's etcd-server)\n");
+  return false;
 }
 
 export async function benchRaftWrites(against: string | undefined): Promise<void> {
-  if (against !== undefined && !fs.existsSync(path.join(against, "dist")))
-    throw new UsageError(`${against} has no dist/. Run npm run build there.`);
-  if (process.platform !== "linux" || spawnSync("etcd", ["--version"]).status !== 0) {
-    process.stdout.write("  skipped: it needs Linux and etcd (Debian's etcd-server)\n");
-    return;
-  }
+  if (!canCompare(against)) return;
   const etcd = new Servers(ETCD);
   const packages = [builtPackage(), ...(against === undefined ? [] : [path.resolve(against)])];
   const groups = packages.map((built) => new Group(built, false));
   try {
     const sides = [await sideOfEtcd(etcd)];
     for (const group of groups) sides.push(await sideOfGroup(group));
-    for (const side of sides) await measure(side);
-    const rounds = sides.map((): Round[] => []);
-    const endMs = performance.now() + ROUNDS_MS_MAX;
-    for (let i = 0; i < ROUNDS_MAX && performance.now() < endMs; i++)
-      for (const [place, side] of sides.entries()) rounds[place]!.push(await measure(side));
-    compare("etcd", rounds[1]!, rounds[0]!);
-    if (against !== undefined) compare("the other build", rounds[1]!, rounds[2]!);
+    compare("a write", await takeTurns(sides, SMALL_WRITES));
   } finally {
     for (const each of [etcd, ...groups]) await each.remove();
   }
