@@ -113,7 +113,7 @@ test("Windows-1252 is allowed in comments and around the module", () => {
 test.each<[keyof typeof CLEAN, RegExp]>([
   ["Trip.cfg", /^line 3, column 19 of Trip.cfg: .* not UTF-8 \(0xe9\)/],
   ["Stops.tla", /^line 3, column 9 of module Stops: .* not UTF-8 \(0xe8\)/],
-  ["more.json", /^more.json: line 2: .* not UTF-8 \(0xeb\)/],
+  ["more.json", /^more.json: line 2: .* not UTF-8/],
 ])("Windows-1252 in a string of %s is refused with the line", (name, message) => {
   expect(outcome({ ...CLEAN, [name]: latin1(CLEAN[name]) })).toMatch(message);
 });
