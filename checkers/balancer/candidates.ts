@@ -29,7 +29,7 @@ export type Knowledge = {
   readonly wholeScanMax: number;
 };
 
-/** The minimum score of a backend that has a pending attempt but no latency cost (docs/systems/balancer.md). */
+/** The minimum score of a backend that has a pending attempt but no latency cost (docs/libraries/balancer.md). */
 const PENALTY = 68_719_476_736;
 
 /** The names of the priority classes of candidate backends, best first. */

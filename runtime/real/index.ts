@@ -1,4 +1,4 @@
-/** `seedbed/host`: the production Host. It loads neither the simulator nor tsx. See docs/systems/production.md. */
+/** `seedbed/host`: the production Host. It loads neither the simulator nor tsx. See docs/libraries/production.md. */
 export type {
   Address,
   Codec,

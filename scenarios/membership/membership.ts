@@ -15,7 +15,7 @@ import { lossFeatures, lossesInModes } from "../last-losses.ts";
 /**
  * The main membership scenario, with all features and fault kinds but one. If clocks may exceed their drift bound, the
  * time to detect a crash is measured but not checked. `disk-latent` is excluded: an unreadable sector makes every boot
- * of its node fail (docs/systems/membership.md), so nothing could be checked after healing.
+ * of its node fail (docs/libraries/membership.md), so nothing could be checked after healing.
  */
 const withAllFeatures = withOtherProgram(
   membershipScenario({

@@ -1,4 +1,6 @@
-/** `seedbed/balancer`: a TCP proxy, and a directory of backends on top of membership. See docs/systems/balancer.md. */
+/**
+ * `seedbed/balancer`: a TCP proxy, and a directory of backends on top of membership. See docs/libraries/balancer.md.
+ */
 export {
   type Directory,
   type DirectoryParts,

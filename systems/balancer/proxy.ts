@@ -1,5 +1,5 @@
 /**
- * A TCP proxy: accepts connections on one port and relays each to one of its backends. See docs/systems/balancer.md.
+ * A TCP proxy: accepts connections on one port and relays each to one of its backends. See docs/libraries/balancer.md.
  */
 import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Address, Connection, ConnectionHandlers, Host } from "../../sim/host.ts";

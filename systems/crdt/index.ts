@@ -1,4 +1,4 @@
-/** The CRDT library: state-based, operation-based and delta-state forms of every type. See docs/systems/crdt.md. */
+/** The CRDT library: state-based, operation-based and delta-state forms of every type. See docs/libraries/crdt.md. */
 export * from "./types/bounded-counter.ts";
 export { DecodeError } from "../kit/decode-error.ts";
 export { type Actor, Clock, type ClockOrder, type Dot } from "./causal/clock.ts";

@@ -1,4 +1,4 @@
-/** `seedbed/kv`: the server and the clients of a linearizable key-value store. See docs/systems/kv.md. */
+/** `seedbed/kv`: the server and the clients of a linearizable key-value store. See docs/libraries/kv.md. */
 export { createKvAdmin, type GroupView, type KvAdmin } from "./admin.ts";
 export { createKvClient, type KvClient } from "./client.ts";
 export type { KvOperation, Outcome } from "./operation.ts";

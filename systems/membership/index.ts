@@ -1,4 +1,4 @@
-/** `seedbed/membership`: cluster membership, multicast and a replicated map. See docs/systems/membership.md. */
+/** `seedbed/membership`: cluster membership, multicast and a replicated map. See docs/libraries/membership.md. */
 export { onSinglePort, type SinglePortOptions } from "../kit/single-port.ts";
 export type {
   GlobalMembership,

@@ -1,4 +1,4 @@
-/** `seedbed/raft`: a replicated state machine on any Host. See docs/simulation/replication.md. */
+/** `seedbed/raft`: a replicated state machine on any Host. See docs/libraries/replication.md. */
 export type { RaftOptions } from "./options.ts";
 export { type Replica, startReplica } from "./replica.ts";
 export type { CallOptions, SubmitOptions } from "./replica/call-options.ts";

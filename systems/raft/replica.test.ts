@@ -1,5 +1,5 @@
 /**
- * What a replica refuses, and its commands across a change of leader. docs/simulation/replication.md runs it in a
+ * What a replica refuses, and its commands across a change of leader. docs/libraries/replication.md runs it in a
  * campaign.
  */
 import { expect, test } from "vitest";

@@ -99,7 +99,7 @@ describe("a project that has only seedbed-core", () => {
   });
 
   test("relays a document between two records, through a server that knows neither", async () => {
-    alone.write({ "relay.mjs": blockOf("docs/systems/crdt-formats.md", "js relay.mjs") });
+    alone.write({ "relay.mjs": blockOf("docs/libraries/crdt-formats.md", "js relay.mjs") });
     expect(await alone.expect("node relay.mjs")).toBe("{ text: 'Hello' }\n");
   });
 
@@ -126,7 +126,7 @@ describe("with Seedbed added", () => {
 
   test("a minified bundle of a Raft program holds, and a planted bug in it is found", async () => {
     const folder = tested.at("bundled");
-    const page = "docs/simulation/replication.md";
+    const page = "docs/libraries/replication.md";
     const campaign = async (source, code) => {
       folder.write({ "source.mjs": source, "counter.scenario.mjs": blockOf(page, "js counter.scenario.mjs") });
       const options = { bundle: true, minify: true, format: "esm", platform: "node", absWorkingDir: folder.folder };

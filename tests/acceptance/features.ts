@@ -350,7 +350,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   },
   membershipAndBalancer: libraryExamples,
   replacingNodes: async (project) => {
-    const blocks = blocksOf(readPage("docs/systems/membership.md"));
+    const blocks = blocksOf(readPage("docs/libraries/membership.md"));
     const textOf = (name: string): string => blocks.find(({ info }) => info.endsWith(name))!.text;
     project.write({ "discovery.mjs": textOf("discovery.mjs") });
     expect(await project.expect("node discovery.mjs")).toBe(textOf("discovery.txt"));

@@ -11,7 +11,7 @@ import type { Project } from "./project.ts";
 
 const PATIENCE = { timeout: 120_000, interval: 50 };
 const NAMES = ["n1", "n2", "n3"];
-const PAGE = "docs/simulation/changing-a-group.md";
+const PAGE = "docs/libraries/changing-a-group.md";
 
 class Members {
   readonly #folder: Project;

@@ -45,10 +45,10 @@ async function ask(port: number, line: string): Promise<string> {
 }
 
 test("the counter has fewer than 60 lines, passes its campaign, and fails with its total outside the state", async () => {
-  const folder = filesOf("docs/simulation/replication.md", "campaign");
+  const folder = filesOf("docs/libraries/replication.md", "campaign");
   const source = folder.read("counter.mjs");
   expect(source.split("\n").length).toBeLessThan(60);
-  const command = `${/npx (seedbed campaign [^`]*)/.exec(readPage("docs/simulation/replication.md"))![1]} --base guide --workers 1`;
+  const command = `${/npx (seedbed campaign [^`]*)/.exec(readPage("docs/libraries/replication.md"))![1]} --base guide --workers 1`;
   await folder.expect(command);
   const outside = source.replace("  const replica", "  let total = 0;\n  const replica");
   folder.write({ "counter.mjs": outside.replaceAll("state.total", "total") });
@@ -56,7 +56,7 @@ test("the counter has fewer than 60 lines, passes its campaign, and fails with i
 }, 600_000);
 
 test("the counter runs as three processes, and survives kills", async () => {
-  const folder = filesOf("docs/simulation/replication.md", "processes");
+  const folder = filesOf("docs/libraries/replication.md", "processes");
   const base = await stablePort(6);
   folder.write({
     "counter.mjs": folder.read("counter.mjs").replace(/= 700([01]);/g, (_, i) => `= ${base + Number(i)};`),
@@ -96,7 +96,7 @@ test(
 test("the example of seedbed/kv runs in a campaign and as processes", () => FEATURES.kv(project), 600_000);
 
 test("a group is recovered from a survivor, whose old folder is then refused", async () => {
-  const folder = filesOf("docs/simulation/backups.md", "recovery");
+  const folder = filesOf("docs/libraries/backups.md", "recovery");
   const base = await stablePort(6);
   const program = folder.read("recoverable.mjs").replace(/= 700([01]);/g, (_, i) => `= ${base + Number(i)};`);
   folder.write({ "recoverable.mjs": program });
@@ -127,7 +127,7 @@ test("a group is recovered from a survivor, whose old folder is then refused", a
 }, 600_000);
 
 test("a running program locks its directory, and a killed one does not", async () => {
-  const folder = filesOf("docs/systems/production.md", "boots");
+  const folder = filesOf("docs/libraries/production.md", "boots");
   const booted = async (incarnation: number): Promise<Started> => {
     const started = start(folder, "boots.mjs");
     const record = { level: "info", host: "local", message: "booted", details: { incarnation } };

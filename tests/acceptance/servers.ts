@@ -94,8 +94,8 @@ export const members = scenario({
 export async function libraryExamples(project: Project): Promise<void> {
   const folder = project.at("systems");
   folder.write({
-    "membership.mjs": blockOf("docs/systems/membership.md", "ts"),
-    "balancer.mjs": blockOf("docs/systems/balancer.md", "ts"),
+    "membership.mjs": blockOf("docs/libraries/membership.md", "ts"),
+    "balancer.mjs": blockOf("docs/libraries/balancer.md", "ts"),
     "systems.scenario.mjs": SCENARIO,
   });
   const { stdout, output, code } = await folder.run(

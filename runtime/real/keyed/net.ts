@@ -1,4 +1,4 @@
-/** A Net that authenticates and encrypts with a cluster key. docs/systems/production.md has its guarantees. */
+/** A Net that authenticates and encrypts with a cluster key. docs/libraries/production.md has its guarantees. */
 import type { Address, Connection, Net, Timers } from "../../../sim/host.ts";
 import type { Life } from "../life.ts";
 import type { Names } from "../names.ts";

@@ -18,7 +18,7 @@ const OUTAGE_TIMEOUTS = 2;
 const LONG_OUTAGE_US = 60_000_000;
 const RESTORE_ADVICE =
   "If the disks of half the voters are lost, the group cannot recover. Found a new one from a backup, with " +
-  "backUpFolder and the option restore (docs/simulation/backups.md).";
+  "backUpFolder and the option restore (docs/libraries/backups.md).";
 
 export class EventLog {
   readonly #host: Host;

@@ -49,23 +49,23 @@ export const PAGES: { readonly [name: string]: Page } = {
   },
   production: {
     title: "The production host",
-    intro: "Import these from `seedbed/host`. See docs/systems/production.md.",
+    intro: "Import these from `seedbed/host`. See docs/libraries/production.md.",
     exports: { "runtime/real/index.ts": "runProgram openHost HostOptions" },
   },
   raft: {
     title: "Raft",
-    intro: "Import these from `seedbed/raft`. docs/simulation/replication.md has a whole example.",
+    intro: "Import these from `seedbed/raft`. docs/libraries/replication.md has a whole example.",
     exports: { "systems/raft/index.ts": "startReplica ReplicaOptions JoinOptions Replica *" },
   },
   kv: {
     title: "The KV store",
-    intro: "Import these from `seedbed/kv`. docs/systems/kv.md has an example and the limits.",
+    intro: "Import these from `seedbed/kv`. docs/libraries/kv.md has an example and the limits.",
     exports: { "systems/kv/index.ts": "kvServer KvOptions createKvClient KvClient createKvAdmin KvAdmin *" },
   },
   crdt: {
     title: "CRDTs",
     intro:
-      "Import these from `seedbed/crdt`. docs/systems/crdt.md compares the types. The internals of states, and the " +
+      "Import these from `seedbed/crdt`. docs/libraries/crdt.md compares the types. The internals of states, and the " +
       "helpers for implementing a type, are left out.",
     exports: {
       "systems/crdt/index.ts": `CrdtType applyValidated mergeValidated addToDelta encodeState decodeState encodeOp decodeOp
@@ -82,7 +82,7 @@ export const PAGES: { readonly [name: string]: Page } = {
   },
   membership: {
     title: "Membership",
-    intro: "Import these from `seedbed/membership`. docs/systems/membership.md has an example and the limits.",
+    intro: "Import these from `seedbed/membership`. docs/libraries/membership.md has an example and the limits.",
     exports: {
       "systems/membership/index.ts": `startMembership productionOptions membershipOptions onSinglePort Member Routes Multicast MembershipKv
         MembershipOptions`,
@@ -90,7 +90,7 @@ export const PAGES: { readonly [name: string]: Page } = {
   },
   balancer: {
     title: "The balancer",
-    intro: "Import these from `seedbed/balancer`. docs/systems/balancer.md has an example and the limits.",
+    intro: "Import these from `seedbed/balancer`. docs/libraries/balancer.md has an example and the limits.",
     exports: {
       "systems/balancer/index.ts": "startProxy ProxyParts TcpProxy ProxyOptions PROXY_DEFAULTS startDirectory *",
     },
