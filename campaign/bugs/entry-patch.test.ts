@@ -38,6 +38,10 @@ test.each([
   ["the names of diff -ru", diff("fixed/src/störe.js", "buggy/src/störe.js")],
   ["an absolute path", diff(`${file}.orig`, file)],
   ["a deleted file", `${CLEAN}--- a/new.js\n+++ /dev/null\n@@ -1 +0,0 @@\n-helper();\n`],
+  [
+    "changes to the corpus",
+    diff("b/app/corpus/kv.jsonl", "a/app/corpus/kv.jsonl") + CLEAN + diff("/dev/null", "a/corpus/bugs/old.patch"),
+  ],
 ])("a patch with %s is read like a clean one", (_, patch) => {
   expect(read(patch)).toEqual({ text: CLEAN, patched: new Map([[file, "write();\n\nreply();\n"]]), isApplied: false });
   expect(fs.readFileSync(file, "utf8")).toBe(SOURCE);
@@ -55,6 +59,7 @@ test.each([
   ["a Go program", diff("a/main.go", "b/main.go"), "patches of Go programs are not supported"],
   ["UTF-16 without a byte order mark", Buffer.from(CLEAN, "utf16le"), "Save the file as UTF-8"],
   ["a wrapped line", CLEAN.replace("-sync", "-\nsync"), "line 7 is in a hunk"],
+  ["changes to the corpus alone", diff("a/corpus/kv.jsonl", "b/corpus/kv.jsonl"), "only the files of the corpus"],
   ["no hunk", "", "this is not a unified diff"],
 ])("a patch with %s is refused", (_, patch, message) => {
   expect(() => read(patch)).toThrow(message);

@@ -7,8 +7,9 @@ import * as path from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { ancestorsOf } from "../../runtime/files/paths.ts";
-import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
+import { readTextFile } from "../../runtime/files/text-file.ts";
 import { portable } from "../../runtime/sources/sources.ts";
+import { PATCH_READING } from "../corpus/patch-files.ts";
 import { applyExactly, applyLoosely, type FilePatch, type Hunk, PatchError, parsePatch, reversed } from "./patch.ts";
 
 /** A patch whose files were found in a project. */
@@ -23,22 +24,29 @@ export type EntryPatch = {
 
 type Target = { readonly file: string; readonly hunks: readonly Hunk[]; readonly patched: string | null };
 
-const READING = { bytesMax: 64 * MIB, escapesInvalidBytes: true };
 const NO_FILE = "/dev/null";
+/** Matches the files that `keep` writes. A diff of all uncommitted changes has them too, but they are part of no bug. */
+const OF_CORPUS = /(^|\/)corpus\/([^/]+\.jsonl|\.gitattributes|bugs\/[^/]+\.patch)$/i;
 
 /**
  * Reads the patch in `file`, and applies it in memory to the project in the folder `project`. Throws UsageError if the
  * file is not readable text, and PatchError if the patch does not apply.
  */
 export function readEntryPatch(file: string, project: string): EntryPatch {
-  const text = stripVTControlCharacters(readTextFile(file, READING));
+  const text = stripVTControlCharacters(readTextFile(file, PATCH_READING));
   const home = path.resolve(project);
+  const ofProgram = parsePatch(text).filter(({ from, to }) => !OF_CORPUS.test(to === NO_FILE ? from : to));
+  if (ofProgram.length === 0) throw new PatchError("it changes only the files of the corpus");
   // A file that the patch deletes may stay, because the patch also removes its imports.
-  const changes = parsePatch(text).filter(({ to }) => to !== NO_FILE);
+  const changes = ofProgram.filter(({ to }) => to !== NO_FILE);
   if (changes.length === 0) throw new PatchError("it only deletes files");
   const patched = new Map<string, string>();
   const targets = changes.map((change) => {
-    const target = targetOf(change, home, (each) => patched.get(fs.realpathSync(each)) ?? readTextFile(each, READING));
+    const target = targetOf(
+      change,
+      home,
+      (each) => patched.get(fs.realpathSync(each)) ?? readTextFile(each, PATCH_READING),
+    );
     if (target.patched !== null) patched.set(fs.realpathSync(target.file), target.patched);
     return target;
   });

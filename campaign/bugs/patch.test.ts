@@ -29,7 +29,8 @@ test("a loose hunk applies after its context has changed, but not to the same li
   expect(loosely(patch, "A\n  b\nc\nd\n")).toBe("A\nB\nc\nd\n");
   expect(loosely(patch, "a\nnew\nb\nnew\nc\n")).toBe("a\nnew\nB\nnew\nc\n");
   expect(loosely(patch, "x\nb\nc\na\nb\nc\n")).toBe("x\nb\nc\na\nB\nc\n");
-  expect(() => loosely(patch, `a\nc\n${"x\n".repeat(20)}b\n`)).toThrow("fits in 0 places");
+  expect(() => loosely(patch, `a\nc\n${"x\n".repeat(20)}b\n`)).toThrow('the code around the line "b" has changed');
+  expect(() => loosely(patch, "a\nx\nc\n")).toThrow('x.ts: the line "b" is no longer in the file');
   expect(() => loosely(patch, "a\nb\nx\nb\nc\n")).toThrow("fits in 2 places");
 });
 

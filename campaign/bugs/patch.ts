@@ -80,7 +80,7 @@ export function applyExactly(path: string, text: string, hunks: readonly Hunk[])
   for (const hunk of hunks) {
     const before = without("+", hunk.lines);
     const places = placesOf(before, lines);
-    if (places.length !== 1) throw misfit(path, before, places.length);
+    if (places.length !== 1) throw misfit(path, before, lines, places.length);
     lines.splice(places[0]!, before.length, ...without("-", hunk.lines));
   }
   return lines.join("\n");
@@ -146,7 +146,7 @@ function bestPlace(path: string, { above, removed, below, formerAt }: Change, li
   const best = places.flatMap(({ at, matched }) => (matched.length === most ? at : []));
   if (best.length === 1) return best[0]!;
   if (best.includes(formerAt) && most === above.length + removed.length + below.length) return formerAt;
-  throw misfit(path, [...removed, ...above, ...below], best.length);
+  throw misfit(path, [...removed, ...above, ...below], lines, best.length);
 }
 
 function hasWords(line: string): boolean {
@@ -162,9 +162,12 @@ function placesOf(wanted: readonly string[], lines: readonly string[]): number[]
   return starts.filter((start) => wanted.every((line, i) => lines[start + i] === line));
 }
 
-function misfit(path: string, lines: readonly string[], places: number): PatchError {
-  const first = lines.find((line) => line.trim() !== "") ?? "";
-  return new PatchError(
-    `${path}: a hunk fits in ${places} places, expected one; it has the line ${JSON.stringify(first.trim())}`,
-  );
+/** Returns the error for a hunk whose lines `wanted` have no place, or several, among the `lines` of a file. */
+function misfit(path: string, wanted: readonly string[], lines: readonly string[], places: number): PatchError {
+  const own = wanted.map((line) => line.trim()).filter((line) => line !== "");
+  const missing = own.find((line) => !lines.some((each) => each.trim() === line));
+  const line = `the line ${JSON.stringify(missing ?? own[0] ?? "")}`;
+  if (places > 0) return new PatchError(`${path}: a hunk fits in ${places} places, expected one; it has ${line}`);
+  if (missing !== undefined) return new PatchError(`${path}: ${line} is no longer in the file`);
+  return new PatchError(`${path}: the code around ${line} has changed`);
 }

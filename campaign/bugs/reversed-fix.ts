@@ -1,6 +1,11 @@
 /** Finds a user's latest change in git, and reverses it. If that change is a fix, its reverse brings the bug back. */
 import { spawnSync } from "node:child_process";
+import * as fs from "node:fs";
+import * as path from "node:path";
 import { MIB } from "../../runtime/files/text-file.ts";
+import { isSameHash } from "../../runtime/sources/line-endings.ts";
+import { hashFile } from "../../runtime/sources/sources.ts";
+import type { CodeVersion } from "../failures/repro.ts";
 
 /** A patch that undoes a change. `source` names the change for the user, and `files` are the files that it edited. */
 export type ReversedFix = { readonly patch: string; readonly source: string; readonly files: readonly string[] };
@@ -15,20 +20,63 @@ const PLAIN = "--diff-filter=M --no-color --no-ext-diff --no-textconv --no-relat
 const PREFIXES = ["--src-prefix=a/", "--dst-prefix=b/"];
 
 /**
- * Returns the reverse of the uncommitted changes to code, or else of the last commit that changed code. Returns null if
- * there is neither, or if `folder` is in no repository.
+ * Returns the reverse of the uncommitted changes to code, or else of the last commit that changed code. A change counts
+ * only if it is newer than the code of all `failures`, and includes none of the `patches` of other bugs. Returns null if
+ * there is no such change, or if `folder` is in no repository.
  */
-export function reversedFix(folder: string): ReversedFix | null {
+export function reversedFix(
+  folder: string,
+  failures: readonly CodeVersion[],
+  patches: readonly string[],
+): ReversedFix | null {
   const git = (...words: string[]): string => {
     const { status, stdout } = spawnSync("git", words, { cwd: folder, encoding: "utf8", maxBuffer: 64 * MIB });
     return status === 0 ? stdout : "";
   };
-  const reverseOf = (source: string, ...revisions: string[]): ReversedFix | null => {
-    const diff = (...flags: string[]): string => git("diff", "-R", ...PLAIN, ...flags, ...revisions, "--", ...CODE);
-    const files = diff("--name-only", "-z").split("\0").filter(Boolean);
-    return files.length === 0 ? null : { patch: diff(...PREFIXES), source, files };
+  const root = path.resolve(folder, git("rev-parse", "--show-cdup").trim());
+  const failedHashes = failures.flatMap(({ sources }) => Object.values(sources));
+  const isAsItFailed = (name: string): boolean => {
+    const file = path.join(root, name);
+    const now = fs.existsSync(file) ? hashFile(file) : undefined;
+    return failedHashes.some((then) => isSameHash(then, now));
   };
-  const commit = git("log", "-1", "--diff-filter=M", "--no-show-signature", "--format=%h", "--", ...CODE).trim();
+  const reverseOf = (source: string, ...revisions: string[]): ReversedFix | null => {
+    const diff = (paths: readonly string[], ...flags: string[]): string =>
+      git("diff", "-R", ...PLAIN, ...flags, ...revisions, "--", ...paths);
+    const files = diff(CODE, "--name-only", "-z")
+      .split("\0")
+      .filter((name) => name !== "" && !isAsItFailed(name));
+    if (files.length === 0) return null;
+    const patch = diff(
+      files.map((name) => `:(top,literal)${name}`),
+      ...PREFIXES,
+    );
+    const changed = new Set(changedLinesOf(patch));
+    const isTaken = patches
+      .map(changedLinesOf)
+      .some((lines) => lines.length > 0 && lines.every((line) => changed.has(line)));
+    return isTaken ? null : { patch, source, files };
+  };
   const uncommitted = reverseOf("your uncommitted change", "HEAD");
-  return uncommitted ?? (commit === "" ? null : reverseOf(`commit ${commit}`, `${commit}~`, commit));
+  // Without the commit of a failure, it is unknown which commits are newer.
+  const failedAt = failures.map(({ commit }) => commit?.id ?? "");
+  if (uncommitted !== null || !failedAt.every((id) => /^[\da-f]+$/.test(id))) return uncommitted;
+  const newer = ["HEAD", ...failedAt.map((id) => `^${id}`)];
+  const commit = git(
+    "log",
+    "-1",
+    "--diff-filter=M",
+    "--no-show-signature",
+    "--format=%h",
+    ...newer,
+    "--",
+    ...CODE,
+  ).trim();
+  return commit === "" ? null : reverseOf(`commit ${commit}`, `${commit}~`, commit);
+}
+
+/** Returns the lines that a patch adds or removes, each with its sign and without its indentation. */
+function changedLinesOf(patch: string): string[] {
+  const lines = patch.split("\n").filter((line) => /^(?!--- |\+\+\+ )[+-]/.test(line));
+  return lines.map((line) => line[0] + line.slice(1).trim());
 }

@@ -40,8 +40,11 @@ export type Finding =
   | (Found & { readonly status: "moved"; readonly by: "entry" | "variation" | "seed"; readonly isCaught: boolean })
   /** A recorded run also fails without the patch. */
   | { readonly status: "failing"; readonly kind: string }
-  /** No run finds the bug. `others` are the errors and the unrelated kinds of failure that the runs had. */
-  | { readonly status: "dead"; readonly runs: number; readonly others: readonly string[] };
+  /**
+   * No run finds the bug. `isCut` is true if the time limit left some runs out. `others` are the errors and the unrelated
+   * kinds of failure that the runs had.
+   */
+  | { readonly status: "dead"; readonly runs: number; readonly isCut: boolean; readonly others: readonly string[] };
 
 export type VerifyOptions = {
   /** The workers with the patch, and those without it. */
@@ -65,6 +68,7 @@ export class EntryVerifier {
   readonly #others: Set<string> = new Set();
   #runs = 0;
   #untilMs = 0;
+  #isCut = false;
 
   constructor(repro: Repro, entry: Cataloged, options: VerifyOptions) {
     this.#repro = repro;
@@ -89,7 +93,7 @@ export class EntryVerifier {
       return result?.type === "done" ? { ...run, ...costOf(result.summary) } : [];
     });
     const finding = (await this.#inVariations(origins)) ?? (await this.#inSeeds(origins));
-    return finding ?? { status: "dead", runs: this.#runs, others: [...this.#others] };
+    return finding ?? { status: "dead", runs: this.#runs, isCut: this.#isCut, others: [...this.#others] };
   }
 
   /** Shrinks a run that finds the bug, and returns the entry that has both runs. */
@@ -167,8 +171,11 @@ export class EntryVerifier {
     return { found: null, results };
   }
 
+  /** Returns true if there is time for the runs that are left. Otherwise notes that the search was cut short. */
   #hasTime(untilMs: number): boolean {
-    return performance.now() < untilMs && !this.#options.signal.aborted;
+    const hasTime = performance.now() < untilMs && !this.#options.signal.aborted;
+    this.#isCut ||= !hasTime;
+    return hasTime;
   }
 
   #run(inputs: readonly RunInput[]): Promise<readonly (PoolResult | undefined)[]> {

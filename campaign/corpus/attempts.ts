@@ -3,6 +3,7 @@
  * and then the variations.
  */
 import { costOf, MOVES, neighbourOf, type Origin, type RecordedRun } from "./neighbours.ts";
+import { removedOf } from "./quoted-names.ts";
 import { lostOf, reachedIn } from "./reached.ts";
 import type { Repro } from "../failures/repro.ts";
 import { brokenOperation } from "./operations.ts";
@@ -50,8 +51,9 @@ export function originsOf({ recorded, attempts }: Search): Origin[] {
 }
 
 /**
- * Returns what the entry's failure reached, and none of its runs does any longer. Returns nothing if few variations ran,
- * since those may miss something by chance, or if the entry has a patch, with which `corpus verify` is exact.
+ * Returns what the entry's failure reached, and none of its runs does any longer. What was removed from the sources does
+ * not count. Returns nothing if few variations ran, since those may miss something by chance, or if the entry has a
+ * patch, with which `corpus verify` is exact.
  */
 export function lostIn({ run, recorded, attempts, reached, results }: Search): string[] {
   const { kept } = run.kept;
@@ -60,11 +62,16 @@ export function lostIn({ run, recorded, attempts, reached, results }: Search): s
     const { result } = attempts.get(i)!;
     return result.type === "done" ? reachedIn(result.summary) : [];
   });
-  return lostOf(
+  const lost = lostOf(
     [run.kept.reached, kept?.otherReached].filter((each) => each !== undefined),
     replayed,
     reached,
   );
+  const removed = removedOf(
+    lost.filter((name) => run.kept.quoted?.includes(name)),
+    run.entry.ref.file,
+  );
+  return lost.filter((name) => !removed.includes(name));
 }
 
 export function brokenIn({ run, recorded, attempts }: Search): string | undefined {

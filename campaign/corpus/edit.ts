@@ -89,8 +89,17 @@ export function addToCorpus(repros: readonly Repro[]): KeptFailure[] {
 export function corpusFileFor(repro: Repro): string {
   const file = repro.file !== null && fs.existsSync(repro.file) ? repro.file : null;
   const files = corpusFilesFor(repro.scenario, file);
-  const having = files.find((each) => entriesIn(each).some((entry) => isSame(entry.repro, repro)));
+  const having = files.find((each) => entryWith(each, repro) !== undefined);
   return having ?? files[0] ?? path.join(CORPUS_FOLDER, `${repro.scenario}.jsonl`);
+}
+
+/** Returns the entry of the corpus file that already has a run of this failure, if there is one. */
+export function entryWith(
+  file: string,
+  repro: Repro,
+  lines: readonly string[] = linesIn(file),
+): CorpusEntry | undefined {
+  return entriesIn(file, lines).find((entry) => isSame(entry.repro, repro));
 }
 
 function addTo(targets: readonly string[], repros: readonly Repro[]): KeptFailure[] {
@@ -98,7 +107,7 @@ function addTo(targets: readonly string[], repros: readonly Repro[]): KeptFailur
   const results = repros.map((given, i): KeptFailure => {
     const target = targets[i]!;
     const lines = changed.get(target) ?? linesIn(target);
-    const before = entriesIn(target, lines).find(({ repro }) => isSame(repro, given));
+    const before = entryWith(target, given, lines);
     const repro = before === undefined ? given : updated(before, given);
     const corpusId = corpusIdOf(repro);
     if (before !== undefined && hashJson(before.repro) === hashJson(repro))
@@ -135,7 +144,7 @@ function updated({ repro }: CorpusEntry, given: Repro): Repro {
   const otherReached = other === given.input ? given.reached : given.kept?.otherReached;
   const known = given.kept?.known;
   const kinds = known === undefined || given.kinds === undefined ? {} : { kinds: given.kinds };
-  const { other: _other, otherReached: _otherReached, ...ofKnown } = given.kept ?? {};
+  const { other: _other, otherReached: _otherReached, bug: _bug, verifiedWith: _with, ...ofKnown } = given.kept ?? {};
   return withKept({ ...repro, ...kinds }, { ...ofKnown, ...(other && { other, otherReached }), known });
 }
 

@@ -1,7 +1,7 @@
 /** Keeps the files in corpus/bugs/: the patches that bring back the bugs of entries. Entries may share a patch. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { readTextFile } from "../store/document.ts";
+import { MIB, readTextFile, type TextFileOptions } from "../../runtime/files/text-file.ts";
 import { hashJson } from "../failures/repro.ts";
 import { writeWhole } from "../store/store.ts";
 import { corpusFiles, entriesIn, hasRepros, shortId, writing } from "./file.ts";
@@ -9,9 +9,18 @@ import { corpusFiles, entriesIn, hasRepros, shortId, writing } from "./file.ts";
 const PATCHES_FOLDER = "bugs";
 const NAME_LENGTH_MAX = 80;
 
+/** How patches, and the files that they change, are read. */
+export const PATCH_READING: TextFileOptions = { bytesMax: 64 * MIB, escapesInvalidBytes: true };
+
 /** Returns the path of the patch `name` of an entry in the file `corpus`. */
 export function patchFile(corpus: string, name: string): string {
   return path.join(path.dirname(corpus), PATCHES_FOLDER, name);
+}
+
+/** Returns the text of the patch `name` of an entry in the file `corpus`, or undefined if there is no such patch. */
+export function storedPatch(corpus: string, name: string | undefined): string | undefined {
+  const file = name === undefined ? undefined : patchFile(corpus, name);
+  return file !== undefined && fs.existsSync(file) ? readTextFile(file, PATCH_READING) : undefined;
 }
 
 /** Returns the folder to which the paths in the patches of the file `corpus` are relative. */
@@ -29,7 +38,10 @@ export function storePatch(corpus: string, given: string, text: string): string 
     .name.replace(/[^\w-]+/g, "-")
     .slice(0, NAME_LENGTH_MAX);
   const plain = patchFile(corpus, `${stem}.patch`);
-  const isFree = !fs.existsSync(plain) || path.resolve(plain) === path.resolve(given) || readTextFile(plain) === text;
+  const isFree =
+    !fs.existsSync(plain) ||
+    path.resolve(plain) === path.resolve(given) ||
+    storedPatch(corpus, `${stem}.patch`) === text;
   const file = isFree ? plain : patchFile(corpus, `${stem}-${shortId(hashJson(text))}.patch`);
   writing(file, () => {
     fs.mkdirSync(path.dirname(file), { recursive: true });

@@ -1,4 +1,8 @@
-import { expect, test } from "vitest";
+import * as fs from "node:fs";
+import * as os from "node:os";
+import * as path from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { quotedIn, removedOf, userCodeOf } from "./quoted-names.ts";
 import { lostOf, reachedIn } from "./reached.ts";
 
 test("a run reaches its faults with an effect, its types of message and the marks of its programs", () => {
@@ -24,4 +28,19 @@ test("a renamed message is not lost, and does not hide a lost mark", () => {
   const renamed = (names) => names.map((name) => name.replace("put", "write"));
   expect(lost(renamed)).toEqual([]);
   expect(lost((names) => renamed(without("mark checkpoint")(names)))).toEqual(["mark checkpoint"]);
+});
+
+test("a name is removed only if the scenario's imports and programs had it in quotes, and no longer do", () => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-names-"));
+  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  const write = (name, text) => fs.writeFileSync(path.join(folder, name), text);
+  const file = path.join(folder, "scenario.mjs");
+  write("scenario.mjs", 'import "./server.mjs"; guest("./program.cjs"); guest("./missing.js"); faults("kill");');
+  write("server.mjs", 'mark("spill"); mark("repeat"); mark("tier" + n);');
+  write("program.cjs", "send({ type: 'value', value });");
+  const quoted = quotedIn(userCodeOf(file), ["fault kill", "mark repeat", "mark spill", "mark tier1", "message value"]);
+  expect(quoted).toEqual(["mark repeat", "mark spill", "message value"]);
+  write("server.mjs", "mark(`spill`);");
+  write("program.cjs", "send({ type: 'ack', value });");
+  expect(removedOf(quoted, file)).toEqual(["mark repeat", "message value"]);
 });

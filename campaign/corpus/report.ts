@@ -31,7 +31,7 @@ export type CorpusReport = {
   readonly known: number;
   /**
    * How many of the entries found their bug in the last `corpus verify`, if that ran with this version of Seedbed.
-   * Absent in reports before 0.12.0.
+   * Absent in reports of 0.11.0 or earlier.
    */
   readonly verified?: number;
   /** The entries whose runs no longer reach something that their failure did, which `lost` lists. Absent if none. */

@@ -62,6 +62,7 @@ export const reproSchema: z.ZodType = z.strictObject({
   isDeclared: z.boolean().optional(),
   kinds: z.array(z.string()).optional(),
   reached: z.array(z.string()).optional(),
+  quoted: z.array(z.string()).optional(),
   /** True if the run was validated against its specification, in which case it ends at the first mismatch. */
   isValidated: z.boolean().optional(),
   runMsMax: z.number().positive().optional(),

@@ -13,6 +13,7 @@ import { demandDocument, parseJson } from "../../runtime/files/json-document.ts"
 import { demandVersion, FORMAT_VERSIONS } from "../store/formats.ts";
 import type { RunOutcome, RunResult, RunVerdict } from "../../run/result.ts";
 import { demandTape } from "../../run/definition/demand-tape.ts";
+import { quotedIn, userCodeOf } from "../corpus/quoted-names.ts";
 import { reachedIn } from "../corpus/reached.ts";
 import { reproSchema } from "./repro-schema.ts";
 import { describeKinds, type JudgedRun, type Signature } from "./signature.ts";
@@ -52,8 +53,10 @@ export type Repro = {
   readonly isDeclared?: boolean;
   /** The run's kinds of failure. Absent in repros of earlier releases, and in repros from `makeRepro`. */
   readonly kinds?: readonly string[];
-  /** The run's faults with an effect, types of message and marks, such as "mark checkpoint". Absent before 0.12.0. */
+  /** The run's faults with an effect, types of message and marks, such as "mark checkpoint". Absent up to 0.11.0. */
   readonly reached?: readonly string[];
+  /** The messages and marks of `reached` whose names were string literals in the user's sources. Absent if none. */
+  readonly quoted?: readonly string[];
   readonly isValidated?: boolean;
   /**
    * The `--run-timeout` of the recording campaign, in milliseconds. Replays and variations get at least this much time.
@@ -142,6 +145,7 @@ export class Provenance {
   readonly #tool: Sources = hashSources();
   readonly #commit: Commit | null = gitCommit();
   readonly #files: Map<string, Sources> = new Map();
+  readonly #code: Map<string | null, string> = new Map();
 
   commit(): Commit | null {
     return this.#commit;
@@ -153,6 +157,12 @@ export class Provenance {
     const known = this.#files.get(file) ?? hashUserFile(file);
     this.#files.set(file, known);
     return { ...this.#tool, ...known };
+  }
+
+  /** The text of the user's sources of a scenario. */
+  code(file: string | null): string {
+    if (!this.#code.has(file)) this.#code.set(file, userCodeOf(file));
+    return this.#code.get(file)!;
   }
 }
 
@@ -201,9 +211,11 @@ export function failureRepro(
   bug?: Repro["bug"],
 ): Repro {
   const kinds = describeKinds(run);
+  const reached = reachedIn(run.result);
+  const quoted = quotedIn(from.code(ref.file), reached);
   return {
     ...makeRepro(ref, run.result, from, bug),
-    ...(kinds.length === 0 ? {} : { kinds, reached: reachedIn(run.result) }),
+    ...(kinds.length === 0 ? {} : { kinds, reached, ...(quoted.length > 0 && { quoted }) }),
     ...(run.packages && { packages: run.packages }),
     ...(run.variables && { variables: run.variables }),
     ...(Number.isFinite(runMsMax) && runMsMax && { runMsMax }),

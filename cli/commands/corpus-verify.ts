@@ -102,14 +102,19 @@ function linesOf(result: Verification, command: Command): string[] {
         `also fails without ${patch} (${result.kind})`,
         "Fix that failure, which a campaign shows, and verify again.",
       ];
-    case "dead":
+    case "dead": {
+      const none = `none of ${counted(result.runs, "run")} with ${patch} finds the bug`;
+      const others = result.others.slice(0, OTHERS_SHOWN_MAX).map((other) => `Instead: ${other}`);
+      const longer = `To search for longer: ${command(`corpus verify ${id} --renew --seeds 100000 --time-limit 30m`)}`;
+      if (result.isCut) return [`${none}, but the time limit cut the search short`, ...others, longer];
       return [
-        `none of ${counted(result.runs, "run")} with ${patch} finds the bug`,
-        ...result.others.slice(0, OTHERS_SHOWN_MAX).map((other) => `Instead: ${other}`),
+        none,
+        ...others,
         "Check that the patch still brings the bug back, and that the scenario loads its files and reaches its code.",
-        `To search for longer: ${command(`corpus verify ${id} --renew --seeds 100000 --time-limit 30m`)}`,
+        longer,
         remove,
       ];
+    }
     case "stale":
       return [
         `${patch} does not apply: ${result.reason}`,

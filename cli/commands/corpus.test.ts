@@ -1,9 +1,12 @@
+import { execSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { listCorpus } from "../../campaign/corpus/edit.ts";
 import { orphansOf } from "../../campaign/corpus/orphans.ts";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { gitCommit, hashUserFile } from "../../runtime/sources/sources.ts";
+import { decayLines } from "../report/corpus.ts";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { corpusAddCommand, corpusFixedCommand, corpusRemoveCommand } from "./corpus.ts";
 
 const corpus = path.resolve(import.meta.dirname, "../../corpus/kv.jsonl");
@@ -93,4 +96,87 @@ test("a scenario that has moved is sought first in its own folder", async () => 
   fs.writeFileSync("package.json", "{}");
   for (const folder of [".", "z"]) fs.writeFileSync(`${folder}/m.scenario.mjs`, source);
   expect((await orphansOf([{ ref: { name: "a", file: "z/a.mjs" } }])).moved[0]).toContain("has moved to z");
+});
+
+/** Enters a new repository with one program. `fail` writes a repro of the current code, and `said` returns the output. */
+function repository() {
+  const before = process.cwd();
+  const sound = { ...JSON.parse(fs.readFileSync("one.json", "utf8")), verdict: "failed", kinds: ["p"], digest: null };
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-corpus-"));
+  process.chdir(folder);
+  onTestFinished(() => {
+    process.chdir(before);
+    fs.rmSync(folder, { recursive: true });
+  });
+  const write = (...calls) => fs.writeFileSync("app.js", `start();\n${calls.map((each) => `${each}();\n`).join("")}`);
+  const commit = () => execSync("git add app.js && git -c user.name=t -c user.email=t@example.com commit -qm change");
+  const fail = (seed, sources = {}) => {
+    const repro = { ...sound, input: { ...sound.input, seed }, commit: gitCommit(), sources };
+    fs.writeFileSync("repro.json", JSON.stringify(repro));
+  };
+  const said = () => vi.mocked(process.stdout.write).mock.lastCall[0];
+  const id = () => listCorpus().at(-1).corpusId.slice(0, 8);
+  execSync("git init -q");
+  write("sync", "reply");
+  commit();
+  return { write, commit, fail, said, id };
+}
+
+test("a second bug that fails on the same run is refused, and replaces the patch only by the entry's id", async () => {
+  const { fail, said, id } = repository();
+  const patch = (call) => `--- a/app.js\n+++ b/app.js\n@@ -1 +1 @@\n-${call}();\n+skip();\n`;
+  for (const call of ["sync", "reply"]) fs.writeFileSync(`${call}.patch`, patch(call));
+  const keep = (given, bug) => corpusAddCommand({ repros: [given], bug });
+  fail("1");
+  await keep("repro.json", "sync.patch");
+  await keep("repro.json", "sync.patch");
+  expect(said()).not.toMatch(/replaces|Once the bug is fixed/);
+  const before = lines();
+  await expect(keep("repro.json", "reply.patch")).rejects.toThrow(`keep ${id()} --bug reply.patch`);
+  expect([lines(), fs.readFileSync("corpus/bugs/sync.patch", "utf8")]).toEqual([before, patch("sync")]);
+  await keep(id(), "reply.patch");
+  expect(said()).toMatch(/reply\.patch, which replaces corpus.bugs.sync\.patch\ndeleted corpus.bugs.sync\.patch/);
+});
+
+test("a fix is offered only if it is newer than the failure, and is not the patch of another entry", async () => {
+  const { write, commit, fail, said, id } = repository();
+  const offer = () => {
+    corpusFixedCommand({ ids: [id()] });
+    return said();
+  };
+  const NONE = /no new change.*diff -u node_modules/s;
+  write("lock", "sync", "reply");
+  commit();
+  fail("1");
+  await corpusAddCommand({ repros: ["repro.json"], known: "open" });
+  expect(said()).toContain(`as the known failure ${id()}.`);
+  expect(offer()).toMatch(NONE);
+
+  write("lock", "sync", "reply", "unlock");
+  fail("2", hashUserFile("app.js"));
+  await add("repro.json");
+  expect(offer()).toMatch(NONE);
+  commit();
+  expect(offer()).toMatch(NONE);
+
+  fail("3");
+  await add("repro.json");
+  write("lock", "check", "sync", "reply", "unlock");
+  expect(offer()).toContain("undoes your uncommitted change to app.js");
+  commit();
+  expect(offer()).toContain("undoes commit");
+  await corpusAddCommand({ repros: [listCorpus()[0].corpusId], bug: `.seedbed/${id()}.patch` });
+  expect(offer()).toMatch(NONE);
+});
+
+test("each lost message or mark has one line with its entries, and the advice comes once", () => {
+  const drifted = [
+    { scenario: "kv", id: "a1", lost: ["mark log cut", "message put"] },
+    { scenario: "kv", id: "b2", lost: ["mark log cut"] },
+  ];
+  expect(decayLines({ corpus: { drifted } }, String)).toEqual([
+    'corpus: these entries of kv no longer reach the mark "log cut": a1, b2',
+    'corpus: these entries of kv no longer reach the message "put": a1',
+    expect.stringContaining("keep ID --bug FILE"),
+  ]);
 });

@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { readEntryPatch } from "../../campaign/bugs/entry-patch.ts";
 import { PatchError } from "../../campaign/bugs/patch.ts";
 import { reversedFix } from "../../campaign/bugs/reversed-fix.ts";
-import { patchedFolder, patchFile, storePatch } from "../../campaign/corpus/patch-files.ts";
+import { patchedFolder, patchFile, storedPatch, storePatch } from "../../campaign/corpus/patch-files.ts";
 import { ignoreInGit } from "../../runtime/files/git-ignore.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
 import { targetOf } from "../latest-campaign.ts";
@@ -15,6 +15,7 @@ import {
   corpusFileFor,
   entriesNamed,
   entryOf,
+  entryWith,
   fullId,
   isNamed,
   type ListedEntry,
@@ -70,8 +71,13 @@ async function keepWithBug(given: readonly string[], bug: string): Promise<strin
   const failures = given.filter((each) => !ids.includes(each)).map(failureOf);
   const targets = [...entriesNamed(ids), ...failures.map(({ repro }) => ({ repro, file: corpusFileFor(repro) }))];
   const patches = new Map(targets.map(({ file }) => [file, patchFor(file, bug)]));
+  for (const { repro } of failures) {
+    const file = corpusFileFor(repro);
+    demandNoOtherPatch(file, repro, bug, patches.get(file)!.text);
+  }
   // The sources may contain the patch because the bug is not fixed yet. If no failure recurs, the patch is the fix.
-  if ([...patches.values()].some(({ isApplied }) => isApplied)) {
+  const isUnfixed = [...patches.values()].some(({ isApplied }) => isApplied);
+  if (isUnfixed) {
     const [first] = failures;
     if (first === undefined || (await kindsOf(first.file, [first.repro.input])).length === 0)
       throw new UsageError(
@@ -81,12 +87,43 @@ async function keepWithBug(given: readonly string[], bug: string): Promise<strin
   const added = addToCorpus(failures.map(({ repro }) => repro));
   const lines = added.flatMap(keptLines);
   const named = [...ids, ...added.map(({ target, corpusId }) => fullId({ file: target, corpusId }))];
+  const replaced = new Set<string>();
   changeEntries(named, ({ file, corpusId, repro }) => {
     const name = storePatch(file, bug, (patches.get(file) ?? patchFor(file, bug)).text);
-    lines.push(`the bug of ${shortId(corpusId)} is in ${patchFile(file, name)}`);
+    const former = repro.kept?.bug === undefined || repro.kept.bug === name ? null : patchFile(file, repro.kept.bug);
+    if (former !== null) replaced.add(former);
+    lines.push(
+      `the bug of ${shortId(corpusId)} is in ${patchFile(file, name)}${former ? `, which replaces ${former}` : ""}`,
+    );
     return withKept(repro, { bug: name, known: undefined, verifiedWith: undefined });
   });
-  return [...lines, `Once the bug is fixed, check that the corpus finds it: ${toolCommand()} corpus verify`];
+  const deleted = [...replaced].filter((file) => !fs.existsSync(file));
+  const advice = isUnfixed
+    ? "Once the bug is fixed, check that the corpus finds it"
+    : "To check that the corpus finds the bug";
+  return [
+    ...lines,
+    ...deleted.map((file) => `deleted ${file}, which no entry has any longer`),
+    `${advice}: ${toolCommand()} corpus verify`,
+  ];
+}
+
+/**
+ * Throws UsageError if the failure's run is already an entry with another patch than `text`, the content of the file
+ * `bug`. Two bugs can fail on the same input, and an entry has only one patch.
+ */
+function demandNoOtherPatch(corpus: string, failure: Repro, bug: string, text: string): void {
+  const entry = entryWith(corpus, failure);
+  const name = entry?.repro.kept?.bug;
+  if (entry === undefined || name === undefined || (storedPatch(corpus, name) ?? text) === text) return;
+  const id = shortId(entry.corpusId);
+  throw new UsageError(
+    [
+      `--bug: this run is already the entry ${id}, whose bug is in ${patchFile(corpus, name)}. Nothing was changed.`,
+      `If ${bug} is another bug, keep another failure of it, from a different seed.`,
+      `To replace the entry's patch: ${toolCommand()} keep ${id} --bug ${shellPath(bug)}`,
+    ].join("\n"),
+  );
 }
 
 function patchFor(corpus: string, bug: string): ReturnType<typeof readEntryPatch> {
@@ -187,8 +224,18 @@ function patchOffer(entries: readonly ListedEntry[]): string[] {
   if (entries.length === 0) return [];
   const ids = [...new Set(entries.map(({ corpusId }) => shortId(corpusId)))];
   const keep = (file: string): string => `  ${toolCommand()} keep ${ids.join(" ")} --bug ${file}`;
-  const fix = reversedFix(patchedFolder(entries[0]!.file));
-  if (fix === null) return ['For "corpus verify", store a patch that brings the bug back:', keep("FILE")];
+  const fix = reversedFix(
+    patchedFolder(entries[0]!.file),
+    entries.map(({ repro }) => repro),
+    listCorpus().flatMap(({ file, repro }) => storedPatch(file, repro.kept?.bug) ?? []),
+  );
+  if (fix === null)
+    return [
+      'Git has no new change that could be the fix. For "corpus verify", store a patch that brings the bug back:',
+      keep("FILE"),
+      "If the fix is in an installed package, compare its file with a copy that still has the bug:",
+      "  diff -u node_modules/PACKAGE/index.js BUGGY-COPY.js > FILE",
+    ];
   const file = path.join(".seedbed", `${ids[0]}.patch`);
   writing(file, () => {
     fs.mkdirSync(path.dirname(file), { recursive: true });

@@ -18,12 +18,12 @@ type Report = Pick<CampaignReport, "corpus" | "stopped" | "failureKinds" | "vacu
 const OUTCOMES = { added: "added to", updated: "updated in", unchanged: "already in" };
 const ENTRIES_SHOWN_MAX = 10;
 
-export function keptLines({ target, outcome, repro }: KeptFailure): string[] {
+export function keptLines({ target, outcome, corpusId, repro }: KeptFailure): string[] {
   const { kept, kinds = [] } = repro;
   const head = `${OUTCOMES[outcome]} ${target}`;
   if (kept?.known === undefined) return [outcome === "updated" ? `${head}, as an ordinary entry` : head];
   return [
-    `${head}, as a known failure. Campaigns tolerate:`,
+    `${head}, as the known failure ${shortId(corpusId)}. Campaigns tolerate:`,
     ...kinds.map((kind) => `  ${kind}${needsFaults(repro, kind) ? " (in runs that need faults)" : ""}`),
   ];
 }
@@ -84,8 +84,28 @@ export function corpusLine({ corpus, stopped }: Report): string[] {
   return [`corpus: ${parts.length === 0 ? none : parts.join("; ")}`];
 }
 
+/** Returns all lines about the corpus that need the user's attention. */
+export function corpusConcerns(report: Report, command: Command): string[] {
+  return [...entryConcerns(report, command), ...decayLines(report, command)];
+}
+
+/** Returns a line for each fault, message or mark that entries no longer reach, and then the suggested action. */
+export function decayLines({ corpus }: Pick<Report, "corpus">, command: Command): string[] {
+  const needing = new Map<string, string[]>();
+  for (const { scenario, id, lost } of corpus?.drifted ?? [])
+    for (const each of lost) {
+      const what = `${scenario} no longer reach the ${each.replace(/ (.*)/s, (_, name) => ` ${JSON.stringify(name)}`)}`;
+      needing.set(what, [...(needing.get(what) ?? []), id]);
+    }
+  if (needing.size === 0) return [];
+  return [
+    ...[...needing].map(([what, ids]) => `corpus: these entries of ${what}: ${ids.join(", ")}`),
+    `corpus: such an entry may no longer test its bug. To find out, store the bug's patch and verify the entry: ${command("keep ID --bug FILE")}`,
+  ];
+}
+
 /** Returns one line for each corpus entry that needs the user's attention, with the suggested action. */
-export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Report, command: Command): string[] {
+export function entryConcerns({ corpus, failureKinds = [], vacuous = [] }: Report, command: Command): string[] {
   const { cut = 0, failed = [], gone = [], unconfirmed = [], suspended = [], refused = [] } = corpus ?? {};
   const keep = ({ repro = "", known = "" }: Repair): string =>
     command(`keep ${shellPath(path.relative(".", repro))} ${shellFlag("--known", known)}`);
@@ -129,10 +149,6 @@ export function corpusConcerns({ corpus, failureKinds = [], vacuous = [] }: Repo
       known === undefined || repro === null
         ? []
         : `corpus: ${kind} is known only with faults. If the known bug needs none: ${keep({ repro, known })}`,
-    ),
-    ...(corpus?.drifted ?? []).map(
-      ({ scenario, id, lost }) =>
-        `corpus: entry ${id} of ${scenario} may no longer test its bug. Its failure came after the ${lost.join(" and the ")}, which neither the entry nor a variation reaches now. To find out, store the bug's patch and verify the entry: ${command(`keep ${id} --bug FILE`)}`,
     ),
     ...suspended.map(
       ({ scenario, id }) => `corpus: entry ${id} of ${scenario} meets a known failure, which may hide its own bug`,

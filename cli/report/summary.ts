@@ -13,7 +13,7 @@ import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import { accountLines } from "./account.ts";
 import { codeCoverageLines } from "./code-coverage.ts";
-import { corpusConcerns, corpusLine } from "./corpus.ts";
+import { corpusLine, decayLines, entryConcerns } from "./corpus.ts";
 import { placeIn } from "../../checkers/design-rule.ts";
 import { costLines } from "./costs.ts";
 import { episodeLines, isRealTime } from "./episodes.ts";
@@ -73,7 +73,8 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, opti
     ...(report.verdict === "failed" ? [] : [...faultsLine(scenarios), ...checkedLine(report, options)]),
     ...(report.verdict === "held" ? uncalledLine(scenarios, isVerbose) : []),
     ...codeCoverageLines(report.codeCoverage, isVerbose),
-    ...together([...(hasCorpus ? corpusLine(report) : []), ...corpusConcerns(report, options.command)]),
+    ...together([...(hasCorpus ? corpusLine(report) : []), ...entryConcerns(report, options.command)]),
+    ...decayLines(report, options.command),
     ...together(knownLines(report)),
     ...together(baselineLines(report)),
     ...costLines(report),

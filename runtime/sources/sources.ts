@@ -46,10 +46,15 @@ export function hashLayers(root: string): Sources {
 export function hashUserFile(file: string, base: string = path.dirname(file)): Sources {
   const { files, packages, unknown } = importsOf(file);
   const sources: Record<string, string> = {};
-  for (const each of files) sources[portable(path.relative(base, each))] = hashFiles([each], path.dirname(each));
-  for (const [name, manifest] of packages) sources[`package ${name}`] = hashFiles([manifest], path.dirname(manifest));
+  for (const each of files) sources[portable(path.relative(base, each))] = hashFile(each);
+  for (const [name, manifest] of packages) sources[`package ${name}`] = hashFile(manifest);
   for (const name of unknown) sources[`import ${JSON.stringify(name)}`] = NOT_HASHED;
   return sources;
+}
+
+/** Returns the hash that `hashUserFile` gives to one file. */
+export function hashFile(file: string): string {
+  return hashFiles([file], path.dirname(file));
 }
 
 /** Converts a path to forward slashes, so that stored paths are the same on every platform. */

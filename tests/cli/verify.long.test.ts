@@ -50,6 +50,7 @@ function project(client) {
   write("package.json", "{}");
   write("echo.mjs", scenario(client));
   write("client.cjs", CLIENT);
+  write("library/package.json", "{}");
   write("library/index.js", library("value >= 15", BUG));
   fs.mkdirSync(path.join(cwd, "node_modules"));
   fs.symlinkSync(path.join(cwd, "library"), path.join(cwd, "node_modules/library"));
@@ -77,7 +78,9 @@ test("an entry is live, moves, is renewed, dies and goes stale, and the sources 
   write("library/index.js", library("value >= 15"));
   const [, offer] = /seedbed (keep .*)/.exec(await tool(`corpus fixed ${await id()}`));
   write("library/index.js", library("value < 5"));
-  expect(await tool(`${CAMPAIGN} --seeds 1`)).toMatch(/0 verified.*may no longer test its bug.*the mark rare, which/s);
+  expect(await tool(`${CAMPAIGN} --seeds 1`)).toMatch(/0 verified\ncorpus: .* the mark "rare": \w{8}\n.*test its bug/);
+  write("library/index.js", "exports.echo = (value) => value;\n");
+  expect(await tool(`${CAMPAIGN} --seeds 1`)).not.toContain("no longer");
   write("library/index.js", library("value >= 15"));
   await tool(offer);
   expect(await tool(VERIFY)).toMatch(/^live: .*\(echoes: wrong value\)\n1 entry: 1 live\n$/);
@@ -91,7 +94,9 @@ test("an entry is live, moves, is renewed, dies and goes stale, and the sources 
   expect(fs.readFileSync(path.join(cwd, "library/index.js"), "utf8")).toBe(library("value < 5"));
 
   write("library/index.js", library("value > 100"));
-  expect(await tool(`${VERIFY} --renew`, 2)).toMatch(/^dead: .*none of 166 runs/);
+  expect(await tool(`${VERIFY} --renew`, 2)).toMatch(/^dead: .*none of 166 runs.*corpus remove/s);
+  const cut = await tool("corpus verify -j 1 --seeds 100000 --time-limit 1s", 2);
+  expect(cut).toMatch(/^dead: .*cut the search short\n {2}To search for longer: .*\n1 entry/);
   write("library/index.js", library("value < 5").replace("return value", "return -1"));
   expect(await tool(VERIFY, 1)).toMatch(/^failing: .*also fails without/);
   write("library/index.js", "exports.echo = (value) => value;\n");

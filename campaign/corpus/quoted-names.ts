@@ -1,0 +1,34 @@
+/**
+ * Tells whether the user's sources spell out the name of a message or mark. If they did when an entry failed, and no
+ * longer do, the message or mark was removed. A name that is computed, or comes from a package, is never spelled out.
+ */
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { importsOf } from "../../runtime/user-code/imports.ts";
+
+/** Matches the relative path of a program in quotes, as a scenario gives it to `guest`. */
+const PROGRAM = /(?<=["'`])\.\.?\/[^"'`\n]+\.[cm]?[jt]sx?(?=["'`])/g;
+
+/** Returns the text of a scenario's file, of the programs that it names, and of the files that these import. */
+export function userCodeOf(file: string | null): string {
+  const textOf = (each: string): string =>
+    fs.statSync(each, { throwIfNoEntry: false })?.isFile() ? fs.readFileSync(each, "utf8") : "";
+  const programsIn = (each: string): string[] =>
+    (textOf(each).match(PROGRAM) ?? []).map((name) => path.resolve(each, "..", name));
+  const starts = file === null ? [] : [file, ...programsIn(file)];
+  return [...new Set(starts.flatMap((each) => importsOf(each).files))].map(textOf).join("\n");
+}
+
+/** Returns the messages and marks among `reached` whose name is a string literal in `code`. */
+export function quotedIn(code: string, reached: readonly string[]): string[] {
+  return reached.filter((each) => {
+    const name = /^(?:message|mark) (.*)/.exec(each)?.[1];
+    return name !== undefined && ['"', "'", "`"].some((quote) => code.includes(quote + name + quote));
+  });
+}
+
+/** Returns those of the names in `quoted` that the sources of the scenario in `file` no longer have. */
+export function removedOf(quoted: readonly string[], file: string | null): string[] {
+  const left = quoted.length === 0 ? [] : quotedIn(userCodeOf(file), quoted);
+  return quoted.filter((name) => !left.includes(name));
+}
