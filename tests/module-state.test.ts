@@ -14,6 +14,9 @@ const CACHES = [
   /^crdt\/document\/earlier-records.ts: const KNOWN /,
   /^crdt\/document\/schema.ts: const DERIVED /,
   /^crdt\/document\/signature.ts: const SIGNATURES /,
+  /^crdt\/document\/any-clock.ts: const VARIANTS /,
+  // These are keyed by a collection that one host owns, so no other host or boot can reach an entry.
+  /^crdt\/types\/(member-order|sorted-keys).ts: const ORDERS /,
 ];
 
 /** Declarations at the top level of a module that can change after it was loaded. */
