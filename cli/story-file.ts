@@ -11,7 +11,7 @@ import { errorSentences, failedIn } from "../explain/story/focus/violation.ts";
 import { COLUMNS, wholeStory } from "../explain/story/whole.ts";
 import { escapeControls } from "../runtime/text/printable.ts";
 import { shellPath, shellWord } from "../runtime/text/shell.ts";
-import { clientsOf, withClientNames } from "./report/client-names.ts";
+import { clientsOf, withClientNames } from "../run/clients/client-names.ts";
 import { shortPath } from "./terminal.ts";
 
 const FOLDER = path.join(".seedbed", "stories");

@@ -4,6 +4,7 @@
  * often points to the test's set-up than to a bug, so a failure is reported only after its control runs. If a workload
  * fails without faults, it is also tried with one call at a time.
  */
+import { clientsIn, withClientNames } from "../../run/clients/client-names.ts";
 import { setImmediate } from "node:timers/promises";
 import type { Fault } from "../../nemesis/index.ts";
 import { namedKindsOf } from "../../run/definition/fault-policy.ts";
@@ -126,7 +127,7 @@ export class Controls {
     const mayBeSerial = readyOperations(scenario) && scenario.floors?.writes?.length && as.knownLoop === undefined;
     const input = mayBeSerial && faultFree!.operations.ok > 0 ? serialInput(result.input, faultFree!) : null;
     const needsOverlap = input === null ? undefined : await this.#needsOverlap(as, result.input, input, faultFree!);
-    const reason = otherReason(faultFree!, result);
+    const reason = otherReason(faultFree!, result)?.map((line) => withClientNames(line, clientsIn(scenario, result)));
     return { properties, ...(needsOverlap !== undefined && { needsOverlap }), ...(reason && { reason }) };
   }
 

@@ -17,7 +17,7 @@ import { oneScenario } from "../input.ts";
 import { explainRepro } from "../library/explain.ts";
 import { writeReport } from "../library/report.ts";
 import { shrinkRepro } from "../library/shrink.ts";
-import { clientsIn } from "../report/client-names.ts";
+import { clientsIn } from "../../run/clients/client-names.ts";
 import { formatFailure } from "../report/failure.ts";
 import { shrunkLines } from "../report/shrunk.ts";
 import { makeTerminal } from "../terminal.ts";

@@ -7,7 +7,7 @@ import { type ShrinkResult, shrinkOpened } from "../library/shrink.ts";
 import { openReproFile } from "../library/options.ts";
 import { noticePrinter } from "../print-notice.ts";
 import { targetOf } from "../latest-campaign.ts";
-import { clientsIn } from "../report/client-names.ts";
+import { clientsIn } from "../../run/clients/client-names.ts";
 import { leadingWith } from "../report/leading-kind.ts";
 import { formatFailure } from "../report/failure.ts";
 import { withProgress } from "../report/progress.ts";

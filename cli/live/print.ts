@@ -4,7 +4,7 @@ import type { Fault } from "../../nemesis/plan.ts";
 import type { LiveInput } from "../../run/live/input.ts";
 import type { LiveOutcome } from "../../run/live/run.ts";
 import { toolVersion } from "../../runtime/sources/version.ts";
-import { clientsOf } from "../report/client-names.ts";
+import { clientsOf } from "../../run/clients/client-names.ts";
 import { formatFailure } from "../report/failure.ts";
 import { detailsOf } from "../report/html/faults-data.ts";
 import { counted } from "../../runtime/text/numbers.ts";

@@ -8,7 +8,7 @@ import { readable } from "../../checkers/marked-values.ts";
 import { brief } from "../../explain/story/lines/brief.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
-import { type ClientNames, clientsOf, withClientNames } from "./client-names.ts";
+import { type ClientNames, clientsOf, withClientNames } from "../../run/clients/client-names.ts";
 import { noResultText, noteLines, operationLines, timesText } from "./failure.ts";
 import { invariantIn } from "../../explain/story/focus/compared.ts";
 import { failedIn, shownProof } from "../../explain/story/focus/violation.ts";

@@ -19,7 +19,7 @@ import { reproduce } from "../../campaign/shrink/recorded.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
-import { clientsIn } from "./client-names.ts";
+import { clientsIn } from "../../run/clients/client-names.ts";
 import { type FailedRun, failureLines } from "./failure.ts";
 import { remarksOf, shareText } from "./kinds.ts";
 import { leadingWith } from "./leading-kind.ts";

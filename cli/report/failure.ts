@@ -9,7 +9,7 @@ import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
-import { type ClientNames, withClientNames } from "./client-names.ts";
+import { type ClientNames, withClientNames } from "../../run/clients/client-names.ts";
 import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";
 import { listed } from "../../explain/story/lines/words.ts";
 import { namedFaults, placeText } from "./named-faults.ts";

@@ -4,7 +4,7 @@ import { describeRecord } from "../../explain/trace/describe.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { COMMON_SETTINGS, type SettingsSpec } from "../../run/settings.ts";
-import { clientsIn } from "./client-names.ts";
+import { clientsIn } from "../../run/clients/client-names.ts";
 import { namedFaults } from "./named-faults.ts";
 import type { Terminal } from "./reporters.ts";
 

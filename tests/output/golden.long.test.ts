@@ -123,7 +123,7 @@ describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty, s
     const sentence = sentenceOf(blocksIn(text)[0]);
     expect(replay).toContain(sentence);
     expect((await run("explain --workers 1", 1)).replace(/\s+/g, " ")).toContain(sentence);
-    expect(await run("report 1 --no-explain", 0)).toMatch(/report\.html$/);
+    expect(await run("report 1 --no-explain", 0)).toMatch(/shrunk\.html$/);
     expect(await run("shrink 1 --shrink-attempts 1 --workers 1", 1)).toMatch(/npx seedbed explain 1$/);
     expect(await run("replay 99", 64)).toContain("there is no failure 99");
 

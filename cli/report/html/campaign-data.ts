@@ -5,7 +5,7 @@ import { controlText } from "../../../campaign/failures/control-findings.ts";
 import type { EpisodeReport } from "../../../run/episodes/episodes.ts";
 import type { RunResult } from "../../../run/result.ts";
 import { remarkLines, sectionsOf } from "../account.ts";
-import { type ClientNames, withClientNames } from "../client-names.ts";
+import { type ClientNames, withClientNames } from "../../../run/clients/client-names.ts";
 import { coverageText, episodeRemarks } from "../episodes.ts";
 import { corpusConcerns, corpusLine } from "../corpus.ts";
 import { costLines, costTable, limitText } from "../costs.ts";

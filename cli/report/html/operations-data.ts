@@ -2,7 +2,7 @@
 import { type HistoryEvent, type Operation, pairOperations, show } from "../../../checkers/history.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
-import { clientsOf } from "../client-names.ts";
+import { clientsOf } from "../../../run/clients/client-names.ts";
 import type { PageOperation } from "./page-data.ts";
 
 type Source = Pick<RunOutcome, "history" | "trace" | "verdicts"> & { readonly result: { readonly virtualUs: number } };

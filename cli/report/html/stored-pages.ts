@@ -11,7 +11,7 @@ import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
 import { FAILURE_FILES } from "../../../campaign/store/store-files.ts";
 import { UsageError } from "../../../runtime/command/errors.ts";
 import { kindGroups } from "../../../campaign/failures/numbered-failures.ts";
-import { type ClientNames, clientsOf } from "../client-names.ts";
+import { type ClientNames, clientsOf } from "../../../run/clients/client-names.ts";
 import { leadingWith } from "../leading-kind.ts";
 import { campaignPage } from "./campaign-data.ts";
 import type { CampaignPageFinding, PageLinks } from "./page-data.ts";

@@ -2,10 +2,10 @@
  * Translates the process numbers in checkers' output to the names of client hosts. A client's process number changes
  * after each `info` outcome, but its host does not.
  */
-import { contextOf } from "../../run/resolve.ts";
-import type { RunResult } from "../../run/result.ts";
-import type { Scenario } from "../../run/scenario.ts";
-import type { Settings } from "../../run/settings.ts";
+import { contextOf } from "../resolve.ts";
+import type { RunResult } from "../result.ts";
+import type { Scenario } from "../scenario.ts";
+import type { Settings } from "../settings.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 
 /** Looks up the name of the client host for a history's process number. */
