@@ -4,9 +4,9 @@
  * often points to the test's set-up than to a bug, so a failure is reported only after its control runs. If a workload
  * fails without faults, it is also tried with one call at a time.
  */
-import { clientsIn, withClientNames } from "../../run/clients/client-names.ts";
 import { setImmediate } from "node:timers/promises";
 import type { Fault } from "../../nemesis/index.ts";
+import { clientsIn, withClientNames } from "../../run/clients/client-names.ts";
 import { namedKindsOf } from "../../run/definition/fault-policy.ts";
 import type { RunInput, RunResult } from "../../run/result.ts";
 import type { HostDiskOptions } from "../../sim/disk/host-disk.ts";

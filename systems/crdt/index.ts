@@ -60,7 +60,7 @@ export * from "./types/merkle-register.ts";
 export * from "./types/move-tree.ts";
 export type { MvOp, MvStore } from "./types/mv-store.ts";
 export { type CrdtMap, crdtMap, type MapOp, type MapStore, type MapType } from "./types/or-map.ts";
-export * from "./types/or-set.ts";
+export { type OrSet, type OrSetOp, type OrSetStore, type OrSetType, orSet } from "./types/or-set.ts";
 export { OriginList } from "./lists/origin-list.ts";
 export type { DotRange, ListDelete, ListInsert, OriginOp, OriginRule } from "./lists/origin-run.ts";
 export { type ReadContext, type Subject, WHOLE } from "./causal/read-context.ts";
