@@ -48,7 +48,7 @@ type Write = Decoded & {
 type DiskVerb = "open" | "close" | "read" | "write" | "append" | "truncate" | "sync" | "size" | "rename" | "unlink";
 type DiskAction = `disk.${DiskVerb | "mkdir" | "rmdir" | "list" | "syncDir"}`;
 
-type OfHosts = { [A in DiskAction]: { path: string; length: number; ordinal: number; result: string } } & {
+type OfHosts = { [A in DiskAction]: { path: string; to?: string; length: number; ordinal: number; result: string } } & {
   [A in `client.${"invoke" | "ok" | "fail" | "info"}`]: Entry;
 } & { [A in `net.${"refused" | "end" | "drain" | "close" | "reset" | "clean-close" | "blackhole"}`]: Connection } & {
   "host.boot": { incarnation: number; isClusterFirst: boolean; version?: string };

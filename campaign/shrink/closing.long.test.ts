@@ -74,3 +74,14 @@ test("a final read that only observes the failure is counted", async () => {
   expect(record.after).toMatchObject({ operations: 1, closingCalls: 2 });
   expect(record.before).toMatchObject({ operations: 1, closingCalls: 2 });
 });
+
+test("the closing calls before the violation of an invariant are counted", async () => {
+  const n1 = (host) => host.observe("state", () => ({ isUp: true }));
+  const participant = () => ({ read: () => null, write: () => {} });
+  const invariants = { few: ({ calls }) => calls.length < 2 };
+  const { record } = await shrunkOf(keyValue({ servers: { n1 }, participant, participants: 1, invariants }), {
+    ...CALM,
+    workload: [],
+  });
+  expect(record.after).toMatchObject({ operations: 0, closingCalls: 2 });
+});

@@ -24,9 +24,11 @@ export function closingCallsInProof({ input, details }: Failing): number {
   return proofOf(details).filter(({ callUs }) => callUs > chaosEndUs(input.settings)).length;
 }
 
-/** Returns the size of a run's input, with the closing calls up to the violation if it involves any of them. */
+/** Returns the size of a run's input, with the closing calls up to the violation if it may involve them. */
 export function sizeWithClosingCalls(failing: Failing): InputSize {
-  const untilUs = closingCallsInProof(failing) === 0 ? 0 : failedUs(failing);
+  // A monitor or an invariant lists no calls, so each call before its violation counts.
+  const isOfMonitor = proofOf(failing.details).length === 0;
+  const untilUs = isOfMonitor || closingCallsInProof(failing) > 0 ? failedUs(failing) : 0;
   const closingCalls = closingCallsIn(failing).filter(({ timeUs }) => timeUs <= untilUs).length;
   return { ...sizeOf(failing.input), ...(closingCalls > 0 && { closingCalls }) };
 }

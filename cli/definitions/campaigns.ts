@@ -69,7 +69,7 @@ const CAMPAIGN_INPUT = {
     out: RESULTS_FOLDER,
     resume: text("continue the interrupted campaign in this directory"),
     all: toggle("include scenarios that are not run by default"),
-    monitors: enabled("check internal invariants (--no-monitors: check only what clients see)"),
+    monitors: enabled("check monitors and invariants (--no-monitors keeps agree and assertions)"),
     "design-rules": DESIGN_RULES,
     shrink: enabled("shrink one short failure of each kind (--no-shrink: do not)"),
     "shrink-attempts": text("shrink each kind of failure for this many runs, with no time limit"),

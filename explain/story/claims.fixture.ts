@@ -96,7 +96,7 @@ export function claimsOf(story: readonly StoryLine[], { outcome: { trace }, repo
         ),
       );
     for (const [, to, at] of (receivers ?? text.replace(/:.*?(?= \((?:never|arrives)|$)/, "")).matchAll(
-      /(\w+) \((?:never arrives|arrives at ([\d.]+) ms)/g,
+      /(\w+) \((?:the copy to \w+ )?(?:never arrives|arrives at ([\d.]+) ms)/g,
     )) {
       const times = sends.filter(({ data }) => data!["to"] === to).map((send) => arrivalsOf(trace, send)[0]?.timeUs);
       claim("delivery", times.includes(at === undefined ? undefined : usOf(at)));

@@ -39,3 +39,15 @@ test("a power loss says since when a file has had unsynced changes", () => {
   const trace = actions.map((action, i) => record(i + 1, "n1", `disk.${action}`, { path: "/wal", result: "ok" }));
   expect(unsyncedAt(trace, 5)).toBe(" (not synced: write of /wal at 5.000 ms and others since 3.000 ms)");
 });
+
+test("a sync covers the writes that a file got under an earlier name, but not those of the file that it replaced", () => {
+  const trace = [
+    ["write", "/log"],
+    ["write", "/d/new"],
+    ["rename", "/d/new", "/log"],
+    ["sync", "/log"],
+    ["sync", "/d"],
+    ["power-loss"],
+  ].map(([verb, path, to], i) => record(i + 1, "n1", `disk.${verb}`, { path, to, result: "ok" }));
+  expect(unsyncedAt(trace, 5)).toBe(" (not synced: write of /log at 1.000 ms)");
+});

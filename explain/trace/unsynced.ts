@@ -1,10 +1,12 @@
 /** Finds the unsynced changes to a disk, which a power loss could undo. */
+import { isAtOrBelow } from "../../sim/disk/paths.ts";
 import type { TraceRecord } from "../../sim/trace.ts";
 import { isOfFile, type RecordOf } from "../../sim/trace-records.ts";
 
 const CHANGES: readonly string[] = ["disk.write", "disk.append", "disk.truncate", "disk.rename", "disk.unlink"];
 const UNSYNCED_MAX = 2;
 
+type Rename = { readonly from: string; readonly to: string };
 type IsWanted = (path: string) => boolean;
 
 export function destroysData({
@@ -47,19 +49,34 @@ export function unsyncedBefore(
   const { host } = trace[at]!;
   const synced = new Set<string>();
   const found = new Map<string, Unsynced>();
+  const renames: Rename[] = [];
   for (let i = at - 1; i >= 0; i--) {
     const record = trace[i]!;
     if (record.host !== host) continue;
     if (record.action === "disk.power-loss") break;
     if (!isOfFile(record) || record.data.result !== "ok") continue;
     const { action } = record;
-    const { path } = record.data;
-    if (action === "disk.sync" || action === "disk.syncDir") synced.add(path);
+    const { path, to } = record.data;
+    if (action === "disk.sync" || action === "disk.syncDir") synced.add(nameAfter(renames, path));
+    if (to !== undefined && to !== path) renames.push({ from: path, to });
     const isOfName = action === "disk.rename" || action === "disk.unlink";
     const needs = isOfName ? path.replace(/\/[^/]*$/, "") || "/" : path;
-    if (!CHANGES.includes(action) || synced.has(needs) || !isWanted(path)) continue;
-    const latest = found.get(needs) ?? { at: i, verb: action.slice("disk.".length), path, needs, isOfName };
-    found.set(needs, { ...latest, firstAt: i });
+    if (!CHANGES.includes(action) || !isWanted(path)) continue;
+    const file = nameAfter(renames, needs);
+    if (synced.has(file)) continue;
+    const latest = found.get(file) ?? { at: i, verb: action.slice("disk.".length), path, needs, isOfName };
+    found.set(file, { ...latest, firstAt: i });
   }
   return [...found.values()].slice(0, UNSYNCED_MAX);
+}
+
+/** Returns the name of a file after `renames`, which are listed latest first. A replaced file gets a name of its own. */
+function nameAfter(renames: readonly Rename[], path: string): string {
+  let name = path;
+  for (let i = renames.length - 1; i >= 0; i--) {
+    const { from, to } = renames[i]!;
+    if (isAtOrBelow(name, to)) return `${i} ${name}`;
+    if (isAtOrBelow(name, from)) name = to + name.slice(from.length);
+  }
+  return name;
 }

@@ -6,6 +6,7 @@ import { compose } from "../compose/compose.ts";
 import { execute, run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 import { cluster, scripted } from "../script/scripted.ts";
+import { describeReads, Reads } from "./reads.ts";
 
 const SETTINGS = { nodes: 2, chaosUs: 2_000_000 };
 const planOf = (...faults) => ({ seed: "1", settings: SETTINGS, plan: { format: 1, faults } });
@@ -254,4 +255,23 @@ test("each part of a composition sees only its own states", async () => {
   const both = compose({ name: "both", title: "both", parts: { constant, counting: toy({ rising }) } });
   expect((await run(both, QUIET)).verdict).toBe("held");
   expect(failureOf(await run(both, planOf(KILL))).name).toBe("counting-rising");
+});
+
+test("a violation leads with the key at which the states were compared last", () => {
+  const reads = new Reads(100);
+  const ledgerOf = (host, entries) => reads.follow(new Map(entries), { host, isPrevious: false, path: "ledger" });
+  const [n1, n2, n3] = [
+    ledgerOf("n1", []),
+    ledgerOf("n2", [
+      ["1.7", 7],
+      ["1.6", 6],
+    ]),
+    ledgerOf("n3", []),
+  ] as Map<string, number>[];
+  for (const id of ["1.8", "1.6"]) for (const ledger of [n1, n2, n3]) ledger!.has(id);
+  for (const ledger of [n1, n2]) ledger!.has("1.7");
+  expect(reads.last().map((each) => describeReads(each, []))).toEqual([
+    'n1: ledger["1.7"] is absent',
+    'n2: ledger["1.7"] is 7, ledger["1.6"] is 6',
+  ]);
 });

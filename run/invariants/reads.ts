@@ -74,15 +74,38 @@ export class Reads {
     const lastPath = this.#all.at(-1)?.path;
     // A spread reads all entries early. The one that matters has the path that was then looked up in another state.
     const ordered = [...this.#all, ...this.#all.filter(({ path }) => path === lastPath)];
+    const isPassedOver = passedOverIn(this.#all);
     const byState = new Map<string, Map<string, Read>>();
     for (const read of ordered.reverse()) {
+      if (read.value === undefined && isPassedOver(read)) continue;
       const name = `${read.host} ${read.isPrevious}`;
       const reads = byState.get(name) ?? new Map<string, Read>();
       if (reads.size < READS_SHOWN_MAX && byState.size + Number(reads.size === 0) <= STATES_SHOWN_MAX)
         byState.set(name, reads.set(read.path, read));
     }
-    return [...byState.values()].map((reads) => [...reads.values()].reverse()).reverse();
+    const byRelevance = (x: Read, y: Read): number => Number(isPassedOver(x)) - Number(isPassedOver(y));
+    return [...byState.values()]
+      .map((reads) => [...reads.values()].reverse().sort(byRelevance))
+      .reverse()
+      .sort((x, y) => byRelevance(x[0]!, y[0]!));
   }
+}
+
+/**
+ * If the key of the last read was looked up in several states, the invariant compared them at that key. Returns a test
+ * for the reads of other keys in the same collections, which it probably only passed over.
+ */
+function passedOverIn(all: readonly Read[]): (read: Read) => boolean {
+  const isKey = (part: string): boolean => /^\[|\d/.test(part);
+  const partsOf = ({ path }: Read): string[] => path.match(/\[[^\]]*\]|[^.[]+/g) ?? [];
+  const key = all.slice(-1).flatMap(partsOf).findLast(isKey);
+  const ofKey = key === undefined ? [] : all.filter((read) => partsOf(read).includes(key));
+  if (new Set(ofKey.map(({ host }) => host)).size < 2) return () => false;
+  const collections = new Set(ofKey.map((read) => partsOf(read)[0]));
+  return (read) => {
+    const parts = partsOf(read);
+    return collections.has(parts[0]) && !parts.includes(key!) && parts.slice(1).some(isKey);
+  };
 }
 
 /** Describes the values that were read of one state, as in `n1 (down): term is 3, log[2] is absent`. */

@@ -5,9 +5,13 @@ import type { FileTimes } from "./system-calls.ts";
 
 /**
  * One recorded change to a file system. `Ref` identifies a file or directory regardless of renames. `path` is the name
- * under which it was opened.
+ * under which it was opened, and `present` is its name after a rename.
  */
-export type Change<Ref = number> = { readonly path: string; readonly site?: string | undefined } & (
+export type Change<Ref = number> = {
+  readonly path: string;
+  readonly present?: string | undefined;
+  readonly site?: string | undefined;
+} & (
   | { readonly verb: "install" | "create" | "mkdir" | "unlink" | "rmdir" }
   | { readonly verb: "rename" | "link"; readonly to: string }
   | { readonly verb: "write"; readonly node: Ref; readonly offset: number; readonly bytes: Uint8Array }

@@ -163,7 +163,7 @@ export class DiskEffects {
     if (!this.#faults.isEmpty && this.losesSync(operation, file)) return;
     this.#makeStable(file.node.data);
     this.#commitNames();
-    this.#files.recorder?.record({ verb: "sync", path: file.path, node: file.node });
+    this.#files.recorder?.record({ verb: "sync", path: file.path, ...file.names, node: file.node });
   }
 
   /**

@@ -20,13 +20,22 @@ import {
 } from "./file-data.ts";
 import { createDirectory, type DirectoryNode, diskError, eachFile, type FileNode, NameTree } from "./names.ts";
 import { SECTORS_PER_PAGE } from "./options.ts";
-import { hashPath } from "./paths.ts";
+import { hashPath, isAtOrBelow } from "./paths.ts";
+
+/** The names that a trace needs besides an operation's `path`, which for an open file is the one it was opened with. */
+export type FileNames = {
+  /** The present name of an open file that has been renamed. */
+  present?: string;
+  /** The target of a rename. */
+  readonly to?: string;
+};
 
 /** An open file handle. It is valid until it is closed or the host's process ends. */
 export type OpenFile = {
   readonly path: string;
   readonly pathHash: number;
   readonly node: FileNode;
+  readonly names?: FileNames;
   /** The name of the host whose process has opened the file. */
   readonly opener?: string | undefined;
   isOpen: boolean;
@@ -115,7 +124,7 @@ export class FileSystem {
       this.recorder?.record({ verb: "create", path }, node);
     }
     node.openCount += 1;
-    const file: OpenFile = { path, pathHash, node, opener, isOpen: true };
+    const file: OpenFile = { path, pathHash, node, names: {}, opener, isOpen: true };
     this.#handles.add(file);
     return file;
   }
@@ -152,7 +161,7 @@ export class FileSystem {
     this.readPaths?.add(file.path);
     this.onAccess?.(false, file.node);
     const bytes = readCache(file.node.data, offset, length);
-    if (bytes.length > 0 || offset === 0) this.recorder?.read(file.path, bytes);
+    if (bytes.length > 0 || offset === 0) this.recorder?.read(file.names?.present ?? file.path, bytes);
     return bytes;
   }
 
@@ -180,16 +189,17 @@ export class FileSystem {
     this.#store(file, offset, bytes);
   }
 
-  #store({ path, node }: OpenFile, offset: number, bytes: Uint8Array): void {
+  #store({ path, node, names }: OpenFile, offset: number, bytes: Uint8Array): void {
     writeBytes(node.data, offset, bytes);
-    if (bytes.length > 0) this.recorder?.record({ verb: "write", path, node, offset, bytes: new Uint8Array(bytes) });
+    if (bytes.length > 0)
+      this.recorder?.record({ verb: "write", path, ...names, node, offset, bytes: new Uint8Array(bytes) });
   }
 
   truncate(file: OpenFile, length: number): void {
     this.require(file, "truncate");
     requireRange("truncate", file.path, length, 0);
     const { path, node } = file;
-    if (length !== node.data.size) this.recorder?.record({ verb: "truncate", path, node, length });
+    if (length !== node.data.size) this.recorder?.record({ verb: "truncate", path, ...file.names, node, length });
     truncateData(node.data, length);
   }
 
@@ -214,6 +224,10 @@ export class FileSystem {
       replaced?.isDirectory ? replaced : null,
     );
     if (replaced !== undefined && !replaced.isDirectory) this.#unlinked(replaced);
+    for (const { path, node, names = {} } of this.#handles) {
+      const name = names.present ?? path;
+      if (node.isLinked && isAtOrBelow(name, from)) names.present = to + name.slice(from.length);
+    }
     this.recorder?.record({ verb: "rename", path: from, to });
   }
 

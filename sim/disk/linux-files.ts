@@ -58,7 +58,7 @@ export class LinuxFiles {
       addOrphanClaims(data);
       if (!isIdle) this.#effects.durableVersion += 1;
       commitNames();
-      files.recorder?.record({ verb: "sync", path, node, ...(!isClean(data) && { flush }) });
+      files.recorder?.record({ verb: "sync", path, ...file.names, node, ...(!isClean(data) && { flush }) });
     };
   }
 

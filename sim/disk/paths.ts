@@ -70,3 +70,8 @@ export function hashPath(path: string): number {
 export function mixOrdinal(a: number, b: number, c: number): number {
   return avalanche(avalanche(avalanche(a) ^ b) ^ c);
 }
+
+/** True if `path` is `outer`, or lies in the directory `outer`. */
+export function isAtOrBelow(path: string, outer: string): boolean {
+  return path === outer || path.startsWith(`${outer}/`);
+}

@@ -4,6 +4,7 @@
  * Only the operation in service has a scheduled event, so a stall needs to hold back only that event. Latencies are at
  * least 1 us, so no two completions are simultaneous.
  */
+import type { FileNames } from "./file-system.ts";
 import type { EventKind, Incarnation, Kernel } from "../kernel.ts";
 
 export const OPERATIONS = [
@@ -48,6 +49,7 @@ export type Operation = {
   readonly path: string;
   /** The hash that represents the path in digests. */
   readonly pathHash: number;
+  readonly names?: FileNames | undefined;
   /** The number of bytes to read or write. */
   readonly length: number;
   /** Performs the operation and returns the value for its promise. Throws DiskError. */

@@ -8,7 +8,7 @@
 import type { Disk } from "../host.ts";
 import { latencyLength } from "./attached-disk.ts";
 import type { DiskEffects } from "./effects.ts";
-import type { FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
+import type { FileNames, FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
 import type { SyncScope } from "./flush.ts";
 import { descend, linkAt, type Stamp, type SymbolicLink, stamped, withChanges } from "./metadata.ts";
 import { type DirectoryNode, diskError, type NameTree, type Node } from "./names.ts";
@@ -61,6 +61,7 @@ export type DiskSpace = { readonly pageBytes: number; readonly pages: number; re
 export type SystemCall<T> = {
   readonly name: OperationName;
   readonly path: string;
+  readonly names?: FileNames | undefined;
   /** The number of bytes to read or write. Default: 0. */
   readonly length?: number;
   /**

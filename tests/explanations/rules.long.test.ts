@@ -218,3 +218,36 @@ test("values are followed through a front end to the host that stores them", asy
   );
   expect(brokenWithout("n1 to n2")).toContain("chain");
 });
+
+/** A server that renames its open log before it first writes to it. `store` does the rest of an `add`. */
+function renamingServer(store) {
+  return async (host) => {
+    const file = await host.disk.open("/log.new", { create: true });
+    await host.disk.rename("/log.new", "/log");
+    await host.disk.syncDir("/");
+    const items: string[] = [];
+    const add = async (item) => {
+      await file.append(new TextEncoder().encode(item));
+      await store(file, () => items.push(item));
+    };
+    api.serve(host, { add, list: () => items, ping: () => {} });
+  };
+}
+
+test("the steps of a renamed file have its new name, and each write that a crash loses says so", async () => {
+  const assert = (_, [{ result }]) => result.includes("i70");
+  const servers = { n1: renamingServer((_, apply) => apply()) };
+  const subject = workload({ ...list, servers, faults: { servers: ["power-loss"] }, assert });
+  const plan = [{ kind: "power-loss", hosts: ["n1"], atUs: 503_000, forUs: 1000 }];
+  const adds = ["i70", "i71", "i72"].map((item) => call("add", item, 100_000));
+  const { text } = await explained(subject, adds, plan);
+  expect(text).toMatch(/n1 writes i70 to \/log <- not synced, lost in the crash/);
+  expect(text).toMatch(/not synced: append of \/log at/);
+});
+
+test("a write says that its sync is pending when its host sends a message", async () => {
+  const servers = { n1: renamingServer((file) => void file.sync()) };
+  const assert = (_, [{ result }]) => result.includes("i70");
+  const { text } = await explained(workload({ ...list, servers, assert }), [call("add", "i70", 100_000)]);
+  expect(text).toMatch(/n1 writes i70 to \/log <- sync pending until [\d.]+ ms/);
+});

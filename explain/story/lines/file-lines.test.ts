@@ -12,8 +12,8 @@ function linesOf(...changes) {
   return fileLines({ outcome: { trace: [] }, fileChanges }, ["v1"]);
 }
 
-test("an open file has its new name, but not after a restart that has undone the rename", () => {
-  const lines = linesOf(write("a"), { verb: "rename", to: "/log" }, write("b"), write("c", { boot: 2 }));
+test("an open file has its new name", () => {
+  const lines = linesOf(write("a"), { verb: "rename", to: "/log" }, write("b", { present: "/log" }), write("c"));
   expect(textsOf(lines.slice(2))).toEqual(["n1 writes b to /log", "n1 writes c to /new"]);
 });
 

@@ -37,7 +37,7 @@ export function storingHosts(outcome: Recording["outcome"]): (string | null)[] {
 export function fileLines(recording: Recording, values: readonly string[]): Line[] {
   const { outcome, fileChanges = [], fileCalls = [] } = recording;
   const isOwn = outsideJournals(recording);
-  const changes = withPresentNames(fileChanges.filter(isOwn));
+  const changes = fileChanges.filter(isOwn).map(withPresentName);
   const unsynced = new Set(recordsOf(outcome.trace, "disk.power-loss").flatMap((loss) => unsyncedOf(changes, loss)));
   return [
     ...changes.map((file) => ({ ...changeLine(file, values), file, isUnsynced: unsynced.has(file) })),
@@ -117,19 +117,7 @@ function unsyncedOf(
   });
 }
 
-/**
- * Gives each change the current name of its file. The disk reports an open file under the name it was opened with, even
- * after a rename.
- */
-function withPresentNames(changes: readonly FileChange[]): FileChange[] {
-  const names = new Map<string, string>();
-  return changes.map((change) => {
-    if (change.verb === "rename")
-      for (const [file, name] of names)
-        if (name === change.path && file.startsWith(`${change.disk} `)) names.set(file, change.to);
-    if (!("node" in change)) return change;
-    const file = `${change.disk} ${change.host} ${change.boot} ${change.node} ${change.path}`;
-    if (!names.has(file)) names.set(file, change.path);
-    return { ...change, path: names.get(file)!, opened: change.path };
-  });
+/** Gives a change the name that its file had at that time, instead of the name that it was opened with. */
+function withPresentName(change: FileChange): FileChange & { readonly opened?: string } {
+  return "present" in change && change.present ? { ...change, path: change.present, opened: change.path } : change;
 }

@@ -46,3 +46,9 @@ test("a datagram that a later one overtakes says when it arrives", () => {
   const trace = [send(1, "n1", "n2", 0), send(2, "n1", "n2", 1), deliver(3, "n1", "n2", 1), deliver(9, "n1", "n2", 0)];
   expect(textsOf(trace)).toEqual(["n1 sends m0 to n2 (is overtaken, and arrives at 9.000 ms)", "n1 sends m1 to n2"]);
 });
+
+test("a broadcast names the copy that is lost", () => {
+  const copies = ["n2", "n3"].map((to) => send(1, "n1", to, 0));
+  const [text] = textsOf([...copies, deliver(2, "n1", "n2", 0), record(900, "n1", "host.pause")]);
+  expect(text).toBe("n1 sends m0 to n2, n3 (the copy to n3 is never read by n3)");
+});

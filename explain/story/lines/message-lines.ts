@@ -123,9 +123,9 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
     // them.
     if (message.isRequest || message.isReply || times === "") return "";
     return message.isBegun
-      ? " (arrives in parts)"
+      ? ` (${subject}arrives in parts)`
       : overtaken.has(message.at)
-        ? ` (is overtaken, and arrives at ${times})`
+        ? ` (${subject}is overtaken, and arrives at ${times})`
         : "";
   };
   return { of, text, isLate };
@@ -159,7 +159,11 @@ function sendingLine(
   };
   const words = (length = TEXT_MAX): string => {
     if (isRequest) return `${from} to ${to}: ${said(length)}${fatesOfRun.text(first, length)}${replyText(length)}`;
-    const receivers = group.map((each) => each.to + fatesOfRun.text(each, length));
+    // After a receiver without a remark, a remark could be read as being about both.
+    const isMixed = group.some((each) => fatesOfRun.text(each, length) === "");
+    const receivers = group.map(
+      (each) => each.to + fatesOfRun.text(each, length, isMixed ? `the copy to ${each.to} ` : ""),
+    );
     return `${from} sends ${said(length)} to ${listed(receivers, length === WHOLE_MAX ? Infinity : undefined)}`;
   };
   const shape = shapeOf(text);

@@ -35,8 +35,9 @@ export function startOf(at: number, lines: readonly Line[], causal: CausalTrace)
   }
   if (NO_TIMER.test(action) || event === 0 || host === null) return own.slice(0, 1);
   // Name the cause by its time, because its event may have no line, or be merged into the line of another event.
+  // The trace skips events without a record, so one of those may have set the timer later.
   const causeUs = trace.find((record) => record.event === cause)?.timeUs;
-  const origin = causeUs === undefined ? "" : ` that goes back to ${ms(causeUs)}`;
+  const origin = causeUs === undefined ? "" : ` that was set at or after ${ms(causeUs)}`;
   const text = `${host} runs a timer${cause === 0 ? " of its first boot or of the scenario" : origin}`;
   return [{ ...lineAt(trace, start, "finding", text), at: start - 0.75 }];
 }

@@ -2,6 +2,7 @@
  * Finds the file operations that show where data was lost: after a write, around a crash, and in a folder that the
  * violation names.
  */
+import { ms } from "../lines/words.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfFile, isRecord, recordsOf, type Trace } from "../../../sim/trace-records.ts";
 import type { FileChange } from "../../reruns/file-changes.ts";
@@ -67,6 +68,26 @@ export function fateOf(write: Line, lines: readonly Line[], loss: Line | undefin
     if (file.verb === "rename") path = file.to;
   }
   return loss ? steps.filter(({ at }) => at < loss.at) : [];
+}
+
+/** Returns a label for a write if its host sends one of the `shown` messages while the write's sync is under way. */
+export function pendingSyncOf(
+  write: Line,
+  lines: readonly Line[],
+  shown: readonly Line[],
+  trace: readonly TraceRecord[],
+): string {
+  const { host, file } = write;
+  if (file?.verb !== "write") return "";
+  const later = lines.filter((line) => line.host === host && line.at >= write.at);
+  const sync = later.find(({ data, doneAt }) => doneAt !== undefined && data === `begins to sync ${file.path}`);
+  if (sync === undefined) return "";
+  const isOver = (line: Line): boolean =>
+    line.loses === "memory" || (line.file?.path === file.path && ["sync", "rename"].includes(line.file.verb));
+  const end = Math.min(sync.doneAt!, later.find(isOver)?.at ?? Infinity);
+  const sent = shown.flatMap(({ message }) => message?.deliveries ?? []);
+  if (!sent.some(({ from, sentAt }) => from === host && sentAt > sync.at && sentAt < end)) return "";
+  return sync.doneAt === Infinity ? "sync pending" : `sync pending until ${ms(trace[sync.doneAt! - 1]!.timeUs)}`;
 }
 
 /**

@@ -27,6 +27,8 @@ import { layerOf, rejectedIn } from "./violation-line.ts";
 import type { Findings } from "../requests/service.ts";
 import { silenceLines } from "../stalls/silence.ts";
 import type { TracedLine } from "../lines/sources.ts";
+import { pendingSyncOf } from "./file-steps.ts";
+import { isLost, LOST } from "./survival.ts";
 import { finalLines } from "./values.ts";
 import { listed, ms, STEPS_MAX } from "../lines/words.ts";
 
@@ -82,12 +84,18 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     causal,
     isNarrated,
   );
-  const marked = (line: Line): TracedLine => {
-    const marks = [line.isUnsynced && NOT_SYNCED, required.get(line), latenessOf(line, focus, causal)];
+  const marked = (line: Line, shown?: readonly Line[]): TracedLine => {
+    const marks = [
+      line.isUnsynced && NOT_SYNCED,
+      isLost(line, all) && !required.get(line)?.includes(LOST) && LOST,
+      shown && pendingSyncOf(line, all, shown, outcome.trace),
+      required.get(line),
+      latenessOf(line, focus, causal),
+    ];
     if (line.event > (outcome.trace[end ?? -1]?.event ?? Infinity)) marks.push("afterwards");
     return stepOf(line, outcome.trace, marks.filter(Boolean).join(", "));
   };
-  if (hasAllSteps) return lines.map(marked);
+  if (hasAllSteps) return lines.map((line) => marked(line));
 
   const responders = respondersOf(causal, focus, end, lines);
   const breaks = faults.flatMap(({ places }) => places);
@@ -116,7 +124,7 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     ...notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated),
   ];
   return [
-    ...shown.map(marked),
+    ...shown.map((line) => marked(line, shown)),
     ...ends.map((text): StoryLine => ({ part: "end", text, step: null })),
     ...notes.map((text): StoryLine => ({ part: "note", text, step: null })),
   ];

@@ -3,6 +3,7 @@ import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import { journalStepOf } from "../lines/journal-lines.ts";
 import type { Line } from "../lines/line.ts";
+import { fateOf } from "./file-steps.ts";
 import type { Case } from "./rules.ts";
 
 export const SURVIVES = "survives the crash";
@@ -32,7 +33,7 @@ export function survivalIn(lines: readonly Line[], { outcome: { trace } }: Recor
   return crashes.slice(-CRASHES_MAX).flatMap(({ writes, load, isDamaged }) => {
     const kept = keptAppends(writes, load);
     const markOf = (line: Line): string => {
-      if (line.file !== undefined) return line.file.isKept ? SURVIVES : line.isUnsynced ? LOST : "";
+      if (line.file !== undefined) return line.file.isKept ? SURVIVES : isLost(line, lines) ? LOST : "";
       if (line.doneAt !== Infinity) return isDamaged ? "" : SURVIVES;
       return load === undefined ? "" : kept.includes(line) ? SURVIVES : LOST;
     };
@@ -62,6 +63,13 @@ export function recoveryIn({ before, faults, trace }: Case): (Line | undefined)[
     );
     return restart === undefined ? [] : [rewrite, read];
   });
+}
+
+/** True for an unsynced write that the next boot did not find, although its program had not discarded it. */
+export function isLost(line: Line, lines: readonly Line[]): boolean {
+  if (!line.isUnsynced || line.file?.isKept !== false) return false;
+  const ofBoot = lines.filter(({ file }) => file?.boot === line.file!.boot);
+  return fateOf(line, ofBoot, undefined).length === 0;
 }
 
 function verbOf(line: Line): string | undefined {

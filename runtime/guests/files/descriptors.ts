@@ -1,6 +1,6 @@
 /** An open file of a guest, to which a file descriptor number refers. */
 import { DiskError } from "../../../sim/host.ts";
-import type { OpenDirectory, OpenFile } from "../../../sim/disk/file-system.ts";
+import type { FileNames, OpenDirectory, OpenFile } from "../../../sim/disk/file-system.ts";
 
 export type Descriptor = {
   readonly path: string;
@@ -93,6 +93,13 @@ export class Descriptors {
       for (const { number, descriptor, position } of saved)
         this.#open.set(number, Object.assign(descriptor, { position }));
     };
+  }
+
+  /** Returns the names for the trace of the operation `name`, whose paths in `args` are canonical. */
+  namesOf(name: string, [first, second]: readonly unknown[]): FileNames | undefined {
+    if (name === "rename") return { to: second as string };
+    const is = this.#open.get(first as number)?.is;
+    return is !== undefined && "file" in is ? is.file.names : undefined;
   }
 
   pathOf(number: number): string {

@@ -25,6 +25,6 @@ export function withSync<T>(
   const sync: SystemCall<void>["work"] = (files) => files.sync({ ...file, isOpen: true }, { range, isDataOnly });
   return [
     { ...write, work },
-    { name: "sync", path: file.path, work: sync },
+    { name: "sync", path: file.path, names: file.names, work: sync },
   ];
 }

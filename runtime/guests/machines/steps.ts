@@ -2,6 +2,7 @@
  * Records the file operations of one system call, with the results that the program has seen. The operations can then
  * be repeated on the disk, or on an overlay of it (a `View`), to check that they give the same results.
  */
+import type { FileNames } from "../../../sim/disk/file-system.ts";
 import type { FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
 import { DiskError } from "../../../sim/host.ts";
 import { type Handle, View, type ViewFiles } from "./view.ts";
@@ -24,10 +25,10 @@ export type Step = {
  * A file handle whose `open` has so far been performed only on an overlay of the disk. `cell` identifies the handle,
  * also in its copies, and receives the disk's real handle once the `open` has taken effect.
  */
-type Promised = { readonly path: string; readonly cell: Cell };
+type Promised = { readonly path: string; readonly cell: Cell; readonly names?: FileNames };
 
 /** `id` names the system call and the step that have opened the handle, so it is the same in a rerun. */
-export type Cell = { readonly id: string; real?: Handle };
+export type Cell = { readonly id: string; real?: Handle; names?: FileNames };
 
 /**
  * Performs one recorded file operation, either on the disk or on an overlay of it. Throws DiskError if the operation
@@ -63,7 +64,8 @@ export function diskTarget(disk: SystemFiles): Target {
     // A sync in progress keeps its file open, even if the program has closed the descriptor.
     const subject = verb === "sync" ? { ...(real as Handle), isOpen: true } : real;
     const result: unknown = Reflect.apply(disk[verb], disk, [subject, ...rest]);
-    if (opened !== undefined) opened.cell.real = result as Handle;
+    // Share the names, so that the process learns of a rename of its file.
+    if (opened !== undefined) opened.cell.real = Object.assign(result as Handle, { names: opened.cell.names ?? {} });
     return result;
   };
 }
@@ -89,7 +91,10 @@ export function record(
   newCell: () => Cell,
 ): unknown {
   const step: Step = { verb, args, code: null, seen: new Map() };
-  if (verb === "open" || verb === "openDirectory") step.opened = { path: args[0] as string, cell: newCell() };
+  if (verb === "open" || verb === "openDirectory") {
+    const cell = newCell();
+    step.opened = { path: args[0] as string, cell, names: (cell.names ??= {}) };
+  }
   steps.push(step);
   let result: unknown;
   try {
