@@ -192,6 +192,6 @@ test("seedbed/host, seedbed/raft and seedbed/kv load neither the simulator nor a
   const files = stdout.split("\n").filter((url) => url.startsWith("file:"));
   expect([code, files.length > 20]).toEqual([0, true]);
   const allowed =
-    /\/seedbed\/dist\/(runtime\/real\/|systems\/(raft|kv|kit)\/|sim\/(host|arguments|copies|suggest|unknown-options)\.js$)/;
+    /\/seedbed\/dist\/(runtime\/real\/|systems\/(raft|kv|kit)\/|sim\/(host|arguments|borrowing|copies|suggest|unknown-options)\.js$)/;
   expect(files.filter((url) => !allowed.test(url))).toEqual([]);
 });

@@ -67,6 +67,7 @@ test("a server loads neither the simulator nor tsx", async () => {
     .flatMap((url) => (url.includes("/dist/bundle/") ? sourcesOf(url) : url));
   expect(loaded.filter((url) => /\/tsx\/|\/dist\/(sim|run|scenarios|campaign|checkers)\//.test(url)).sort()).toEqual([
     expect.stringMatching(/dist\/sim\/arguments\.js$/),
+    expect.stringMatching(/dist\/sim\/borrowing\.js$/),
     expect.stringMatching(/dist\/sim\/copies\.js$/),
     expect.stringMatching(/dist\/sim\/host\.js$/),
     expect.stringMatching(/dist\/sim\/suggest\.js$/),
