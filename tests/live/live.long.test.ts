@@ -146,7 +146,7 @@ describe.runIf(canIsolate())("a live run", () => {
 
   test("keeps a declared secret out of its results and logs", async () => {
     const secret = "tEst-9f3a-Secret";
-    const client = `() => ({ invoke: async () => ({ type: "ok", value: process.env.SEEDBED_SECRET_KEY }) })`;
+    const client = `() => ({ invoke: async ({ f }) => ({ type: "ok", value: f === "read" ? process.env.SEEDBED_SECRET_KEY : 1 }) })`;
     const bench = new Bench(
       `start: (node, c) => ["sh", "-c", 'echo "key $SEEDBED_SECRET_KEY"; exec "$@"', "sh", ...base.start(node, c)],
       workloads: { register: { ...base.workloads.register, client: ${client} } }`,
