@@ -49,7 +49,7 @@ export type ClusterState<State = Untyped> = {
  * // Each replica calls host.observe("state", () => ({ term })) when it has loaded its data.
  * export const invariants: Invariants<{ term: number }> = {
  *   "terms-never-fall": ({ states, previous }) =>
- *     Object.keys(states).every((host) => states[host].term >= previous[host].term),
+ *     Object.entries(states).every(([host, { term }]) => term >= previous[host]!.term),
  * };
  * ```
  */
