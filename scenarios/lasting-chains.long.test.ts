@@ -46,7 +46,7 @@ test.each([
     hasSoleCandidates: false,
     healing: "all",
   };
-  for (const input of inputsOf(kv, settings, (fault) => isDeafening(fault) && fault.when?.name === state, 90)) {
+  for (const input of inputsOf(kv, settings, (fault) => isDeafening(fault) && fault.when?.name === state, 150)) {
     const { result } = await execute(kv, input);
     expect(result.verdict).toBe("held");
     if (result.tested.outlasted[`outlasted resignation ${count}`] === 1) return;
@@ -89,7 +89,9 @@ test.each([
   ["endsWithWipe", "wipe"],
 ])("with %s, all other faults end before the loss", async (name, kind) => {
   const isLast = ({ layer }) => layer === "last-loss";
-  const inputs = [...inputsOf(crdtSets, { [name]: true }, isLast)];
+  // These endings follow all other faults by design.
+  const settings = { [name]: true, hasColdStart: false, endsSuddenly: false };
+  const inputs = [...inputsOf(crdtSets, settings, isLast)];
   expect(inputs).toHaveLength(30);
   for (const { plan } of inputs) {
     const lossUs = Math.min(...plan.faults.filter(isLast).map(({ atUs }) => atUs));
