@@ -133,6 +133,11 @@ describe.each(Object.entries(SUBJECTS))("%s", (name, { files, correct, faulty, s
         .join(" ")} --known bug-17`,
       0,
     );
+    // A run that has two kinds of failure has one block, so its second kind is reported once the first is known.
+    if (text.match(/^ {2}kind: /gm).length > blocksIn(text).length) {
+      await run(`campaign ${faulty} ${flags}`, 1);
+      await run("keep 1 --known bug-17", 0);
+    }
     const known = await run(`campaign ${faulty} ${flags}`, 0);
     await golden(`${name}-known`, known);
     expectPass(known);
