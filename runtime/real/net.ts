@@ -14,14 +14,14 @@ import {
   type Net,
   NetError,
 } from "../../sim/host.ts";
-import { type Binding, bindTcp, bindUdp, PORT_MAX, portError } from "./bind.ts";
+import { type Binding, bindUdp, PORT_MAX, portError } from "./bind.ts";
 import { abandon, plainBytes, RealConnection, toNetError } from "./connections.ts";
 import { codeOf } from "./errors.ts";
 import { REFUSAL } from "./keyed/packets.ts";
 import { keyWarnings, detectKeyMismatch, type WarnAbout } from "./keyed/warnings.ts";
 import { type Life, never } from "./life.ts";
 import type { Names, Place } from "./names.ts";
-import { acceptSharing, connectSharing } from "./shared-buffer.ts";
+import { bindSharing, connectSharing } from "./shared-buffer.ts";
 
 type Accept = (connection: Connection) => ConnectionHandlers;
 
@@ -80,7 +80,7 @@ export class RealNet implements Net {
       this.#init.names.datagramPorts.add(port);
       return;
     }
-    const binding = await keep(bindTcp(ip, real));
+    const binding = await keep(bindSharing(ip, real));
     binding.socket.on("connection", (socket) => {
       if (!this.#used.has(binding.socket)) socket.on("error", () => {}).resetAndDestroy();
     });
@@ -142,10 +142,9 @@ export class RealNet implements Net {
   listen(port: number, accept: Accept, options?: { readonly backlogMax?: number }): Listener {
     const { life, names, name } = this.#init;
     if (!life.isAlive) return { address: { host: name, port }, close: () => {} };
-    const bind = (ip: string, real: number): Binding<Server> => bindTcp(ip, real, options?.backlogMax);
+    const bind = (ip: string, real: number): Binding<Server> => bindSharing(ip, real, options?.backlogMax);
     const { socket: server, address, release } = this.#take(port, this.#reservedTcp, bind);
-    const onConnection = (accepted: Socket): void => {
-      const socket = acceptSharing(accepted);
+    const onConnection = (socket: Socket): void => {
       this.#track(socket);
       // A connection that was reset while in the backlog has no remote address.
       if (socket.remoteAddress === undefined) socket.destroy();
@@ -184,8 +183,8 @@ export class RealNet implements Net {
       }
       // Bind the source address explicitly. Linux would send from 127.0.0.1, whichever loopback address this host has.
       const isLocal = own.address.startsWith("127.") && peer.ip?.startsWith("127.") === true;
-      const from = isLocal && own.address !== "127.0.0.1" ? { localAddress: own.address } : {};
-      const socket = connectSharing({ host: peer.address, port, allowHalfOpen: true, noDelay: true, ...from });
+      const from = isLocal && own.address !== "127.0.0.1" ? own.address : undefined;
+      const socket = connectSharing(peer.address, port, from);
       this.#track(socket);
       const timeOut = (): void => void socket.destroy(new NetError("ETIMEDOUT", `${to.host} does not answer`));
       const timer = setTimeout(timeOut, Math.min((options?.timeoutUs ?? CONNECT_TIMEOUT_US) / 1_000, 0x7fff_ffff));

@@ -3,13 +3,14 @@
  * allocate a buffer for each read and keep the array of each write, which is most of what relaying bytes costs.
  */
 import { writeSync } from "node:fs";
-import { connect, type OnReadOpts, Socket, type TcpNetConnectOpts } from "node:net";
+import { type OnReadOpts, type Server, Socket } from "node:net";
+import { type Binding, bindTcp } from "./bind.ts";
 import { codeOf } from "./errors.ts";
 
 const SHARED: Buffer = Buffer.allocUnsafeSlow(1 << 18);
 
-/** Node's internal field for the libuv handle of a socket. On Windows, its descriptor is -1. */
-type Handled = { _handle?: { readonly fd?: number } | null };
+/** Node's internal field for the libuv handle of a socket or server. On Windows, its descriptor is -1. */
+type Handled = { _handle?: { readonly fd?: number; onconnection?(status: number, handle: unknown): void } | null };
 
 /** True if the next read of any socket overwrites these bytes. */
 export function isShared(bytes: Uint8Array): boolean {
@@ -22,19 +23,27 @@ export function descriptorOf(socket: Socket): number {
 }
 
 /** Connects a socket whose `data` events may carry shared bytes. */
-export function connectSharing(options: TcpNetConnectOpts): Socket {
-  const socket: Socket = connect({ ...options, onread: sharedReads(() => socket) });
-  return socket;
+export function connectSharing(host: string, port: number, localAddress: string | undefined): Socket {
+  return sharingSocket(undefined).connect({ host, port, localAddress }).setNoDelay(true);
 }
 
 /**
- * Replaces an accepted socket with one whose `data` events may carry shared bytes. A server has no option `onread`, so
- * the handle moves to a new socket.
+ * Binds a server whose sockets' `data` events may carry shared bytes. A server has no option `onread`, so this
+ * replaces the callback that wraps each accepted handle. A failed `accept`, such as EMFILE, is ignored.
  */
-export function acceptSharing(accepted: Socket): Socket {
-  const handle = (accepted as Handled)._handle;
-  (accepted as Handled)._handle = null;
-  const options = { handle, allowHalfOpen: true, onread: sharedReads(() => socket) };
+export function bindSharing(ip: string, port: number, backlog?: number): Binding<Server> {
+  const binding = bindTcp(ip, port, backlog);
+  if (binding.port === null) return binding;
+  (binding.socket as Handled)._handle!.onconnection = (status, handle) => {
+    if (status === 0) binding.socket.emit("connection", sharingSocket(handle).setNoDelay(true));
+  };
+  return binding;
+}
+
+function sharingSocket(handle: unknown): Socket {
+  const onread = sharedReads(() => socket);
+  // Node sets the last three itself. If it must add them to its copy, Node 20 creates hidden classes for every socket.
+  const options = { handle, onread, allowHalfOpen: true, emitClose: false, autoDestroy: true, decodeStrings: false };
   const socket: Socket = new Socket(options);
   return socket;
 }

@@ -44,10 +44,11 @@ export class Listing {
 
   #build(): PublishedBackend[] {
     const found = new Map<string, PublishedBackend>();
-    for (const published of this.#published) {
-      const standing = this.#standings.get(published.node);
+    for (const { host, port, weight, node } of this.#published) {
+      const standing = this.#standings.get(node);
       if (standing === "gone") continue;
-      const backend = Object.freeze({ ...published, isReachable: standing === "reachable" });
+      // With a spread, V8 would give each backend its own hidden class, which slows every pass over the list.
+      const backend = Object.freeze({ host, port, weight, node, isReachable: standing === "reachable" });
       const known = found.get(addressText(backend));
       if (known === undefined || supersedes(backend, known)) found.set(addressText(backend), backend);
     }
