@@ -1,1 +1,2 @@
 export function registerTypeScript(): Promise<void>;
+export function registerStripper(): Promise<void>;

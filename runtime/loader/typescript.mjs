@@ -6,6 +6,7 @@ import { registerHooks } from "./hooks.mjs";
 import { overlayFolder, overlayReads } from "./overlay.mjs";
 
 let ready = null;
+let isOverlaid = false;
 
 /** Registers tsx and the related hooks, once. Later calls return the same promise. */
 export function registerTypeScript() {
@@ -13,14 +14,25 @@ export function registerTypeScript() {
   return ready;
 }
 
-/** Registers the overlay's loader hook. This must precede tsx, so that tsx compiles the overlay's texts. */
+/** Lets this process import TypeScript by stripping its types, which starts faster than tsx. */
+export async function registerStripper() {
+  await registerOverlay();
+  await import("./strip.mjs");
+}
+
+/**
+ * Registers the loader hook of this process's overlay, if it has one. This must precede tsx and the stripper, so that
+ * they compile the overlay's texts.
+ */
 async function registerOverlay() {
+  if (isOverlaid || overlayFolder() === null) return;
+  isOverlaid = true;
   await registerHooks(new URL("./overlay.mjs", import.meta.url));
   overlayReads();
 }
 
 async function register() {
-  if (overlayFolder() !== null) await registerOverlay();
+  await registerOverlay();
   const tsx = await import("tsx/esm/api");
   tsx.register();
   await registerHooks(new URL("./names.mjs", import.meta.url));
