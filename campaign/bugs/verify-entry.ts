@@ -31,8 +31,8 @@ import { batchesOf } from "./batches.ts";
 type Found = { readonly kind: string; readonly details: FailureDetails };
 
 export type Finding =
-  /** A recorded run fails with the entry's kind. */
-  | { readonly status: "live"; readonly kind: string }
+  /** A recorded run fails with the entry's kind. `runs` says which of the entry's runs do. */
+  | { readonly status: "live"; readonly kind: string; readonly runs: "full" | "shrunk" | "both" }
   /**
    * Only another run finds the bug, or the bug now has another kind. `isCaught` is true if an ordinary campaign
    * executes that run for the entry.
@@ -80,11 +80,15 @@ export class EntryVerifier {
   async verify(): Promise<Finding> {
     const recorded = recordedRunsOf(this.#repro).filter(({ input }) => this.#fits(input));
     const results = await this.#run(recorded.map(({ input }) => input));
-    const failures = results.flatMap((result) => this.#failureIn(result) ?? []);
+    const failures = results.flatMap((result, i) => {
+      const found = this.#failureIn(result);
+      return found === null ? [] : { ...found, isShrunk: recorded[i]!.isShrunk };
+    });
     for (const failure of failures)
       if (await this.#failsUnpatched(failure)) return { status: "failing", kind: failure.kind };
-    const own = failures.find(({ kind, details }) => this.#isOwn(kind, details));
-    if (own !== undefined) return { status: "live", kind: own.kind };
+    const [own, alsoOwn] = failures.filter(({ kind, details }) => this.#isOwn(kind, details));
+    if (own !== undefined)
+      return { status: "live", kind: own.kind, runs: alsoOwn ? "both" : own.isShrunk ? "shrunk" : "full" };
     if (failures[0] !== undefined) return { status: "moved", by: "entry", isCaught: true, ...failures[0] };
     // Start the clock only now, because the first runs include the start of the workers.
     this.#untilMs = performance.now() + this.#options.timeLimitMs;

@@ -23,6 +23,7 @@ export type VerifyArguments = {
 type Command = (words: string) => string;
 
 const OTHERS_SHOWN_MAX = 3;
+const FAILING_RUNS = { full: "the full run fails", shrunk: "the shrunk run fails", both: "both runs fail" };
 const FINDERS = {
   entry: "the entry fails with another kind",
   variation: "only a variation finds the bug",
@@ -89,7 +90,7 @@ function linesOf(result: Verification, command: Command): string[] {
   const remove = `If the bug's code is gone: ${command(`corpus remove ${id}`)}`;
   switch (result.status) {
     case "live":
-      return [`fails with ${patch} (${result.kind})`];
+      return [`${FAILING_RUNS[result.runs]} with ${patch} (${result.kind})`];
     case "renewed":
       return [`is now ${shortId(result.corpusId)}, a new run that fails with ${patch} (${result.kind})`];
     case "moved":

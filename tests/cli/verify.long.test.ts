@@ -83,7 +83,7 @@ test("an entry is live, moves, is renewed, dies and goes stale, and the sources 
   expect(await tool(`${CAMPAIGN} --seeds 1`)).not.toContain("no longer");
   write("library/index.js", library("value >= 15"));
   await tool(offer);
-  expect(await tool(VERIFY)).toMatch(/^live: .*\(echoes: wrong value\)\n1 entry: 1 live\n$/);
+  expect(await tool(VERIFY)).toMatch(/^live: .*: both runs fail with .*\(echoes: wrong value\)\n1 entry: 1 live\n$/);
   expect(await tool(`${CAMPAIGN} --seeds 1`)).toContain("100 variations of it; 1 verified\n");
 
   write("library/index.js", library("value < 5"));
