@@ -53,9 +53,15 @@ export type Repro = {
   readonly isDeclared?: boolean;
   /** The run's kinds of failure. Absent in repros of earlier releases, and in repros from `makeRepro`. */
   readonly kinds?: readonly string[];
-  /** The run's faults with an effect, types of message and marks, such as "mark checkpoint". Absent up to 0.11.0. */
+  /**
+   * Lists what the run reached: the kinds of fault that had an effect, the types of message and the marks, such as
+   * "mark checkpoint". Repros of 0.11.0 and earlier lack this field.
+   */
   readonly reached?: readonly string[];
-  /** The messages and marks of `reached` whose names were string literals in the user's sources. Absent if none. */
+  /**
+   * Lists the messages and marks in `reached` whose names were string literals in the user's sources. If such a literal
+   * is gone, the name was changed on purpose, and a campaign does not report it as unreached. An empty list is omitted.
+   */
   readonly quoted?: readonly string[];
   readonly isValidated?: boolean;
   /**
@@ -86,15 +92,15 @@ export type Kept = {
   readonly known?: string;
   /** The input of this failure's shrunk run, or of its original run if the repro itself is the shrunk run. */
   readonly other?: RunResult["input"];
-  /** What the run `other` reached, like the repro's own `reached`. */
+  /** Lists what the run with the input `other` reached, in the same form as `Repro.reached`. */
   readonly otherReached?: readonly string[];
   /** The name of the patch in corpus/bugs/ that brings back the entry's bug. */
   readonly bug?: string;
-  /** The version of Seedbed with which `corpus verify` last ran, if the entry then found its bug. */
+  /** The version of Seedbed that last verified the entry. `corpus verify` removes it if the entry misses its bug. */
   readonly verifiedWith?: string;
   /** For a known failure, the kinds of failure that also occurred without faults when the entry was kept. */
   readonly kindsWithoutFaults?: readonly string[];
-  /** For a known failure: how often each kind occurred in the campaign that found it. */
+  /** For a known failure, maps each kind of failure to its frequency in the campaign that found the failure. */
   readonly shares?: { readonly [kind: string]: { readonly count: number; readonly runs: number } };
 };
 
@@ -151,7 +157,7 @@ export class Provenance {
     return this.#commit;
   }
 
-  /** The hashes of Seedbed's layers, and of a scenario file with its imports. */
+  /** Returns the hashes of Seedbed's layers, and those of the scenario file `file` and its imports. */
   sources(file: string | null): Sources {
     if (file === null) return this.#tool;
     const known = this.#files.get(file) ?? hashUserFile(file);
@@ -159,7 +165,7 @@ export class Provenance {
     return { ...this.#tool, ...known };
   }
 
-  /** The text of the user's sources of a scenario. */
+  /** Returns the text of the user's source files that belong to the scenario file `file`. */
   code(file: string | null): string {
     if (!this.#code.has(file)) this.#code.set(file, userCodeOf(file));
     return this.#code.get(file)!;

@@ -34,7 +34,10 @@ export type RunLine = {
   /** The number of faults in the run's plan. `unstruck` counts those that were never injected, by reason. */
   readonly planned?: number;
   readonly unstruck?: { readonly [code: string]: number };
-  /** The faults that were never injected. Present only if there are any, and the plan was given or is the scenario's. */
+  /**
+   * Lists the faults of a hand-written plan that the run never injected. Such a plan comes from `--plan` or from the
+   * scenario's own `plan`. An empty list is omitted.
+   */
   readonly missed?: RunResult["unstruck"];
   readonly counts: { readonly [name: string]: number };
   /** The run's costs by name, such as messages and syncs, as in `RunResult.costs`. */
@@ -68,7 +71,7 @@ export type RunLine = {
   readonly isCorpus: boolean;
   /** Set if the campaign added this seed because no fault had an effect in the scenario's requested seeds. */
   readonly isAdded?: true;
-  /** Identifies the repro in the corpus, because two repros may have the same seed. */
+  /** The id of the run's corpus entry. The seed cannot identify the entry, because two entries may have the same seed. */
   readonly corpusId?: string;
   readonly repro: string | null;
   /** For a failed run, the signature of its first violated property: the property's name and the anomaly. */
@@ -129,7 +132,10 @@ export type EntryResult = {
   readonly known?: "open" | "gone";
   /** For a known failure that still partly reproduces, its kinds of failure that no longer do. */
   readonly goneKinds?: readonly string[];
-  /** What the entry's failure reached, and none of its runs reaches any longer, such as "mark checkpoint". */
+  /**
+   * Lists the faults, types of message and marks that the entry's original failure reached, but that no replay or
+   * variation of the entry reaches now. An example is "mark checkpoint".
+   */
   readonly lost?: readonly string[];
   /** Set if the run fails, but with none of the kinds of failure for which the corpus entry was kept. */
   readonly isOtherKind?: true;
@@ -177,7 +183,7 @@ const lineSchema = z.looseObject({
   settings: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
 });
 
-/** The key of a run within its campaign. */
+/** Returns the key that identifies a run within its campaign. */
 export function runKey({ scenario, seed, corpusId, origin }: RunName): string {
   // Distinguish baseline runs, because a baseline's seed runs again if the campaign generated another input for that
   // seed.

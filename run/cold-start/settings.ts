@@ -1,15 +1,22 @@
-/** The field `faults.coldStarts` of a scenario, and the settings that it adds. */
+/**
+ * Defines the field `faults.coldStarts` of a scenario, and the settings that this field adds. In a cold start, all hosts
+ * crash at once, and the system must recover from its disks.
+ */
 import type { Endings } from "../../nemesis/draw/cold-starts.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import type { SettingsSpec } from "../settings.ts";
 
-/** What a scenario's system promises after a cold start. */
+/** Describes what a scenario's system promises after a cold start. */
 export type ColdStarts = {
-  /** The nodes of which any minority may stay down, or true for all nodes. Default: all nodes boot again. */
+  /**
+   * Names the nodes that replicate the data, and true stands for all nodes. The system must recover even if a minority
+   * of these nodes stays down after the cold start. By default, every node boots again.
+   */
   readonly replicas?: true | readonly string[];
   /**
-   * If true, the final reads are valid at any time, so they follow a cold start before any write can repair or replace
-   * the data. By default, the liveness operations come first, as they do after healing.
+   * If true, the clients repeat their final reads right after a cold start, before a write can repair or replace lost
+   * data. Set this only if those reads are valid at any time. By default, the clients first perform the liveness
+   * operations, as they do after healing.
    */
   readonly readsFirst?: boolean;
 };
