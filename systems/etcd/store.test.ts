@@ -82,6 +82,16 @@ describe("leases", () => {
     expect([kvs.map(({ key }) => key), header?.revision]).toEqual([["b"], 6]);
   });
 
+  test("that have ended get one proposal of their revocation, however long it takes to commit", async () => {
+    const member = new TestMember();
+    await member.call("lease/grant", { ID: "1", TTL: 5 });
+    const proposed: string[] = [];
+    member.group.propose = (kind) => new Promise(() => proposed.push(kind));
+    member.nowUs = 5_000_000;
+    for (let tick = 0; tick < 3; tick++) void member.handler.revokeExpired();
+    expect(proposed).toEqual(["lease_revoke"]);
+  });
+
   test("that have ended cannot be kept alive, though they are not revoked yet", async () => {
     const member = new TestMember();
     await member.call("lease/grant", { ID: "1", TTL: 5 });

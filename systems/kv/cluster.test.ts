@@ -142,6 +142,21 @@ test("a command is applied once, though the network loses and duplicates a quart
   });
 });
 
+test("the retries of a write that is slow to commit add no entries to the log", async () => {
+  await onBench(3, { attemptTimeoutUs: 20_000 }, async ({ control, states, run }) => {
+    await run([put("a", "1")]);
+    const commitIndex = () => Math.max(...[...states.values()].map(({ commit }) => commit));
+    const before = commitIndex();
+    const names = ["n1", "n2", "n3"];
+    const delay = { shape: "constant", minUs: 60_000, meanUs: 60_000 } as const;
+    control.network.addRule({ from: names, to: names, props: { delay }, fault: null });
+    expect(await run([put("a", "2")])).toMatchObject([{ type: "ok" }]);
+    await control.run(control.nowUs + SECOND_US);
+    expect(commitIndex()).toBe(before + 1);
+    expect(control.world.properties.marks.get("kv.retry-joined")).toBeGreaterThan(0);
+  });
+});
+
 test("what was acknowledged survives a loss of power at all nodes, and log segments and snapshots come and go", async () => {
   const raft = { ...RAFT_DEFAULTS, snapshotThresholdEntries: 20, snapshotKeepEntries: 0, segmentBytes: 4_096 };
   await onBench(3, { raft }, async ({ control, run }) => {

@@ -3,11 +3,14 @@ import { describe, expect, it } from "vitest";
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import { Clock } from "../crdt/causal/clock.ts";
+import { replaceFile } from "../kit/files.ts";
+import { frame } from "../kit/frame.ts";
 import { Journal } from "../kit/journal.ts";
 import { inProgram } from "../kit/program.fixture.ts";
 import { sweep } from "../../tests/sweep.ts";
 import { namesUpTo } from "./fake-overlay.fixture.ts";
 import { FILE_KIND, labelled } from "./files.ts";
+import { loadEpoch, raiseEpoch } from "./gm/epoch.ts";
 import { makeEntry } from "./kv/entry.ts";
 import { kvMap } from "./kv/value.ts";
 import type { Membership } from "./membership.ts";
@@ -127,4 +130,14 @@ it("reads a stored value that cannot be decoded as empty, and replaces it", () =
     const { kv } = await startMembership(host, ALONE);
     await kv.requestOp("k", kv.read("k").context, [{ kind: "enable", field: "on" }]);
     expect(kv.read("k").value.flags.get("on")).toBe(true);
+  }));
+
+it("does not take a record of the KV store, which the disk wrote to the wrong file, for its epoch", () =>
+  inProgram(async (host) => {
+    await loadEpoch(host, "/gm");
+    const epoch = await raiseEpoch(host, "/gm", 0);
+    expect(await loadEpoch(host, "/gm")).toBe(epoch);
+    const { bytes } = makeEntry("k", Clock.of([{ actor: "old", counter: 1 }]), kvMap.create());
+    await replaceFile(host, { folder: "/gm", name: "epoch" }, frame(labelled(FILE_KIND.kv, bytes)));
+    expect(await loadEpoch(host, "/gm")).toBe(0);
   }));

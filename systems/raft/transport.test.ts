@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
 import { cluster, play } from "../../run/script/play.fixture.ts";
+import { withNodeEngine } from "../../runtime/engine/engine.ts";
+import { Control } from "../../sim/control.ts";
+import type { Host } from "../../sim/host.ts";
 import { LINK_DEFAULT } from "../../sim/net/properties.ts";
 import { connectionTransport } from "./connections.ts";
 import type { Message } from "./message.ts";
@@ -57,3 +60,25 @@ test("a command that takes many election timeouts to arrive is committed in the 
   });
   expect(marks["raft.slow-message"]).toBeGreaterThan(10);
 });
+
+test("a node closes its surplus incoming connections, once their peer has abandoned them in a power loss", () =>
+  withNodeEngine({}, async (engine) => {
+    const control = new Control({ seed: "replaced", engine });
+    const addressOf = (id: number) => ({ host: `n${id}`, port: 7_000 });
+    const init = { cluster: 5, port: 7_000, heartbeatUs: 50_000, addressOf, onMessage: () => undefined };
+    const n1 = (host: Host) => connectionTransport({ ...init, host }).setPeers([2]);
+    const n2 = async (host: Host) => {
+      await host.timers.sleep(100_000);
+      for (let i = 0; i < 3; i++) await host.net.connect(addressOf(1), () => ({ onData: () => undefined }));
+    };
+    for (const [name, program] of Object.entries({ n1, n2 })) {
+      control.addHost({ name, program });
+      control.boot(name, true);
+    }
+    const incoming = () => control.network.openSockets(control.host("n1")).filter((it) => it.startsWith("from n2"));
+    await control.run(20_000_000);
+    expect(incoming()).toHaveLength(3);
+    control.powerLoss("n2");
+    await control.run(40_000_000);
+    expect(incoming()).toEqual([]);
+  }));

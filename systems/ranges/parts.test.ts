@@ -7,6 +7,7 @@ import { ServedSpans } from "./served-spans.ts";
 import { type Descriptor, fateOf } from "./descriptor.ts";
 import { contains, keyBefore, spanOf } from "./keys.ts";
 import { type Claim, Latches } from "./latches.ts";
+import { Members } from "./members.ts";
 import { limitsOf } from "./options.ts";
 import { Results } from "./results.ts";
 import { RouteCache } from "./route-cache.ts";
@@ -172,4 +173,17 @@ test("a node inherits keys only if every lease since its last tenure was its own
     return servedSpans.open(at(2, "a", null, 4))!.end;
   });
   expect(ends).toEqual(["m", null]);
+});
+
+test("a range that lacks a replica, or has lost one, refuses a move until it is repaired", async () => {
+  const movesWith = (nodes: string[], gone = 0): Promise<boolean> => {
+    const members = nodes.map((node, i) => ({ id: i + 1, node, store: i + 1 }));
+    const state = emptyState({ ...WHOLE, members }, 0, 0);
+    const range = new Members({ state, context: { limits: { replicas: 3 } }, commit: async () => true });
+    range.noteGone(gone);
+    return range.begin({ add: { node: "d", store: 4 }, remove: 1 });
+  };
+  expect(await movesWith(["a", "b", "c"])).toBe(true);
+  expect(await movesWith(["a", "b"])).toBe(false);
+  expect(await movesWith(["a", "b", "c"], 3)).toBe(false);
 });

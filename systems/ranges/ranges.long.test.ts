@@ -194,6 +194,36 @@ test("a voter that is being removed, and has missed the split that founded its r
     expect(await ask(({ add }) => add("x", 1))).toBe(1);
   }));
 
+test("a voter that has missed the split that founded its range is invited by a follower, if no leader is left", () =>
+  withCluster({}, async ({ ask, until, serving, control }) => {
+    const absent = ["n1", "n2", "n3"].find((name) => serving().every(({ node }) => node !== name))!;
+    control.kill(absent);
+    expect(await ask(({ admin }) => admin.split("\x01e"))).toBe(true);
+    await until(() => serving().length === 3 && serving().every(({ state }) => state!.underWay === null));
+    await ask(({ add }) => add("a", 1));
+    control.kill(serving()[2]!.node);
+    control.boot(absent);
+    await until(() => serving().length === 3);
+    expect(await ask(({ add }) => add("x", 1))).toBe(1);
+  }));
+
+test("without CheckQuorum, a leader that has missed the merge of its range removes its replica", () =>
+  withCluster({ raft: { hasCheckQuorum: false }, initialSplits: ["\x01e"] }, async (cluster) => {
+    const { ask, until, serving, control, replicasOn } = cluster;
+    const { node: stale, range } = serving()[2]!;
+    const others = ["n1", "n2", "n3"].filter((name) => name !== stale);
+    const holds = (node: string): boolean => replicasOn(node).some((replica) => replica.range === range);
+    const pairs = [...others, "client"].flatMap((name) => [[name, stale] as const, [stale, name] as const]);
+    const heal = control.network.addRule({ pairs, props: { block: true }, fault: null });
+    await until(() => serving().filter(({ node }) => node !== stale).length === 3);
+    await ask(({ admin }) => admin.merge("\x01e"));
+    await until(() => !others.some(holds));
+    await control.run(control.nowUs + 1_000_000);
+    expect(replicasOn(stale)).toContainEqual(expect.objectContaining({ range, isLeader: true }));
+    heal();
+    await until(() => !holds(stale));
+  }));
+
 test.each([
   [false, 400_000, 900_000],
   [true, 100_000, 300_000],

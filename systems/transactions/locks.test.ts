@@ -203,14 +203,18 @@ staged("a repeated commit without writes does not take its own release for a los
 });
 
 staged("a commit that a lock in another range declines stays above the reads of others", async (stage) => {
-  const txn = stage.client().session().begin();
+  const { tap, release } = holding("one-phase");
+  const txn = stage.client({ tap }).session().begin();
   await txn.lock(["z"], "share");
   await txn.statement().get("a");
-  await stage.sleep(MS);
+  txn.put("a", "1");
+  const committed = txn.commit();
+  // The other read must come after the commit has chosen its timestamp.
+  await stage.sleep(10 * MS);
   const read = stage.client().begin();
   await read.get("a");
-  txn.put("a", "1");
-  expect(await txn.commit()).toBeGreaterThan(await read.commit());
+  release();
+  expect(await committed).toBeGreaterThan(await read.commit());
 });
 
 staged("heartbeats keep locks, and those of a silent session expire", async (stage) => {

@@ -4,8 +4,10 @@ import type { Host } from "../../../sim/host.ts";
 import { Random } from "../../../sim/random.ts";
 import { concatenate } from "../../kit/bytes.ts";
 import { readFile, replaceFile } from "../../kit/files.ts";
+import { inProgram } from "../../kit/program.fixture.ts";
 import { BYTES, encode } from "../../kit/shape.ts";
 import { type Cluster, COUNTERS, withCluster } from "../cluster.fixture.ts";
+import { RetryError } from "../errors.ts";
 import { Registry } from "../registry.ts";
 import { type Item, SortedRows } from "../sorted-rows.ts";
 import { startRangeNode } from "../start.ts";
@@ -91,6 +93,17 @@ async function compareWithMemory(host: Host, random: Random): Promise<string> {
 test("stored rows behave as rows in memory, also during a save, and their image is a snapshot's bytes", () =>
   withCluster({ nodes: ["n1"] }, async ({ ask }) => {
     expect(await ask(({ host }) => compareWithMemory(host, new Random("stored-rows", "test")))).toBe("same");
+  }));
+
+test("rows that a snapshot is about to replace refuse the reads of leftover work", () =>
+  inProgram(async (host) => {
+    const opened = (await Engine.open(host, "/engine", engineSettingsOf(host, engine))) as Engine;
+    const rows = new StoredRows(opened, services, { range: 7, side: 0 }, { count: 0, bytes: 0 });
+    rows.put({ key: "\x01a", row: "v", bytes: 4 });
+    expect(rows.get("\x01a")).toBe("v");
+    rows.retire();
+    expect(() => rows.get("\x01a")).toThrow(RetryError);
+    expect(() => rows.scan({ start: "\x01", end: null }, () => true, false)).toThrow(RetryError);
   }));
 
 const KEYS = Array.from({ length: 40 }, (_, i) => `key-${i}`);
