@@ -176,14 +176,20 @@ export function uncheckedEntries({ unchecked = [] }: CorpusReport): string[] {
 }
 
 /**
- * Returns a message for each known failure that no longer fully reproduces. Its corpus entry must be updated along with
- * the fix, or the bug would be tolerated again if it came back.
+ * Returns messages about the known failures that no longer fully reproduce. Their corpus entries must be updated along
+ * with the fix, or the bugs would be tolerated again if they came back. The verdict line repeats the last message, so
+ * that message names every entry that does not reproduce at all.
  */
 export function outdatedKnown({ gone, failed }: CorpusReport): string[] {
   const open = gone.filter(({ id }) => !failed.some((each) => each.id === id));
-  return open.map(({ id, scenario, kinds }) =>
-    kinds === undefined
-      ? `known entry ${id} of ${scenario} no longer reproduces. If its bug is fixed: ${seedbedCommand()} corpus fixed ${id}`
-      : `known entry ${id} of ${scenario} has lost a kind, and must be kept again`,
-  );
+  const named = (entries: typeof open, one: string, several: string): string => {
+    const names = entries.map(({ id, scenario }) => `${id} of ${scenario}`).join(", ");
+    return entries.length === 1 ? `known entry ${names} ${one}` : `known entries ${names} ${several}`;
+  };
+  const changed = open.filter(({ kinds }) => kinds !== undefined);
+  const fixed = open.filter(({ kinds }) => kinds === undefined);
+  const command = `${seedbedCommand()} corpus fixed ${fixed.map(({ id }) => id).join(" ")}`;
+  const ofChanged = `${named(changed, "has", "have")} lost a kind, and must be kept again`;
+  const ofFixed = named(fixed, "no longer reproduces. If its bug is", "no longer reproduce. If their bugs are");
+  return [...(changed.length > 0 ? [ofChanged] : []), ...(fixed.length > 0 ? [`${ofFixed} fixed: ${command}`] : [])];
 }

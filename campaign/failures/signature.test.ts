@@ -5,7 +5,14 @@ import { linearizable } from "../../run/named-checks.ts";
 import { contextOf } from "../../run/resolve.ts";
 import { resolveSettings } from "../../run/settings.ts";
 import { summarizeStack, withErrors } from "../../run/verdict/errors.ts";
-import { describeKinds, describeSignature, isSameSignature, type JudgedRun, signaturesOf } from "./signature.ts";
+import {
+  describeKinds,
+  describeSignature,
+  formerKindsOf,
+  isSameSignature,
+  type JudgedRun,
+  signaturesOf,
+} from "./signature.ts";
 
 /** A run in which the named properties came to these verdicts. */
 function judged(
@@ -27,6 +34,12 @@ function judged(
 
 const ofCheck = (line: string, history?: readonly HistoryEvent[]): string =>
   describeSignature(signaturesOf(judged([{ name: "sane", lines: [line] }], history))[0]!);
+
+test("a kind omits the colon that introduces the evidence's further lines, and keeps its former name", () => {
+  const run = judged([{ name: "kept", lines: ["2 entries are lost:", "e1", "e2"] }]);
+  expect(formerKindsOf(run).formerKinds).toEqual({ "kept: … entries are lost": "kept: … entries are lost:" });
+  expect(describeKinds(run)).toEqual(["kept: … entries are lost"]);
+});
 
 const event = (
   index: number,

@@ -73,7 +73,9 @@ function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[]
         anomaly,
         former: anomaly === SAME_TERM ? SAME_TOKEN : (formerKind ?? anomaly),
       }));
-    const anomalies = errors.length === 0 ? [former] : errors.map((error) => errorKind(error, run.history));
+    // A sentence that introduces further lines ends with a colon, which is no part of its kind.
+    const anomalies =
+      errors.length === 0 ? [former.replace(/:$/, "")] : errors.map((error) => errorKind(error, run.history));
     return [...new Set(anomalies)].map((anomaly) => ({ property, anomaly, former }));
   });
 }

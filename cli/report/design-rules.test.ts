@@ -85,3 +85,10 @@ test("a known entry of a shared kind is outdated if it violated a correctness pr
   expect(outdatedKnown(corpus)).toEqual([]);
   expect(corpusConcerns({ corpus }, String)).toEqual([expect.stringMatching(/deleted, unless the failure violated a/)]);
 });
+
+test("one message names all known entries that no longer reproduce", () => {
+  const gone = ["a", "b"].map((id) => ({ id, scenario: "kv" }));
+  expect(outdatedKnown({ gone, failed: [] })).toEqual([
+    expect.stringMatching(/^known entries a of kv, b of kv no longer reproduce\. .* corpus fixed a b$/),
+  ]);
+});

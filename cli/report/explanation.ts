@@ -129,7 +129,7 @@ function printed({ part, text, step }: StoryLine, story: readonly StoryLine[], e
  */
 function sentenceOf({ lines }: Evidence): string {
   const frame = lines.findIndex((line) => /^\s*at /.test(line));
-  return [lines[0], ...(frame > 1 ? [lines[frame - 1]] : [])].join(" ");
+  return [lines[0], ...(frame > 1 ? [lines[frame - 1]] : [])].join(" ").replace(/:$/, "");
 }
 
 /**
