@@ -38,8 +38,8 @@ test("a crash that loses state: the fault, the state before and after it, and th
   const { lines, progress } = await explained(counterScenario(true), counterInput(KILL));
   expect(lines.join("\n")).toMatchInlineSnapshot(`
     "follows fails: n2 at 501.007 ms (event 18): follows is violated.
-    Needs the kill on n2 at 460.000 ms for 10.000 ms. 20 of 20 reruns with other timing fail with it, 0
-      without.
+    This run needs the kill on n2 at 460.000 ms for 10.000 ms. 20 of 20 reruns with other timing fail
+      with it, 0 without.
     Steps that led to it:
           0.000 ms  #3   n2: counter (count 0)
         250.004 ms  #4   n1: counter (count 1)
@@ -59,7 +59,7 @@ test("a crash that loses state: the fault, the state before and after it, and th
         451.006 ms  #13  n2 gets copy from n1: counter (count 4→5)
         460.000 ms  #14  kill of n2 until 470.000 ms  <- fault
         470.000 ms  #15  n2 restarts (boot 2)
-        470.000 ms  #16  n2 after its restart: counter (count 5→0)  <- first difference
+        470.000 ms  #16  n2 after its restart: counter (count 5→0)
         500.007 ms  #17  n1: counter (count 5→6)
         500.007 ms  #17  n1 sends {"type":"copy","count":6} to n2
         501.007 ms  #18  n2 gets copy from n1: copy-out-of-order
@@ -68,14 +68,13 @@ test("a crash that loses state: the fault, the state before and after it, and th
   expect(progress).toContainEqual(expect.stringMatching(/^explaining: 20 reruns, \d+% of the budget$/));
 });
 
-test("a stall: the last change of state, what is repeated from then on, and where each node stands", async () => {
+test("a stall: what is repeated, and where each node stands", async () => {
   const partition = { kind: "partition", shape: "isolate", hosts: ["n2"], atUs: 390_000, forUs: 20_000 };
   const { lines, explanation } = await explained(counterScenario(false), counterInput(partition));
   expect(lines.join("\n")).toMatchInlineSnapshot(`
     "catches-up fails: After 1000 ms without faults, the property still does not hold: n2 has count 3
-    Needs the partition (isolate) on n2 at 390.000 ms for 20.000 ms, which dropped 1 packet (copy) on
-      n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
-    First difference, at 401.005 ms: without the fault, n2 gets copy from n1: counter (count 3→4)
+    This run needs the partition (isolate) on n2 at 390.000 ms for 20.000 ms, which dropped 1 packet
+      (copy) on n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
     Steps that led to it:
           0.000 ms  #3   n2: counter (count 0)
         250.004 ms  #4   n1: counter (count 1)
@@ -92,23 +91,16 @@ test("a stall: the last change of state, what is repeated from then on, and wher
         400.005 ms  #11  n1 sends {"type":"copy","count":4} to n2 (never arrives: partition)
         450.006 ms  #13  n1: counter (count 4→5)
         450.006 ms  #13  n1 sends {"type":"copy","count":5} to n2
-        451.006 ms  #14  n2 gets copy from n1: copy-out-of-order  <- repeats from here on
-        500.007 ms  #15  n1: counter (count 5→6)
-        500.007 ms  #15  n1 sends {"type":"copy","count":6} to n2
-        501.007 ms  #16  n2 gets copy from n1: copy-out-of-order (and 1 more like it until 551.007 ms)
-        550.007 ms  #17  n1: counter (count 6→7)
-        550.007 ms  #17  n1 sends {"type":"copy","count":7} to n2
-        600.008 ms  #19  n1: counter (count 7→8)  <- last change of state
+        451.006 ms  #14  n2 gets copy from n1: copy-out-of-order
     At the end of the run:
       n2: count 3; repeats copy-out-of-order (10 times)
       n1: count 8; keeps sending copy to n2 and gets no answer
-    Left out: 48 other steps."
+    Left out: 55 other steps."
   `);
   const page = explanationPart(explanation);
   expect(page.lines.filter(({ isHeading }) => isHeading !== true).map(({ text }) => text)).toEqual(
     explanation.story!.map(({ text }) => text),
   );
-  expect(page.decisiveEvent).toBeNull();
   expect(debugLine(explanation, "replay")).toBe("Debug: replay --inspect");
   const evidence = { property: "p", lines: ["n2 fell behind at 451 ms"], proof: [] };
   expect(debugLine(explanation, "replay", evidence)).toBe("Debug: replay --break-at 14");
@@ -126,7 +118,7 @@ test("a fault that replay calls ineffective is never called needed", async () =>
 test("a fault after the violation is no suspect, and is the first thing that shrinking removes", async () => {
   const scenario = judgedLate(300_000);
   const { lines, outcome } = await explained(scenario, counterInput({ ...KILL, atUs: 400_000 }));
-  expect(lines[1]).toBe("Needs no fault: it happened at 300.000 ms, before the first fault.");
+  expect(lines[1]).toBe("This run needs no fault: it happened at 300.000 ms, before the first fault.");
   expect(runPage(outcome, { replay: "" }).page.properties).toContainEqual(
     expect.objectContaining({ name: "late", timeUs: 300_000 }),
   );
@@ -135,7 +127,7 @@ test("a fault after the violation is no suspect, and is the first thing that shr
   expect(attempt!.input.plan.faults).toMatchObject([{ atUs: 280_000 }]);
 });
 
-test("a system that reports nothing is explained by its messages, with the step whose timing matters", async () => {
+test("a system that reports nothing is explained by its messages", async () => {
   const { lines, explanation } = await explained(lessonStaleRead, STALE_READ);
   expect(lines.join("\n").replaceAll(/\.ts:\d+/g, ".ts:NN")).toMatchInlineSnapshot(`
     "linearizable fails: stale read: client c2 read null, although client c1's write of "v70" had
@@ -143,10 +135,9 @@ test("a system that reports nothing is explained by its messages, with the step 
       client c1   write "v70" ok                       1032.8 - 1087.6 ms
       client c1   read -> "v70"                        2089.0 - 2093.8 ms
       client c2   read -> null                         2089.0 - 2093.8 ms
-    Needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet (copy) on
-      n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
+    This run needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet
+      (copy) on n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
     1 other fault (partition on n2) had no observable effect before the failure.
-    First difference, at 1037.570 ms: without the fault, n3 gets copy from n1: state (v70, version 1)
     Steps that led to it:
        1032.796 ms  #8   c1 invokes write "v70"  at systems/lessons/stale-read.ts:NN
        1032.796 ms  #8   c1 sends {"type":"write","value":"v70","id":1} to n1
@@ -163,21 +154,18 @@ test("a system that reports nothing is explained by its messages, with the step 
        1087.567 ms  #16  c1 completes write "v70"
        2089.000 ms  #17  c1 invokes read  at systems/lessons/stale-read.ts:NN
        2089.000 ms  #17  c1 sends {"type":"read","id":2} to n2  at systems/lessons/stale-read.ts:NN
-       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN  <- timing decides
+       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN
        2089.000 ms  #18  c2 sends {"type":"read","id":1} to n3  at systems/lessons/stale-read.ts:NN
        2091.387 ms  #19  n2 sends {"type":"value","value":"v70","id":-2} to c1
                            at systems/lessons/stale-read.ts:NN
        2091.387 ms  #20  n3 sends {"type":"value","value":null,"id":-1} to c2
                            at systems/lessons/stale-read.ts:NN
        2093.774 ms  #21  c1 completes read "v70"
-       2093.774 ms  #22  c2 completes read -> null  <- violation
-    Timing matters at 2089.000 ms: 20 of 20 reruns fail with other timing from just after that step, 7
-      from just before it."
+       2093.774 ms  #22  c2 completes read -> null  <- violation"
   `);
   const [file, line] = explanation.story!.findLast(({ step }) => step?.source)!.step!.source!.split(":");
   expect(fs.readFileSync(file!, "utf8").split("\n")[Number(line) - 1]).toContain('type: "value"');
   expect(debugLine(explanation, "replay r.json")).toBe("Debug: replay r.json --break-at violation");
-  expect(explanationPart(explanation).decisiveEvent).toBe(explanation.decision!.event);
 });
 
 test("the writes of one event are joined into lines", async () => {
@@ -218,6 +206,6 @@ test("if no rerun fails, none is spent on faults, and the same run answers for e
   const explanation = (await explainIn(correct, run, { signal: new AbortController().signal }))!;
   expect(explanation.faults).toMatchObject([true, false].map((failsWithout) => ({ failsWithout, without: { of: 0 } })));
   expect(explanationLines(explanation, outcome).join(" ")).toMatch(
-    /does not fail without this fault, which may only shift.*the kill.*also fails without the 1 other/,
+    /does not fail in this way without this fault, which may only shift.*the kill.*also fails without the 1 other/,
   );
 });

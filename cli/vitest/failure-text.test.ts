@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { failureText, withinOneScreen } from "./failure-text.ts";
 
-const HEAD = ["linearizable fails: stale", "Needs the kill on n1.", "Steps that led to it:"];
+const HEAD = ["linearizable fails: stale", "This run needs the kill on n1.", "Steps that led to it:"];
 const steps = (count) =>
   Array.from({ length: count }, (_, i) => [`    ${i}.000 ms  n1 acts`, "        at length"]).flat();
 

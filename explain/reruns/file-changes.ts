@@ -10,11 +10,8 @@ type Caller = { readonly host?: string; readonly source?: string | undefined; re
 /** When and where a file operation happened. It precedes the trace record at index `at`. */
 type Step = Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
 
-/**
- * A read or change of a file. `isKept` is true for one of the last writes before a crash if its bytes are present at
- * the next boot. `disk` is the same for all processes of a machine.
- */
-export type FileChange = (Change | Read) & Step & { readonly boot: number; readonly disk: string; isKept?: boolean };
+/** A read or change of a file. `disk` is the same for all processes of a machine. */
+export type FileChange = (Change | Read) & Step & { readonly boot: number; readonly disk: string };
 
 /**
  * The start of an asynchronous file call. `doneAt` is the length of the trace when the call ended, or infinity if it
@@ -26,9 +23,6 @@ export type FileSteps = { readonly fileChanges?: readonly FileChange[]; readonly
 
 /** Maximum total size of the recorded file contents. The oldest changes are dropped first. */
 const BYTES_MAX = 64 * 1024 * 1024;
-
-/** Number of last writes before a crash that are checked for survival at the next boot. */
-const KEPT_MAX = 16;
 
 /** Starts recording the file operations of the hosts in `names`. The returned lists grow as the run proceeds. */
 export function followFiles({ world, hosts }: Control, names: ReadonlySet<string | null>): FileSteps {
@@ -71,32 +65,5 @@ export function followFiles({ world, hosts }: Control, names: ReadonlySet<string
     };
     machine.disk.recordChanges(Object.assign(new ChangeRecorder([], add, siteNow), { onRead: add, onCall }));
   }
-  const trace = world.trace.bind(world);
-  world.trace = (action, host, data) => {
-    const machine = action === "host.boot" && names.has(host) && hosts.find(({ name }) => name === host);
-    if (machine)
-      markKept(
-        changes.filter((each) => each.host === host && each.verb === "write"),
-        machine,
-      );
-    trace(action, host, data);
-  };
   return { fileChanges: changes, fileCalls };
-}
-
-/**
- * Sets `isKept` on the last writes of the previous boot. All files are searched for the bytes, because the written file
- * may have been renamed.
- */
-function markKept(writes: readonly FileChange[], { disk }: Control["hosts"][number]): void {
-  const last = writes
-    .slice(-KEPT_MAX)
-    .filter(({ boot, isKept }) => boot === writes.at(-1)!.boot && isKept === undefined);
-  const files = last.length === 0 ? [] : disk.visibleFiles().map(({ bytes }) => bytes);
-  for (const write of last)
-    write.isKept =
-      write.verb === "write" &&
-      files.some(
-        (file) => Buffer.compare(file.subarray(write.offset, write.offset + write.bytes.length), write.bytes) === 0,
-      );
 }

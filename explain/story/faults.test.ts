@@ -6,9 +6,9 @@ import { neededSentences, variantOf } from "./faults.ts";
 const closable = { ...organizer, faults: { ...organizer.faults, kinds: [...organizer.faults.kinds, "clean-close"] } };
 
 test.each([
-  ["reset", /^Needs the reset on n2>n1 at 700.000 ms, which ended 1 connection \(n2 to n1\)\./],
-  ["clean-close", /^Needs the clean-close on n2>n1 .* set faults: \{ except: \["clean-close"\] \}\.$/],
-  ["blackhole", /^Needs the blackhole on n2>n1 at 700.000 ms for .*, which dropped \d+ packets on /],
+  ["reset", /^This run needs the reset on n2>n1 at 700.000 ms, which ended 1 connection \(n2 to n1\)\./],
+  ["clean-close", /^This run needs the clean-close on n2>n1 .* set faults: \{ except: \["clean-close"\] \}\.$/],
+  ["blackhole", /^This run needs the blackhole on n2>n1 at 700.000 ms for .*, which dropped \d+ packets on /],
 ])("a %s is described by what it did to connections", async (kind, sentence) => {
   const faults = [{ kind, links: ["n2>n1"], atUs: 700_000, forUs: 500_000 }];
   const input = { seed: "1", settings: { topology: "hub", pingUs: 100_000 }, plan: { format: 1, faults } };
@@ -21,10 +21,13 @@ test.each([
   expect(reruns(1)).toContain("9 of 9 reruns with other timing from various points after 800.000 ms fail with it");
   expect(reruns(5)).toContain("9 of 9 reruns with other timing fail with it");
   const once = { faults: [{ with: { failed: 1, of: 9 }, without: { failed: 0, of: 0 } }], redundant: null };
-  expect(neededSentences([[0]], once, outcome).join(" ")).toMatch(/^The same run does not fail without this fault/);
+  expect(neededSentences([[0]], once, outcome).join(" ")).toMatch(
+    /^The same run does not fail in this way without this fault/,
+  );
+  expect(neededSentences([[0]], { ...explanation, controlSeed: "s" }, outcome)[1]).toContain("without any fault");
   // One rerun does not outweigh the campaign's control run.
   expect(neededSentences([[0]], { ...once, controlSeed: "s" }, outcome).join(" ")).toMatch(
-    /^The campaign violated this property without any fault \(seed "s"\)\. The same run does not fail without this/,
+    /^The campaign violated this property without any fault \(seed "s"\)\. The same run does not fail in this way without this/,
   );
 });
 

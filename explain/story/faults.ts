@@ -74,22 +74,22 @@ function effectsOf(fault: number, trace: Trace): TypedRecord[] {
 }
 
 /**
- * Returns the sentence for a needed fault, such as "Needs the partition on n3 at 250.000 ms for 1,200 ms, which dropped
- * …", followed by the rerun counts.
+ * Returns the sentence for a needed fault, such as "This run needs the partition on n3 at 250.000 ms for 1,200 ms, which
+ * dropped …", followed by the rerun counts.
  */
 function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
   const fromUs = keptUntilUs(explanation);
   if (suspect === "messages")
-    return `Needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!, fromUs)}`;
+    return `This run needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!, fromUs)}`;
   const strikes = plannedStrikes(suspect, outcome.trace);
   const texts = strikes.map((strike) => faultText(strike, outcome));
   const advice = strikes.every(({ data }) => data.kind === "clean-close") ? ` ${WITHOUT_PROXY}` : "";
   const part = faults[suspect[0]!]!;
-  if (redundant === null) return `Needs ${texts[0]}. ${evidenceText(part, fromUs)}${advice}`;
+  if (redundant === null) return `This run needs ${texts[0]}. ${evidenceText(part, fromUs)}${advice}`;
   const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= part.with.failed);
   const evidence = `${rerunsText(part.with, fromUs)} fail with all of them, ${redundant.without.failed} with none.`;
-  return `Needs ${isEnough ? "any one" : "at least one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}${advice}`;
+  return `This run needs ${isEnough ? "any one" : "at least one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}${advice}`;
 }
 
 /**
@@ -103,7 +103,11 @@ export function neededSentences(suspects: readonly Suspect[], explanation: Expla
   };
   const { controlSeed } = explanation;
   const needed = suspects.filter((each) => !isOfOneRun(each)).map((each) => neededSentence(each, explanation, outcome));
-  if (needed.length === suspects.length) return needed;
+  const control =
+    controlSeed === undefined || suspects.length === 0
+      ? []
+      : [`The campaign violated this property without any fault (seed ${JSON.stringify(controlSeed)}).`];
+  if (needed.length === suspects.length) return [...needed, ...control];
   const texts = suspects
     .filter(isOfOneRun)
     .flatMap((each) =>
@@ -114,10 +118,8 @@ export function neededSentences(suspects: readonly Suspect[], explanation: Expla
   const which = texts.length === 1 ? "this fault" : "any one of these faults";
   return [
     ...needed,
-    ...(controlSeed === undefined
-      ? []
-      : [`The campaign violated this property without any fault (seed ${JSON.stringify(controlSeed)}).`]),
-    `The same run does not fail without ${which}, which may only shift its timing: ${texts.join("; ")}.`,
+    ...control,
+    `The same run does not fail in this way without ${which}, which may only shift its timing: ${texts.join("; ")}.`,
   ];
 }
 
@@ -134,7 +136,7 @@ export function otherFaultsSentence(
   if (needsNoFault && injectedBeforeFailure(outcome).length > 0)
     return outcome.result.properties.some(({ name, verdict }) => name === SCRIPT_PROPERTY && verdict === "invalid")
       ? "The same line of the script also fails without any fault, perhaps with other values."
-      : "Needs no fault: the same input fails in the same way without any.";
+      : "This run needs no fault: the same input fails in the same way without any.";
   const injected = injectedBeforeFailure(outcome).map((index) => faults[index]!);
   const others = injected.filter(
     ({ index }) => !described.some((suspect) => suspect !== "messages" && suspect.includes(index)),
@@ -143,10 +145,10 @@ export function otherFaultsSentence(
   if (others.length === 0 && fates === null) {
     const unplanned = unplannedIn(outcome).map(({ kind, startUs }) => `${kind} at ${ms(startUs)}`);
     if (unplanned.length > 0)
-      return `The scenario itself injects ${listed(unplanned)}. Use scripted() to learn whether the failure needs that.`;
+      return `The scenario itself injects ${listed(unplanned)}. Use scripted() to learn whether this run needs that.`;
     if (described.length > 0) return null;
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
-      return `Needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
+      return `This run needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
     // A shrunk run often depends on exact timing although its bug occurs often, so the text refers only to this run.
     const fragile = whole.failed < whole.of * FRAGILE ? " This run depends on its exact timing:" : "";
     const reruns = whole.of === 0 ? "" : `${fragile} ${rerunsText(whole)} fail.`;
@@ -166,15 +168,16 @@ export function otherFaultsSentence(
   const inconclusive = effective.filter((part) => !part.isNeeded && !isConclusive(part.with, part.without));
   const tried = inconclusive.filter((part) => part.failsWithout);
   const open = inconclusive.filter((part) => !part.failsWithout);
-  const any = tried.length > 1 ? "any one of" : "the";
+  // The faults were not all removed in the same reruns, so the sentences claim nothing about removing them together.
+  const anyOf = (parts: typeof others): string => `${parts.length > 1 ? "any one of" : "the"} ${named(parts)}`;
   const spare = effective.filter((part) => !needed.includes(part) && !inconclusive.includes(part));
   return [
-    ...(needed.length === 0 ? [] : [`Also needs ${named(needed)}.`]),
-    ...(spare.length === 0 ? [] : [`Reruns also fail without the ${named(spare)}.`]),
-    ...(tried.length === 0 ? [] : [`The same run also fails without ${any} ${named(tried)}.`]),
+    ...(needed.length === 0 ? [] : [`This run also needs ${named(needed)}.`]),
+    ...(spare.length === 0 ? [] : [`Reruns also fail without ${anyOf(spare)}.`]),
+    ...(tried.length === 0 ? [] : [`The same run also fails without ${anyOf(tried)}.`]),
     ...(idle.length === 0 ? [] : [`${named(idle)} had no observable effect before the failure.`]),
-    ...(open.length === 0 ? [] : [`The reruns could not tell whether the failure depends on ${named(open)}.`]),
-    ...(fates === null ? [] : [`The failure was not shown to depend on its ${fates}.`]),
+    ...(open.length === 0 ? [] : [`The reruns could not tell whether this run depends on ${named(open)}.`]),
+    ...(fates === null ? [] : [`This run was not shown to depend on its ${fates}.`]),
   ].join(" ");
 }
 

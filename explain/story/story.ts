@@ -1,5 +1,5 @@
 /**
- * Assembles the text that explains why a run failed: the faults that the failure needs and what they changed, the few
+ * Assembles the text that explains why a run failed: the faults that the run needs in order to fail, the few
  * steps that led to the violation, and the final situation of a stalled run.
  */
 import { ACCESS } from "../../checkers/lost-updates/lost-updates.ts";
@@ -16,18 +16,17 @@ import { typed } from "../../sim/trace-records.ts";
 import type { Explanation, StoryLine } from "../reruns/explain.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { injectedBeforeFailure, isConclusive, type Suspect } from "../reruns/without.ts";
-import { firstDifference } from "./state/difference.ts";
-import { hasEffect, neededSentences, otherFaultsSentence, plannedStrikes, strikesOf } from "./faults.ts";
+import { hasEffect, neededSentences, otherFaultsSentence, plannedStrikes } from "./faults.ts";
 import { focusOf } from "./focus/focus.ts";
 import { inferSchemas } from "./state/schemas.ts";
 import { lostUpdateSteps } from "./requests/lost-update.ts";
-import { type Failure, isNarratedIn, type Mark, reportsState, stepsTo } from "./selection/pipeline.ts";
+import { type Failure, isNarratedIn, reportsState, stepsTo } from "./selection/pipeline.ts";
 import { serviceFindings } from "./requests/service.ts";
 import type { TracedLine } from "./lines/sources.ts";
-import { stallOf, waitingLines } from "./stalls/stall.ts";
-import { stepsOf } from "./state/steps.ts";
+import { onsetsOf, tailOf, waitingLines } from "./stalls/stall.ts";
+import { type Step, stepsOf } from "./state/steps.ts";
 import { failedIn, refutationIn, wrongRecord } from "./focus/violation.ts";
-import { DECISIVE, ms, STEPS_MAX, stepText } from "./lines/words.ts";
+import { ms } from "./lines/words.ts";
 
 /** A recording of the failing run repeated without one suspected fault, for comparison. */
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
@@ -35,12 +34,10 @@ export type Contrast = { readonly suspect: Suspect; readonly recording: Recordin
 const ADVICE = "The programs report no state. host.observe, or a guest's option `channels`, adds it to these steps.";
 export const FAULTS_DESCRIBED_MAX = 3;
 
-/** Sentences for one part of the explanation, and labels for the events that they refer to. */
-type Remarks = { readonly texts: readonly string[]; readonly marks: readonly Mark[] };
+/** Sentences on what each node does at the end of a stalled run, and the steps with which the repetition began. */
+type Stall = { readonly texts: readonly string[]; readonly onsets: readonly Step[] };
 
 type Setting = Pick<Scenario, "nodeNames" | "nodesAreClients" | "sentences" | "service">;
-
-const NO_REMARKS: Remarks = { texts: [], marks: [] };
 
 export function storyOf(
   explanation: Explanation,
@@ -52,8 +49,8 @@ export function storyOf(
   const { outcome } = recording;
   const { result } = outcome;
   const { nodes, settings } = contextOf(result.input.settings as Settings, scenario);
-  const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome)).slice(0, FAULTS_DESCRIBED_MAX);
-  const suspects = needed.map(({ suspect }) => suspect);
+  const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome));
+  const suspects = needed.slice(0, FAULTS_DESCRIBED_MAX).map(({ suspect }) => suspect);
   const failure = failureOf(recording, explanation.wrong, suspects, scenario);
   const part = (name: StoryLine["part"], texts: readonly (string | null)[]): StoryLine[] =>
     texts.flatMap((text) => (text === null ? [] : { part: name, text, step: null }));
@@ -66,25 +63,17 @@ export function storyOf(
 
   const ofService = serviceSteps(failure, scenario);
   if (ofService !== null) return [...ofFaults, ...ofService];
-  const isNarrated = isNarratedIn(failure);
-  const difference = isNarrated ? NO_REMARKS : differenceIn(failure, needed);
   const stall = stallIn(failure, nodes, chaosEndUs(settings));
-  const decision = decisionIn(failure, explanation);
-  const steps = stepsTo({
-    ...failure,
-    marks: [...(isNarrated ? [] : stall.marks), ...difference.marks, ...decision.marks],
-  });
+  const steps = stepsTo({ ...failure, onsets: stall.onsets });
   const isGo = Object.keys(result.programs ?? {}).some((name) => name.startsWith(GO_PROGRAM));
   const isSilent = recording.reports.length === 0 && !isGo && !recording.journal?.length;
   return [
     ...ofFaults,
-    ...part("fault", difference.texts),
     ...steps.filter((line) => line.part !== "note"),
     // If the scenario's sentences explain the run but yield no final values, omit what the hosts keep doing as well.
-    ...part("end", isNarrated && steps.every((line) => line.part !== "end") ? [] : stall.texts),
+    ...part("end", isNarratedIn(failure) && steps.every((line) => line.part !== "end") ? [] : stall.texts),
     ...part("note", [refutationIn(outcome, explanation.wrong)]),
     ...steps.filter((line) => line.part === "note"),
-    ...part("note", steps.some(({ step }) => step?.mark.includes(DECISIVE)) ? decision.texts : []),
     ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null]),
   ];
 }
@@ -163,66 +152,17 @@ function isOfService({ reports, outcome }: Recording, { service }: Pick<Scenario
   return !isObserved && (service !== undefined || hasStore);
 }
 
-/** Returns remarks on where the run first differs from the same run without each needed fault. */
-function differenceIn(failure: Failure, needed: readonly Contrast[]): Remarks {
-  const { recording, end, clients } = failure;
-  const { trace, result } = recording.outcome;
-  const isSmall = result.events <= STEPS_MAX;
-  if (needed.length === 0 || !(isSmall || reportsState(failure))) return NO_REMARKS;
-  const schemas = new Map(
-    [...needed.map((each) => each.recording), recording].flatMap(({ reports }) => [...inferSchemas(reports)]),
-  );
-  const { steps } = stepsOf(recording, schemas, end ?? undefined);
-  const texts: string[] = [];
-  const marks: Mark[] = [];
-  for (const { suspect, recording: other } of needed) {
-    const fromUs = strikesOf(suspect, trace)[0]?.timeUs ?? 0;
-    const fault = needed.length === 1 ? "the fault" : `the fault at ${ms(fromUs)}`;
-    const { here, there } = firstDifference(steps, stepsOf(other, schemas).steps, new Set(clients), fromUs, isSmall);
-    const isHereFirst = here !== null && (there === null || here.timeUs <= there.timeUs);
-    if (isHereFirst) marks.push({ ...here, text: needed.length === 1 ? "first difference" : "only with the fault" });
-    else if (there !== null)
-      texts.push(`First difference, at ${ms(there.timeUs)}: without ${fault}, ${stepText(there, [])}`);
-  }
-  return { texts: [...new Set(texts)], marks };
-}
-
-/**
- * For a liveness failure of nodes that report their state, returns remarks on where progress stopped and what each node
- * does afterwards.
- */
-function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): Remarks {
+/** Analyses a liveness failure of nodes that report their state. Finds nothing for any other failure. */
+function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): Stall {
   const { recording, evidence, end } = failure;
-  if (end !== null || evidence.sort === "safety" || !reportsState(failure)) return NO_REMARKS;
+  if (end !== null || evidence.sort === "safety" || !reportsState(failure)) return { texts: [], onsets: [] };
   const { steps, reader } = stepsOf(recording, inferSchemas(recording.reports));
-  const stall = stallOf(steps, recording.outcome, healedUs);
+  const tail = tailOf(steps, recording.outcome, healedUs);
   const named = focusOf(evidence, recording.outcome.trace, null).hosts;
-  const marks = stall.onsets.map((step) => ({ ...step, text: "repeats from here on" }));
-  if (stall.last !== null) marks.push({ ...stall.last, text: "last change of state" });
   // Omit the raw state if the scenario has sentences, which already describe the final state.
   const isNarrated = isNarratedIn(failure);
-  return {
-    texts: waitingLines(steps, stall, { nodes, named }, (host) => (isNarrated ? [] : reader.stateOf(host))),
-    marks,
-  };
-}
-
-/** Returns a remark on the event at which the share of failing reruns rises, if that event is informative. */
-function decisionIn({ recording, evidence, end }: Failure, { decision }: Explanation): Remarks {
-  if (decision === null) return NO_REMARKS;
-  const { trace } = recording.outcome;
-  const { event, before, after, timeUs } = decision;
-  const call = trace.find((record) => record.event === event && record.action === "client.invoke");
-  const calls = focusOf(evidence, trace, end).calls.map(({ from }) => trace[from]!);
-  // Skip a simultaneous call that is not part of this violation. Reruns can fail through such a call, but it decided
-  // nothing here.
-  if (calls.some((each) => each.timeUs === call?.timeUs) && !calls.some((each) => each.event === event))
-    return NO_REMARKS;
-  // Skip an event before the first message. It only draws a random number, which means nothing to a reader.
-  const started = trace.find(({ action }) => action === "net.deliver" || action === "net.data")?.event ?? 0;
-  if (call === undefined && event < started) return NO_REMARKS;
-  const shares = `${after.failed} of ${after.of} reruns fail with other timing from just after that step, ${before.failed} from just before it`;
-  return { texts: [`Timing matters at ${ms(timeUs)}: ${shares}.`], marks: [{ event, text: DECISIVE }] };
+  const texts = waitingLines(steps, tail, { nodes, named }, (host) => (isNarrated ? [] : reader.stateOf(host)));
+  return { texts, onsets: isNarrated ? [] : onsetsOf(steps, tail) };
 }
 
 /**

@@ -54,15 +54,13 @@ test("following takes a whole word or an operation", async () => {
   expect(wholeStory(recording, ["op2"]).map((line) => / op(\d) /.exec(line)?.[1])).toEqual(["2", "2", "2", "2"]);
 });
 
-test("an explanation says which of the last writes survived a crash", async () => {
+test("an explanation shows the append that a crash interrupted, and what the host then loaded", async () => {
   const { journal } = await recorded(CALLS);
   const { timeUs } = journal!.find(({ fields }) => fields["json"] === '"i71"')!;
   const { text } = await explained(subject, CALLS, [
     { kind: "power-loss", hosts: ["n1"], atUs: timeUs + 1, forUs: 1000 },
   ]);
-  expect(text).toMatch(
-    /appends "i70".* <- survives the crash\n(.*\n)*.*appends "i71".*lost in the crash\n(.*\n)*n1 loads/,
-  );
+  expect(text).toMatch(/appends "i71" to \/journal \(not confirmed\)\n(.*\n)*n1 loads \["i70"\]/);
 });
 
 test("a disagreement shows both observations", async () => {

@@ -163,7 +163,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     project.write(Object.fromEntries([...blocks].map(([, name, text]) => [`children/${name}`, text!])));
     const campaign = "seedbed campaign children/pool.scenario.mjs --seeds 10 --base demo --bail --workers 1";
     expect(await project.expect(campaign, 1)).toContain("double() never returned");
-    expect(await project.expect("seedbed explain 1", 1)).toMatch(/the kill-child on n1\.\d+ at /);
+    expect(await project.expect("seedbed explain 1", 1)).toMatch(/the\s+kill-child\s+on\s+n1\.\d+\s+at\s/);
   },
   unreliableNetwork: async (project) => {
     const { text } = blocksOf(readPage("README.md")).find(({ info }) => info === "ts example.ts")!;

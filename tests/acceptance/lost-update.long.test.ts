@@ -28,7 +28,7 @@ test("try finds a lost update without an invariant, and shows the statements of 
   const output = (await folder.expect(explain, 1)).replace(/\s+/g, " ");
   expect(output).toContain("no-lost-update fails: a committed change of accounts.balance was overwritten");
   // The second wording is for a run that shrinking has not finished.
-  expect(output).toMatch(/Fails without any injected fault|Needs no fault/);
+  expect(output).toMatch(/Fails without any injected fault|This run needs no fault/);
   const steps = [
     String.raw`B: api to db: select .*? at \S*server\.js:8\b.*?<- B reads the old value`,
     String.raw`A: api to db: update .*? at \S*server\.js:10\b.*?<- this update is lost`,

@@ -153,7 +153,7 @@ test("lesson ends with a small failure, its reason and its page", async () => {
   const output = await project.expect("seedbed lesson");
   for (const line of [
     "shrunk from 2 faults, 200 operations, 2 clients, 3 nodes, chaos phase 1.58 s",
-    "Needs 1 lost message. 20 of 20 reruns with other timing from various points after 1714.000 ms fail",
+    "This run needs 1 lost message. 20 of 20 reruns with other timing from various points after 1714.000",
     "659.075 ms  #6   n1 loses its copy message to n2 (message fault)  <- fault",
     "1721.398 ms  #13  c1 completes read -> null  <- violation",
   ])
@@ -297,7 +297,7 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   const said = await folder.expect("vitest run register.test.ts", 1);
   // The campaign adds three runs without faults to this range.
   expect(said).toMatch(/SimulationFailure: \d+ of 53 runs fail\n/);
-  expect(said).toMatch(/Needs .*the (kill|power-loss) on n\d/);
+  expect(said).toMatch(/This run needs .*the (kill|power-loss) on n\d/);
   const [, file] = /replay: npx seedbed replay (\S+)/.exec(said)!;
   expect(said).toContain("register.test.ts:4:1");
   await root.expect(`seedbed replay ${path.join("tested", file!)}`, 1);
@@ -319,7 +319,9 @@ test("the stories hold, and every command is truthful about the one that fails",
   const output = await folder.expect("seedbed campaign stories.scenario.mts --seeds 3 --base demo --workers 1", 1);
   expect(output.match(/FAIL {2}\S+|untested|\d+ unknown/g)).toEqual(["FAIL  unsynced", "0 unknown"]);
   expect(output).toMatch(/stories.scenario.mts:40: expected \[ 'f' \], found \[\]\n.*steps: .*\n.*faults: power-loss/);
-  expect(await folder.expect("seedbed explain 1 --workers 1", 1)).toMatch(/Needs the power-loss.*script: call on n1/s);
+  expect(await folder.expect("seedbed explain 1 --workers 1", 1)).toMatch(
+    /This run needs the power-loss.*script: call on n1/s,
+  );
   expect(await folder.expect("seedbed replay 1", 1)).toContain("= recorded");
   await folder.expect("seedbed keep 1");
 }, 300_000);

@@ -28,7 +28,7 @@ test("the campaign of upgrades.md finds the change of format, holds after the fi
     /\(shrunk\).*\n {2}faults: upgrade \(n1\) at \d+ ms\n/s,
   );
   await project.expect("cp .seedbed/runs/latest/failures/*/shrunk.json repro.json");
-  expect(await seedbed("explain repro.json --no-shrink -j 1", 1)).toContain(/`(Needs [^`]*)`/.exec(page)![1]);
+  expect(await seedbed("explain repro.json --no-shrink -j 1", 1)).toContain(/`(This run needs [^`]*)`/.exec(page)![1]);
   expect(JSON.parse(project.read("repro.json")).shrunk.after).toMatchObject({ faults: 1, operations: 1 });
   expect(JSON.parse(project.read("repro.json")).programs["revision v1"]).toBe(commit);
 

@@ -95,7 +95,9 @@ describe.each([
           [info.slice(3)]: seeded(text).replace("keyValue({", 'keyValue({ faults: { servers: ["kill"] },'),
         });
     const said = await vitest("example");
-    expect(said).toMatch(/SimulationFailure: \d+ of 5\d runs fail.*Needs the kill on .*example\.test\.ts:4:1.*exit 1/s);
+    expect(said).toMatch(
+      /SimulationFailure: \d+ of 5\d runs fail.*This run needs the kill on .*example\.test\.ts:4:1.*exit 1/s,
+    );
     expect(said.slice(said.indexOf("SimulationFailure"), said.indexOf("report: npx")).split("\n").length).toBeLessThan(
       24,
     );

@@ -16,9 +16,8 @@ async function explained(bug: string) {
   return { ...(await explainedInput(calvin, input)), summary };
 }
 
-test("the two votes of one host on an aborted transaction are shown, and that transaction is listed as failed", async () => {
-  const { text, summary, follow } = await explained("k4");
-  expect(text).toMatch(/p2 sends {"type":"vote","id":"s2.1.3","isOk":false}.*p2 sends [^\n]*"s2.1.3","isOk":true/s);
+test("an aborted transaction is listed as failed, and its value is suggested", async () => {
+  const { summary, follow } = await explained("k4");
   expect(summary).toMatch(/\(failed\) 380\.0 - 413\.5 ms/);
   expect(follow).toBe("85");
 });

@@ -16,7 +16,10 @@ import { formatPage } from "../../cli/report/html/write-page.ts";
 import { explainIn } from "../../explain/explain-run.ts";
 import { CASES } from "./cases.fixture.ts";
 
-/** What the text of a step must say if it selects a record with this action. Other actions must repeat their words. */
+/**
+ * For each action of a trace record, a pattern that a step's text must match if the step selects such a record. For any
+ * other action, the step's text must contain the first two words of the record's description.
+ */
 const SAYS: readonly (readonly [action: RegExp, text: RegExp])[] = [
   [/^net\.(send|write)$/, / sends | to \S+: /],
   [/^net\.(deliver|data)$/, / receives /],
@@ -57,7 +60,7 @@ async function writePage(name: string, file: string): Promise<RunPage> {
   return document.page;
 }
 
-/** Returns the selected record as the page shows it, after checking that it is in view and survives a reload. */
+/** Returns the selected record as the page shows it. Checks that the record is in view, also after the page is reloaded. */
 async function selection() {
   const read = () => page.locator(".details .pane").first().textContent();
   const shown = await read();

@@ -55,7 +55,7 @@ test("a stuck client has the end of its connection and its first error", async (
 test("a file call that outlasts its operation is pending", async () => {
   const subject = set({ participant: "./fixtures/appender.cjs", participants: 1 });
   const { text } = await explained(subject, [call("add", "e1", 100_000), call("read", null)]);
-  expect(text).toMatch(/begins to open \/app\/lines <- pending.*completes read.*<- violation/s);
+  expect(text).toMatch(/begins to open \/app\/lines \(the call (ends at|has not ended).*completes read.*<- violation/s);
 });
 
 test.each([
@@ -234,14 +234,14 @@ function renamingServer(store) {
   };
 }
 
-test("the steps of a renamed file have its new name, and each write that a crash loses says so", async () => {
+test("the steps of a renamed file have its new name", async () => {
   const assert = (_, [{ result }]) => result.includes("i70");
   const servers = { n1: renamingServer((_, apply) => apply()) };
   const subject = workload({ ...list, servers, faults: { servers: ["power-loss"] }, assert });
   const plan = [{ kind: "power-loss", hosts: ["n1"], atUs: 503_000, forUs: 1000 }];
   const adds = ["i70", "i71", "i72"].map((item) => call("add", item, 100_000));
   const { text } = await explained(subject, adds, plan);
-  expect(text).toMatch(/n1 writes i70 to \/log <- not synced, lost in the crash/);
+  expect(text).toMatch(/n1 writes i70 to \/log <- not synced/);
   expect(text).toMatch(/not synced: append of \/log at/);
 });
 
@@ -249,5 +249,5 @@ test("a write says that its sync is pending when its host sends a message", asyn
   const servers = { n1: renamingServer((file) => void file.sync()) };
   const assert = (_, [{ result }]) => result.includes("i70");
   const { text } = await explained(workload({ ...list, servers, assert }), [call("add", "i70", 100_000)]);
-  expect(text).toMatch(/n1 writes i70 to \/log <- sync pending until [\d.]+ ms/);
+  expect(text).toMatch(/n1 writes i70 to \/log \(its sync ends at [\d.]+ ms\)/);
 });

@@ -67,7 +67,16 @@ const CHECKS: readonly Check[] = [
   [/^The programs report no state/, (_, { trace }) => trace.every(({ action }) => action !== "host.observe")],
 ];
 /** The notes that state nothing about the trace: counts of lines and of reruns, and the code of a script. */
-const OTHER_NOTES = /^(?:Left out: |Timing matters at |This run is too long |The reruns were cut short |<script)/;
+const OTHER_NOTES = /^(?:Left out: |This run is too long |The reruns were cut short |<script)/;
+
+/** True if the hosts that restart "likewise" do so at the step's time, or by the time that the remark gives. */
+function isEchoTrue(text: string, stepUs: number, { trace }: RunOutcome): boolean {
+  const [, hosts, last] = /^\S+ restarts .*\(likewise ([\w, ]+?)(?: (?:at|by) ([\d.]+) ms)?\)/.exec(text) ?? [];
+  const untilUs = last === undefined ? stepUs : usOf(last);
+  const boots = trace.filter(({ action, timeUs }) => action === "host.boot" && stepUs <= timeUs && timeUs <= untilUs);
+  const names = hosts?.replace(/ and \d+ more/, "").split(", ") ?? [];
+  return names.every((name) => boots.some(({ host }) => host === name));
+}
 
 export function falseSentences(story: readonly StoryLine[], outcome: RunOutcome): string[] {
   const violation = story.find(({ step }) => step?.mark.split(", ").includes("violation"))?.step;
@@ -79,7 +88,11 @@ export function falseSentences(story: readonly StoryLine[], outcome: RunOutcome)
       const entry = outcome.history.find((each) => each.index === Number(index));
       const isLabelTrue =
         index === undefined || (entry !== undefined && entry.timeUs <= step.timeUs && text.includes(entry.f));
-      return isLabelTrue && (!step.mark.includes("afterwards") || step.event > (violation?.event ?? 0));
+      return (
+        isLabelTrue &&
+        isEchoTrue(text, step.timeUs, outcome) &&
+        (!step.mark.includes("afterwards") || step.event > (violation?.event ?? 0))
+      );
     }
     const results = CHECKS.flatMap(([pattern, check]) => {
       const match = pattern.exec(text);

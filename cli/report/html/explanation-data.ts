@@ -12,7 +12,6 @@ import { failedIn, wrongRecord } from "../../../explain/story/focus/violation.ts
 import { lostUpdateSteps } from "../../../explain/story/requests/lost-update.ts";
 import { serviceFindings } from "../../../explain/story/requests/service.ts";
 import { stepsTo } from "../../../explain/story/selection/pipeline.ts";
-import { DECISIVE } from "../../../explain/story/lines/words.ts";
 import type { PageExplanation } from "./page-data.ts";
 
 /** Maximum number of faults that `stepsPart` shows. */
@@ -28,8 +27,7 @@ export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanat
   const end = wrongRecord(outcome, wrong);
   const evidence = wrong?.evidence ?? failedIn(outcome).evidence;
   const ofLostUpdate = lostUpdateSteps(trace, evidence);
-  if (ofLostUpdate !== null)
-    return { lines: ofLostUpdate.map(({ text, step }) => ({ text, step })), curve: [], decisiveEvent: null };
+  if (ofLostUpdate !== null) return { lines: ofLostUpdate.map(({ text, step }) => ({ text, step })), curve: [] };
   const strikes = recordsOf(trace.slice(0, end ?? trace.length), "nemesis.strike")
     .filter(({ data }) => hasEffect(data.fault, trace))
     .slice(-FAULTS_MAX);
@@ -43,7 +41,6 @@ export function stepsPart(outcome: RunOutcome, scenario: Scenario): PageExplanat
   return {
     lines: [{ text, step: null }, ...steps.map(({ text, step }) => ({ text, step }))],
     curve: [],
-    decisiveEvent: null,
   };
 }
 
@@ -58,6 +55,5 @@ export function explanationPart({ story = [], curve }: Explanation): PageExplana
       return [...(heading === undefined ? [] : [{ text: heading, step: null, isHeading: true }]), { text, step }];
     }),
     curve: curve.map(({ event, timeUs, failed, futures }) => ({ event, timeUs, share: failed / futures })),
-    decisiveEvent: story.find(({ step }) => step?.mark.includes(DECISIVE) === true)?.step?.event ?? null,
   };
 }

@@ -122,8 +122,6 @@ export type PageExplanation = {
   }[];
   /** For selected events, the share of reruns that fail when everything up to that event is kept the same. */
   readonly curve: readonly { readonly event: number; readonly timeUs: number; readonly share: number }[];
-  /** The number of the event at which timing decides whether the run fails, or null if there is none. */
-  readonly decisiveEvent: number | null;
 };
 
 /** A comparison of the failing run with a passing run of the same seed that lacks some of its faults. */

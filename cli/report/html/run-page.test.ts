@@ -197,7 +197,7 @@ test("a step that left no record gets one, and the other steps keep theirs", () 
     return { text, step: { event, timeUs, mark: "", record, hasNoRecord, host: "n1" } };
   };
   const lines = [line("a", 4, false), line("b", 4, true), line("c", 4, true), line("d", 5, false)];
-  const own = modelOf(runPage(outcome, { replay: "", explanation: { lines, curve: [], decisiveEvent: null } }));
+  const own = modelOf(runPage(outcome, { replay: "", explanation: { lines, curve: [] } }));
   const selected = stepsIn(own).map(({ record }) => own.dataOf(record!)["text"] ?? own.actionOf(record!));
   expect(selected).toEqual(["net.deliver", "b", "c", "net.send"]);
 });

@@ -17,11 +17,11 @@ export type Line = Place & {
   readonly peers: readonly string[];
   readonly sort: Sort;
   /**
-   * Formats the line within about `length` characters (default TEXT_MAX). It is lazy, because only the shown lines need
-   * a text.
+   * Formats the line within about `length` characters (default TEXT_MAX). This is a function, because only the lines
+   * that are shown need a text.
    */
   readonly words: (length?: number) => string;
-  /** What the program sent, stored, logged or observed, uncut. */
+  /** The full text that the program sent, stored, logged or observed. Keys and values are searched for in this text. */
   readonly data: string;
   /** A key for grouping similar lines. Lines with the same shape differ only in their hosts, numbers and ids. */
   readonly shape: string;
@@ -38,19 +38,20 @@ export type Line = Place & {
   readonly isTrouble?: boolean;
   readonly message?: Sending;
   readonly sentence?: Sentence;
-  /** For a change of the state that a host exposes, the paths of the values that changed. */
+  /** The paths of the values that changed, if the line shows a change of the state that a host exposes. */
   readonly leaves?: readonly string[];
   readonly file?: FileChange;
   /** True if this file change was still unsynced at a power loss that destroyed changes of its kind (data or names). */
   readonly isUnsynced?: boolean;
   readonly origin?: Origin | undefined;
   /**
-   * The "file:line" that made a file operation or sent a message. It is stored here because a file operation completes
-   * after its caller has returned.
+   * The source position ("file:line") of the code that made a file operation or sent a message. The position is stored
+   * with the line, because a file operation completes after its caller has returned.
    */
   readonly source?: string | undefined;
+  /** The library calls that led to a file operation, the innermost first. */
   readonly stack?: readonly LibraryCall[] | undefined;
-  /** For a file call or a journal append: the length of the trace when it completed, or infinity if it never did. */
+  /** The length of the trace when this file call or journal append completed, or infinity if it never completed. */
   readonly doneAt?: number;
   /** Later lines that were merged into this one: `repeats` from the same host, and `echoes` from other hosts. */
   readonly repeats?: Line[];
@@ -74,14 +75,13 @@ export type Sort =
 /** A position in the run. `at` is an index in the trace, and is fractional for a step that has no record of its own. */
 export type Place = { readonly at: number; readonly event: number; readonly timeUs: number };
 
+/** The message that a line shows, with its copies and its reply. */
 export type Sending = {
-  /**
-   * Returns the start of the message's text. `shape` is the message's grouping key, without its reply and its delivery
-   * outcome.
-   */
+  /** Returns the start of the message's text. */
   readonly head: () => string;
+  /** A key for grouping similar messages. Unlike a line's shape, the key ignores the reply and whether the message arrived. */
   readonly shape: string;
-  /** What kind of message it is, such as "append" or "PUT /kv". */
+  /** The type of the message, such as "append" or "PUT /kv". */
   readonly type: string;
   /** The deliveries of the message and of its reply. */
   readonly deliveries: readonly Delivery[];
@@ -101,7 +101,7 @@ export type Delivery = Pick<Message, "from" | "to"> & {
   readonly at: number;
 };
 
-/** Matches the id of a message in its JSON. The line of a broadcast has the ids of all copies, separated by "|". */
+/** Matches the id in the JSON text of a message. The line of a broadcast has the ids of all copies, separated by "|". */
 export const MESSAGE_ID: RegExp = /(?<=\b(?:id|msg_id|in_reply_to)\\?":\s*\\?"?)[\w.|-]+/g;
 
 /** Creates a line with a fixed text, positioned at the trace record with index `at`. */
@@ -115,11 +115,12 @@ export function placeOf({ at, event, timeUs, host }: Pick<Report, keyof Place | 
   return { at: at - 0.5, event, timeUs, host };
 }
 
-/** Returns the record of the trace that a line names, or else the last record before the line. */
+/** Returns the trace record that a line describes. A line without a record gets the last record before that line. */
 export function recordOf({ at, event, host, file, origin }: Line, trace: readonly TraceRecord[]): StepRecord {
   const isOwn = (index: number, action: string): boolean =>
     trace[index]?.event === event && trace[index].host === host && trace[index].action.startsWith(action);
-  // An observation follows its record, which it has only if it changed something. A file operation precedes its record.
+  // An observation has a record only if it changed something, and is positioned just after that record. A file
+  // operation is positioned just before its record.
   const observed = [...(origin?.named ?? []), origin?.worded].findLast(
     (report) =>
       report && isOwn(report.at - 1, "host.observe") && trace[report.at - 1]!.data!["observed"] === report.kind,
@@ -144,6 +145,7 @@ export function hasName(text: string, name: string): boolean {
   return false;
 }
 
+/** Returns a key for grouping similar texts: the distinct words of `text`, without its numbers and ids. */
 export function shapeOf(text: string): string {
   const words = text.replace(/(?<=id\\?":)\\?"[^"]*"/gi, "").match(/[\w-]+/g);
   return [...new Set(words)]

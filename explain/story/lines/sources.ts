@@ -6,15 +6,18 @@ import type { Recording, Report, Site } from "../../reruns/recording.ts";
 import type { LibraryCall } from "../../../runtime/guest-bridge/library-calls.ts";
 import { groupedBy } from "../state/schemas.ts";
 
-/** Identifies which call site of its event a step shows. If it names no report, the event's first call site is used. */
+/**
+ * Identifies the call site of a step among the call sites of the step's event. An empty origin selects the event's
+ * first call site.
+ */
 export type Origin = {
   /** The report (an observation or a mark) that the step's sentence describes. */
   readonly worded?: Report | null;
   /** The reports (observations or marks) that the step's text names. */
   readonly named?: readonly Report[];
-  /** For a message: the index of its record, its type, and the callers that the record lists. */
+  /** The message that the step sends: the index of its trace record, its type, and the callers that the record lists. */
   readonly sent?: { readonly at: number; readonly type: string; readonly code: string };
-  /** True if the step is a violation, which is the last call site of its event. */
+  /** True if the step is a violation. A violation is reported from the last call site of its event. */
   readonly isLast?: boolean;
 };
 
@@ -28,15 +31,16 @@ export type TracedLine = StoryLine & {
   /** The host that acts in the step. Empty or absent if the step has none. */
   readonly host?: string;
   /**
-   * The library calls that made a file operation. They are stored here because the operation completes after its caller
-   * has returned.
+   * The library calls that made a file operation. The calls are stored with the line, because the operation completes
+   * after its caller has returned.
    */
   readonly stack?: readonly LibraryCall[];
 };
 
 /**
- * Gives each step one position. A line that sends or reports several kinds of thing belongs to a helper, so its caller
- * is preferred. If only a helper is known, just its first step names it, unless the steps are the whole story.
+ * Adds one source position ("file:line") to each step. A source line that sends several types of message, or reports
+ * several kinds of observation, belongs to a helper function, so the helper's caller is preferred. If no caller is
+ * known, only the first step from that helper shows the position. With `isWhole`, every such step shows the position.
  */
 export function withSources(
   story: readonly TracedLine[],
@@ -53,7 +57,7 @@ export function withSources(
     return (site?.callers ?? sent?.code.split(" < ") ?? []).filter((place) => !place.includes("node_modules/"));
   };
   const stacks = story.map(callersOf);
-  // A line that both connects and sends is no helper for that reason.
+  // Ignore connection attempts, so that a source line does not count as a helper just because it connects and sends.
   const labels = kindsByPlace(
     sites.filter(({ label }) => label !== "connect").map(({ callers, label }) => [callers, label]),
   );
@@ -62,7 +66,7 @@ export function withSources(
   const named = new Set<string>();
   return story.map(({ origin, host: _, ...line }, i) => {
     const stack = stacks[i]!;
-    // Of equally specific callers of a message, prefer one outside the file of its transport.
+    // If several callers of a message are equally specific, prefer a caller outside the file that made the send.
     const isOfTransport = (place: string): number =>
       Number(origin?.sent !== undefined && place.split(":")[0] === stack[0]!.split(":")[0]);
     const [source] = stack.toSorted((x, y) => usesOf(x) - usesOf(y) || isOfTransport(x) - isOfTransport(y));
@@ -72,7 +76,7 @@ export function withSources(
   });
 }
 
-/** Returns, for each place of the stacks, the kinds of thing that it has sent or reported. */
+/** Maps each source position in the stacks to the types of message or kinds of observation that came from there. */
 function kindsByPlace(uses: readonly (readonly [stack: readonly string[], kind: string])[]): Map<string, Set<string>> {
   const kinds = new Map<string, Set<string>>();
   for (const [stack, kind] of uses)

@@ -20,7 +20,9 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
     const { observed: _, $removed = [], ...fields } = data as { [leaf: string]: unknown; $removed?: string[] };
     // The first record of a boot has the whole state.
     const isWhole = booted.delete(host);
-    const cause = isWhole ? (states.has(host) ? "restarts with" : "starts with") : "changes";
+    const isInitial = isWhole && !states.has(host);
+    // State is read at the end of an event, so the change may have preceded the messages that the event sent.
+    const later = isWhole ? "first reports its state after the restart, with the changes" : "has changed its state";
     const state = states.get(host) ?? new Map<string, string>();
     states.set(host, state);
     const changes = [...new Set([...Object.keys(fields), ...(isWhole ? state.keys() : $removed)])]
@@ -34,13 +36,13 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
       ({ before, after }) => !/^(\[\]|\{\})$/.test(before ?? after ?? "") || (before && after),
     );
     // An explanation needs an initial state only if the invariant compared a part of it.
-    const isIdle = cause === "starts with" && compared.length > 0 && !changes.some(isCompared);
+    const isIdle = isInitial && compared.length > 0 && !changes.some(isCompared);
     if (shown.length === 0 || isIdle) return [];
     const text = textOf(shown.sort((x, y) => isCompared(y) - isCompared(x)));
     return {
       ...lineAt(trace, at, "observation", ""),
       words: (length = TEXT_MAX) =>
-        `${host} ${cause} ${cause === "changes" ? "its" : "the"} state: ${brief(text, length, values)}`,
+        `${host} ${isInitial ? "starts with the state" : later}: ${brief(text, length, values)}`,
       data: text,
       shape: shapeOf(`state ${text}`),
       changes: host,

@@ -3,9 +3,6 @@ import { type Detail, detailText, type Fact, isHash } from "../state/facts.ts";
 import { hasName } from "./line.ts";
 import type { Step } from "../state/steps.ts";
 
-/** The label of the step at which the share of failing reruns rises. */
-export const DECISIVE = "timing decides";
-
 /** Target number of steps in an explanation. More are shown if many steps are required. */
 export const STEPS_MAX = 25;
 

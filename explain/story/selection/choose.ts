@@ -42,7 +42,7 @@ type Run = Choice &
 const LIKENESS_MAX = 8;
 /** Maximum number of nearby lines whose causes are computed, to bound the running time. */
 const NEAREST_MAX = 100;
-/** Number of latest changes of a key that are considered per host. Older changes have been overwritten. */
+/** Number of a key's latest changes that are considered on each host. Older changes have been overwritten. */
 const RECENT_MAX = 6;
 
 /** Returns the required lines, and up to `choice.room` more that the rules select. */

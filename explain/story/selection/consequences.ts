@@ -9,23 +9,26 @@ import { withEchoes } from "../lines/merge.ts";
 import { groupedBy } from "../state/schemas.ts";
 import type { Case } from "./rules.ts";
 
-/** Maximum number of types shown for all faults together. The rarest types of the run are preferred. */
+/** Maximum number of message types shown for all faults together. The types that are rarest in the run are preferred. */
 const TYPES_MAX = 10;
 /** Number of messages after a fault that are examined, to bound the running time. */
 const MESSAGES_MAX = 2000;
 
 const typeOf = ({ message }: Line): string => message!.type;
 
-/** Returns the messages of the needed `faults`, each with its copies from other hosts. Types that `required` has are omitted. */
-export function consequencesOf(faults: readonly FaultLine[], failed: Case, required: readonly Line[]): Line[] {
-  const { before, focus } = failed;
+/**
+ * Returns the messages that the needed actions, or else the other needed faults, caused, each with its copies from other hosts. A type of
+ * message is omitted if one of the `required` lines already shows it.
+ */
+export function consequencesOf(failed: Case, required: readonly Line[], isOfActions: boolean): Line[] {
+  const { before, focus, faults } = failed;
   const messages = before.filter(({ message }) => message !== undefined);
   const types = groupedBy(messages, typeOf);
   const { isNamed, isOfOtherKey } = relevanceOf(before, focus);
   const rankOf = (line: Line): number => (isNamed(line) ? 0 : isOfOtherKey(line) ? 2 : 1);
   const shown = new Set(required);
   const found: Line[][] = [];
-  for (const fault of faults.filter(({ isNeeded }) => isNeeded))
+  for (const fault of faults.filter(({ isNeeded, isAction }) => isNeeded && isAction === isOfActions))
     for (const lines of groupedBy(causedBy(fault, messages, failed), typeOf).values()) {
       if (lines.some((line) => shown.has(line))) continue;
       const best = lines.reduce((x, y) => (rankOf(y) < rankOf(x) ? y : x));
@@ -41,9 +44,9 @@ export function consequencesOf(faults: readonly FaultLine[], failed: Case, requi
 }
 
 /**
- * Returns the messages that a fault lost, and those that descend from an action or from the restart after a crash. A
- * reaction to a timeout has no such chain of causes, so a type that the run had not sent before also counts if a timer
- * sent it while the fault lasted. What a client's call caused does not count.
+ * Returns the messages that a fault lost, and the messages that an action or the restart after a crash caused. A
+ * reaction to a timeout has no causal link to the fault, so a message also counts if its type first appeared while the
+ * fault lasted. A message that a client's call caused does not count, unless the fault lost it.
  */
 function causedBy({ places, isAction }: FaultLine, messages: readonly Line[], { trace, causal }: Case): Line[] {
   const [from = 0, to = from] = places;

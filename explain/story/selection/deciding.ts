@@ -2,7 +2,6 @@
  * Finds the steps that an explanation must show for a violation, by fixed rules. tests/explanations/rules.fixture.ts
  * checks them against the trace.
  */
-import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, isRecord, recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import { type CausalTrace, recordsBefore } from "../../trace/causes.ts";
@@ -73,28 +72,13 @@ function firstRequestOf({ host, from, to }: Call, lines: readonly Line[]): Line 
   return lines.find((line) => line.message && line.host === host && line.at >= from && line.at < to);
 }
 
-/**
- * Returns a label for a message that arrived after the wrong call returned, or for a file call that outlasted an
- * operation. Otherwise returns "".
- */
-export function latenessOf(
-  { at, host, message, doneAt = 0 }: Line,
-  { calls, wrong, until }: Focus,
-  { trace }: CausalTrace,
-): string {
+/** Returns a label for a message that arrived after the wrong call had returned, and "" for any other line. */
+export function latenessOf({ at, message }: Line, { wrong }: Focus): string {
   const misses = (call: Call): boolean => {
     const replies = at > call.from && at < call.to ? message?.deliveries.filter(({ to }) => to === call.host) : [];
     return !!replies?.length && replies.every((each) => each.at > call.to);
   };
-  if (wrong.some(misses)) return "arrives after the call returned";
-  const [call] = calls;
-  if (call === undefined) return "";
-  const isCrash = (record: TraceRecord): boolean =>
-    record.host === host && isRecord(record, "host.kill", "host.power-loss");
-  const isOpenAt = (moment: number): boolean =>
-    at < moment && moment < doneAt && !trace.slice(at, moment).some(isCrash);
-  if (![call.from, until, ...calls.map(({ to }) => to)].some(isOpenAt)) return "";
-  return doneAt <= until ? `pending until ${ms(trace[doneAt - 1]!.timeUs)}` : "pending";
+  return wrong.some(misses) ? "arrives after the call returned" : "";
 }
 
 function delivering(lines: readonly Line[], isWanted: (delivery: Delivery) => boolean): Line[] {
@@ -113,12 +97,11 @@ export function outagesIn(lines: readonly Line[], { trace }: CausalTrace): Line[
 }
 
 /**
- * Returns the file calls caused by the operations of the proof: those at their clients and at the servers that they
- * contacted, and pending calls on any host.
+ * Returns the file calls that the operations of the proof caused: the writes at their clients and at the servers that
+ * they contacted, and the calls on any host that were still pending when such an operation returned.
  */
-export function fileWorkIn(lines: readonly Line[], focus: Focus, causal: CausalTrace): Line[] {
-  return lines.filter((line) => {
-    const { at, event, host, sort, doneAt, file } = line;
+export function fileWorkIn(lines: readonly Line[], { calls }: Focus, causal: CausalTrace): Line[] {
+  return lines.filter(({ at, event, host, sort, doneAt, file }) => {
     if (sort !== "stored" && sort !== "file") return false;
     const record = [Math.floor(at), Math.ceil(at)].find((each) => causal.trace[each]?.event === event);
     const chain = record === undefined ? [] : recordsBefore(causal, record);
@@ -127,9 +110,9 @@ export function fileWorkIn(lines: readonly Line[], focus: Focus, causal: CausalT
     const began = causal.trace[chain.at(-1) ?? -1]?.event;
     const isCause = ({ from, host: client }: Call): boolean =>
       from < at && (client === host ? causal.trace[from]!.event === began : from === chain.at(-1));
-    const call = focus.calls.find(isCause);
+    const call = calls.find(isCause);
     if (call === undefined) return false;
-    if (latenessOf(line, focus, causal) !== "") return true;
+    if (at < call.to && call.to < (doneAt ?? 0)) return true;
     // Skip the start of a call that completed in time, since its effect has a line. For a server, show only calls with
     // data.
     if (sort === "file" && file?.verb !== "write") return host === call.host && doneAt === undefined;

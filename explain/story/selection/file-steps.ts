@@ -70,24 +70,30 @@ export function fateOf(write: Line, lines: readonly Line[], loss: Line | undefin
   return loss ? steps.filter(({ at }) => at < loss.at) : [];
 }
 
-/** Returns a label for a write if its host sends one of the `shown` messages while the write's sync is under way. */
-export function pendingSyncOf(
-  write: Line,
-  lines: readonly Line[],
+/**
+ * Returns a remark such as " (its sync ends at 5.000 ms)" for a write, a journal append or a file call that is still
+ * pending when its host sends one of the `shown` messages, or when one of the violation's calls returns. Otherwise
+ * returns "".
+ */
+export function pendingText(
+  step: Line,
   shown: readonly Line[],
+  all: readonly Line[],
+  { calls }: Focus,
   trace: readonly TraceRecord[],
 ): string {
-  const { host, file } = write;
-  if (file?.verb !== "write") return "";
-  const later = lines.filter((line) => line.host === host && line.at >= write.at);
-  const sync = later.find(({ data, doneAt }) => doneAt !== undefined && data === `begins to sync ${file.path}`);
-  if (sync === undefined) return "";
-  const isOver = (line: Line): boolean =>
-    line.loses === "memory" || (line.file?.path === file.path && ["sync", "rename"].includes(line.file.verb));
-  const end = Math.min(sync.doneAt!, later.find(isOver)?.at ?? Infinity);
-  const sent = shown.flatMap(({ message }) => message?.deliveries ?? []);
-  if (!sent.some(({ from, sentAt }) => from === host && sentAt > sync.at && sentAt < end)) return "";
-  return sync.doneAt === Infinity ? "sync pending" : `sync pending until ${ms(trace[sync.doneAt! - 1]!.timeUs)}`;
+  const { host, file } = step;
+  const later = all.filter((line) => line.host === host && line.at >= step.at);
+  const work = file?.verb === "write" ? later.find(({ data }) => data === `begins to sync ${file.path}`) : step;
+  const restart = later.find(({ loses }) => loses === "memory")?.at ?? Infinity;
+  // Work that a crash has interrupted never ends, and the steps of that crash show what was lost.
+  if (work?.doneAt === undefined || work.doneAt > restart) return "";
+  const { at, doneAt } = work;
+  const deliveries = shown.flatMap(({ message }) => message?.deliveries ?? []).filter(({ from }) => from === host);
+  const moments = [...deliveries.map(({ sentAt }) => sentAt), ...calls.map(({ to }) => to)];
+  if (!moments.some((moment) => at < moment && moment < doneAt)) return "";
+  const subject = file === undefined && step.sort === "file" ? "the call" : "its sync";
+  return ` (${subject} ${doneAt === Infinity ? "has not ended" : `ends at ${ms(trace[doneAt - 1]!.timeUs)}`})`;
 }
 
 /**

@@ -7,7 +7,7 @@ import type { Origin } from "../lines/sources.ts";
 /** The label of a file change that no sync followed. */
 export const NOT_SYNCED = "not synced";
 
-/** A step that the explanation always shows. `at` is its index in the trace. */
+/** A step that the explanation always shows. `at` is the step's index in the trace. */
 export type Finding = { readonly at: number; readonly text: string; readonly mark: string; readonly origin?: Origin };
 
 /**

@@ -5,7 +5,7 @@ import { openJournal } from "../../../systems/kit/json-journal.ts";
 import { rpc } from "../../../systems/kit/rpc.ts";
 import { record } from "../../reruns/recording.ts";
 import { withEchoes, withRepeats } from "../lines/merge.ts";
-import { stepsTo } from "./pipeline.ts";
+import { stepOf, stepsTo } from "./pipeline.ts";
 
 const api = rpc(7000, ["put", "sweep", "ping"]);
 const roles = rpc(7000, ["role"]);
@@ -75,6 +75,14 @@ test("equal writes stay apart if different lines of the program made them", () =
   const write = (source, at) => ({ at, source, host: "n1", peers: [], sort: "file", shape: "append", data: "commit" });
   const merged = (...sources) => withRepeats(sources.map(write), [], () => false).length;
   expect([merged("store.js:1", "store.js:1"), merged("store.js:1", "store.js:2")]).toEqual([1, 2]);
+});
+
+test("a merged step gives the time of the other hosts if it differs", () => {
+  const restart = (timeUs, at) => ({ at, timeUs, host: `n${at}`, peers: [], sort: "machine", words: () => "restarts" });
+  const textOf = (...times) => stepOf(withEchoes(times.map(restart), () => false)[0], [], "").text;
+  expect(textOf(1000, 1000)).toBe("restarts (likewise n1)");
+  expect(textOf(1000, 2000)).toBe("restarts (likewise n1 at 2.000 ms)");
+  expect(textOf(1000, 2000, 3000)).toBe("restarts (likewise n1, n2 by 3.000 ms)");
 });
 
 test("file calls are not merged if that would hide their order on a shared disk", () => {

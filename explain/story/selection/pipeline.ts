@@ -27,8 +27,7 @@ import { layerOf, rejectedIn } from "./violation-line.ts";
 import type { Findings } from "../requests/service.ts";
 import { silenceLines } from "../stalls/silence.ts";
 import type { TracedLine } from "../lines/sources.ts";
-import { pendingSyncOf } from "./file-steps.ts";
-import { isLost, LOST } from "./survival.ts";
+import { pendingText } from "./file-steps.ts";
 import { finalLines } from "./values.ts";
 import { listed, ms, STEPS_MAX } from "../lines/words.ts";
 
@@ -46,8 +45,8 @@ export type Failure = {
    * state.
    */
   readonly clients?: readonly string[];
-  /** Events to label and show, as identified by the reruns or by the analysis of a stall. */
-  readonly marks?: readonly Mark[];
+  /** In a stalled run, the steps in which a host first did what it then keeps repeating. */
+  readonly onsets?: readonly { readonly event: number; readonly host: string }[];
   /**
    * The evidence for the whole history, which the heading prints. Set if `evidence` ends at an earlier wrong result.
    */
@@ -56,8 +55,6 @@ export type Failure = {
   readonly findings?: Findings | undefined;
   readonly hasAllSteps?: boolean;
 };
-
-export type Mark = { readonly event: number; readonly host?: string; readonly text: string };
 
 const RESPONDERS_MAX = 4;
 const SCRIPTS_MAX = 3;
@@ -85,15 +82,10 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     isNarrated,
   );
   const marked = (line: Line, shown?: readonly Line[]): TracedLine => {
-    const marks = [
-      line.isUnsynced && NOT_SYNCED,
-      isLost(line, all) && !required.get(line)?.includes(LOST) && LOST,
-      shown && pendingSyncOf(line, all, shown, outcome.trace),
-      required.get(line),
-      latenessOf(line, focus, causal),
-    ];
+    const marks = [line.isUnsynced && NOT_SYNCED, required.get(line), latenessOf(line, focus)];
     if (line.event > (outcome.trace[end ?? -1]?.event ?? Infinity)) marks.push("afterwards");
-    return stepOf(line, outcome.trace, marks.filter(Boolean).join(", "));
+    const pending = shown === undefined ? "" : pendingText(line, shown, all, focus, outcome.trace);
+    return stepOf({ ...line, words: () => line.words() + pending }, outcome.trace, marks.filter(Boolean).join(", "));
   };
   if (hasAllSteps) return lines.map((line) => marked(line));
 
@@ -184,7 +176,9 @@ function respondersOf(
 
 export function stepOf(line: Line, trace: readonly TraceRecord[], mark: string, length?: number): TracedLine {
   const { at, event, timeUs, host, origin, source, stack, echoes = [], repeats = [] } = line;
-  const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map((each) => each.host))})`;
+  const echoUs = Math.max(timeUs, ...echoes.map((each) => each.timeUs));
+  const when = echoUs === timeUs ? "" : ` ${echoes.length === 1 ? "at" : "by"} ${ms(echoUs)}`;
+  const likewise = echoes.length === 0 ? "" : ` (likewise ${listed(echoes.map((each) => each.host))}${when})`;
   const lastUs = repeats.at(-1)?.timeUs ?? timeUs;
   const again =
     repeats.length === 0

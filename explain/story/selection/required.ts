@@ -9,7 +9,6 @@ import { messageLines } from "../lines/message-lines.ts";
 import { STEPS_MAX } from "../lines/words.ts";
 import { groupedBy } from "../state/schemas.ts";
 import { latenessOf } from "./deciding.ts";
-import { historiesOf } from "./key-history.ts";
 import type { Failure } from "./pipeline.ts";
 import { type Case, type Found, type Merging, RULES, type Rule } from "./rules.ts";
 import { trailsOf } from "./trails.ts";
@@ -20,7 +19,7 @@ export type RequiredLines = {
   readonly lines: readonly Line[];
   /** The lines that are always shown, each with its label. An empty string means no label. */
   readonly required: ReadonlyMap<Line, string>;
-  /** The required lines of the unlimited rules. The ranking starts from these. */
+  /** The lines that the unlimited rules require. The ranking looks for the causes and neighbours of these lines. */
   readonly anchors: readonly Line[];
   /** What the failure is about, extended by the objects of the sentence that a monitor rejected. */
   readonly focus: Focus;
@@ -33,12 +32,12 @@ export type RequiredLines = {
   readonly isEnough: boolean;
 };
 
-/** Maximum number of steps flagged as wrong that are shown. The first may have no effect until a second occurs. */
+/** Maximum number of steps flagged as wrong that are shown. One wrong step may be harmless until a second occurs. */
 const FLAWS_MAX = 2;
-/** The room that an explanation has beyond the steps of the unlimited rules, as long as it stays within TOTAL_MAX. */
+/** The number of steps that may be added to those of the unlimited rules, up to a total of TOTAL_MAX steps. */
 const ROOM_MIN = 14;
 const TOTAL_MAX = 35;
-/** The part of that room which is kept for the ranking. */
+/** The number of steps that the limited rules leave to the ranking (choose.ts). */
 const RANKED_MIN = 6;
 
 export function requiredIn(
@@ -57,11 +56,11 @@ export function requiredIn(
     const [line, mark = ""] = Array.isArray(found) ? found : [found];
     if (line === undefined) return;
     marks.set(line, [...new Set([...(marks.get(line)?.split(", ") ?? []), mark])].filter(Boolean).join(", "));
-    // A line that two rules would merge in different ways stays as it is.
+    // If two rules would merge a line in different ways, the line is not merged.
     const allowed = failure.hasAllSteps ? "none" : (rule.merging ?? "none");
     merging.set(line, (merging.get(line) ?? allowed) === allowed ? allowed : "none");
   };
-  const stepsSoFar = (): Map<Line, string> => merged(marks, merging, (line) => latenessOf(line, focus, causal));
+  const stepsSoFar = (): Map<Line, string> => merged(marks, merging, (line) => latenessOf(line, focus));
   const rules = RULES.filter(({ applies }) => applies?.(failed) ?? true);
   for (const rule of rules.filter(({ least }) => least === undefined))
     for (const found of rule.lines(failed, [...marks.keys()])) add(found, rule);
@@ -111,8 +110,7 @@ function caseOf(
   const traffic = isNarrated ? [...before, ...messageLines(recording, focus)] : before;
   const isOpen = flaws.length === 0 && findings === undefined;
   const trails = isOpen ? trailsOf(before, focus, causal) : [];
-  const histories = isOpen && !isNarrated ? historiesOf({ before, focus, trails, causal, end }) : [];
-  const lines = { all, before, own, traffic, faults, violation, rejected, flaws, trails, histories };
+  const lines = { all, before, traffic, faults, violation, rejected, flaws, trails };
   return { ...failure, ...lines, trace, causal, last, focus, isNarrated, isOpen };
 }
 

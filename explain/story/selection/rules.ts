@@ -13,15 +13,13 @@ import { consequencesOf } from "./consequences.ts";
 import { chainTo, fileWorkIn, outagesIn, repliesIn, startOf, stuckClientsIn } from "./deciding.ts";
 import { contendedLines, crashLines, folderLines } from "./file-steps.ts";
 import { lossLines } from "./follow.ts";
-import { laterLines, reversalLines } from "./id-steps.ts";
-import { dropsIn, type History, storesIn } from "./key-history.ts";
+import { dropsIn, keyHistoryOf } from "./key-history.ts";
 import type { Failure } from "./pipeline.ts";
 import { settingCallsOf, settingChangesOf } from "./setters.ts";
-import { recoveryIn, survivalIn } from "./survival.ts";
-import type { Trail } from "./trails.ts";
+import { laterLines, type Trail } from "./trails.ts";
 import { isInEventOf } from "./violation-line.ts";
 
-/** A failure, with what the rules need to know about it. */
+/** A failure, with the lines and the other facts that the rules read. */
 export type Case = Failure & {
   readonly trace: Trace;
   readonly causal: CausalTrace;
@@ -31,9 +29,7 @@ export type Case = Failure & {
   readonly all: readonly Line[];
   /** The lines up to the violation. */
   readonly before: readonly Line[];
-  /** The lines of the violation's host in the violation's event. */
-  readonly own: readonly Line[];
-  /** The lines up to the violation, with the messages even if sentences replace them. */
+  /** The lines up to the violation, including the lines of messages that the scenario's sentences would replace. */
   readonly traffic: readonly Line[];
   readonly faults: readonly FaultLine[];
   readonly violation: Line | undefined;
@@ -42,8 +38,6 @@ export type Case = Failure & {
   /** The first steps that the scenario's sentences flag as wrong. */
   readonly flaws: readonly Line[];
   readonly trails: readonly Trail[];
-  /** What the hosts that went wrong did with the violation's key. */
-  readonly histories: readonly History[];
   /** True if the scenario's sentences replace messages, files and observations. */
   readonly isNarrated: boolean;
   /** True if neither a flagged step nor a service's findings give the cause, so that the data must be followed. */
@@ -54,22 +48,22 @@ export type Case = Failure & {
 export type Found = Line | undefined | [line: Line | undefined, mark: string];
 
 /**
- * Which lines of a rule may share one step: none, the same step of several hosts, or a series of similar steps if the
- * explanation would be too long otherwise.
+ * Specifies which lines of a rule may share one step. "hosts" merges the same step of several hosts. "series" merges
+ * a series of similar steps, if the explanation would otherwise be too long.
  */
 export type Merging = "none" | "hosts" | "series";
 
 export type Rule = {
   readonly name: string;
-  /** Default: always. */
+  /** Returns true if the rule is used for this failure. Default: the rule is always used. */
   readonly applies?: (failed: Case) => boolean;
-  /** `required` has the lines of the earlier rules. */
+  /** Returns the lines that the rule requires. `required` has the lines of the earlier rules. */
   readonly lines: (failed: Case, required: readonly Line[]) => readonly Found[];
-  /** Default: "none". */
+  /** Which of the rule's lines may share one step. Default: "none". */
   readonly merging?: Merging;
   /**
-   * Set for a rule that can find many lines. It lists the most important first, and gets this many steps, or more if
-   * the explanation has room. Default: all lines are shown.
+   * The number of steps that the rule is guaranteed. The rule gets more steps if the explanation has room, so it must
+   * list its most important lines first. Default: all of the rule's lines are shown.
    */
   readonly least?: number;
 };
@@ -80,12 +74,9 @@ export const FIRST_WRONG = "first wrong step";
  * Maximum number of causes shown: for the step that a monitor rejected, and for all steps flagged as wrong together.
  */
 const CAUSES_MAX = { rejected: 12, flaws: 18 } as const;
-const OF_EVENT_MAX = 4;
 
 const isOpen = (failed: Case): boolean => failed.isOpen;
 const isRaw = (failed: Case): boolean => failed.isOpen && !failed.isNarrated;
-const hasNoFlaw = ({ flaws }: Case): boolean => flaws.length === 0;
-const hasNoFindings = ({ findings }: Case): boolean => findings === undefined;
 
 export const RULES: readonly Rule[] = [
   { name: "violation", lines: ({ violation }) => [[violation, "violation"]] },
@@ -95,11 +86,6 @@ export const RULES: readonly Rule[] = [
     lines: ({ before, last, flaws }) =>
       before.filter((line) => line.sort === "log" && [last, ...flaws].some((step) => isInEventOf(step, line))),
   },
-  {
-    name: "own event",
-    applies: hasNoFlaw,
-    lines: ({ own }) => [own[0], ...own.slice(-OF_EVENT_MAX)].filter((line) => line?.sort !== "operation"),
-  },
   { name: "faults", lines: ({ faults }) => faults.map(({ line, isNeeded }) => [line, isNeeded ? "fault" : ""]) },
   { name: "first change of an action", lines: ({ faults }) => faults.map(({ change }) => change) },
   {
@@ -108,22 +94,11 @@ export const RULES: readonly Rule[] = [
       (findings?.steps ?? []).map(({ at, text, mark, origin }) => [lineAt(trace, at, "finding", text, origin), mark]),
   },
   {
-    name: "labelled events",
-    applies: hasNoFlaw,
-    lines: ({ marks = [], before }) =>
-      marks.map(({ event, host, text }) => [
-        before.find((line) => line.event === event && (host ?? line.host) === line.host),
-        text,
-      ]),
+    name: "onset of a stall",
+    lines: ({ onsets = [], before }) => onsets.map((step) => before.find((line) => isInEventOf(step, line))),
   },
   { name: "files", lines: filesOf },
-  {
-    name: "survival",
-    applies: hasNoFindings,
-    lines: ({ before, recording, focus }) => survivalIn(before, recording, focus.until),
-    merging: "hosts",
-  },
-  { name: "named calls", applies: hasNoFindings, lines: namedCalls },
+  { name: "named calls", applies: ({ findings }) => findings === undefined, lines: namedCalls },
   {
     name: "lost element",
     applies: isOpen,
@@ -142,17 +117,9 @@ export const RULES: readonly Rule[] = [
   { name: "trails", lines: ({ trails }) => trails.flatMap(({ steps }) => steps) },
   { name: "contended files", applies: isOpen, lines: ({ before }) => contendedLines(before) },
   {
-    name: "reversals",
-    lines: ({ trails, before, focus }) =>
-      trails.slice(0, 1).flatMap(({ value }) => reversalLines(value, before, focus)),
-  },
-  {
     name: "afterwards",
     applies: ({ last, isNarrated }) => last !== undefined && !isNarrated,
-    lines: ({ trails, all, focus }) => {
-      const missing = trails.find(({ isMissing }) => isMissing);
-      return missing === undefined ? [] : laterLines(missing.value, all, focus);
-    },
+    lines: ({ trails, all, focus }) => laterLines(trails, all, focus),
   },
   {
     name: "blamed call",
@@ -183,34 +150,23 @@ export const RULES: readonly Rule[] = [
     merging: "series",
   },
   { name: "compared values", applies: ({ focus }) => focus.compared !== undefined, lines: settingChangesOf, least: 12 },
-  { name: "drops", applies: isRaw, lines: ({ histories }) => dropsIn(histories), least: 5 },
+  { name: "drops", applies: isRaw, lines: dropsIn, least: 5 },
   {
     name: "messages of actions",
     applies: isRaw,
-    lines: (failed, required) =>
-      consequencesOf(
-        failed.faults.filter(({ isAction }) => isAction),
-        failed,
-        required,
-      ),
+    lines: (failed, required) => consequencesOf(failed, required, true),
     merging: "hosts",
     least: 8,
   },
-  { name: "key history", applies: isRaw, lines: ({ histories }) => storesIn(histories), least: 0 },
+  { name: "key history", applies: isRaw, lines: keyHistoryOf, least: 0 },
   { name: "setting calls", applies: isOpen, lines: settingCallsOf, least: 0 },
   {
     name: "messages of faults",
     applies: isRaw,
-    lines: (failed, required) =>
-      consequencesOf(
-        failed.faults.filter(({ isAction }) => !isAction),
-        failed,
-        required,
-      ),
+    lines: (failed, required) => consequencesOf(failed, required, false),
     merging: "hosts",
     least: 0,
   },
-  { name: "recovery", applies: isRaw, lines: recoveryIn, least: 0 },
 ];
 
 /** Returns the steps that the sentences flag as wrong, with their causes, or else the causes of the rejected line. */

@@ -9,7 +9,7 @@ import type { Case } from "./rules.ts";
 const CALLS_MAX = 4;
 
 /**
- * For a violated invariant, returns the last change of each value that it read, and the last call that it read. The
+ * Returns the last call that a violated invariant read, and the last change of each value that the invariant read. The
  * deliveries and timers that started those changes follow, latest first.
  */
 export function settingChangesOf({ evidence, recording, before, traffic, causal, focus }: Case): (Line | undefined)[] {
@@ -25,8 +25,8 @@ export function settingChangesOf({ evidence, recording, before, traffic, causal,
 }
 
 /**
- * Returns the call that first wrote each value of the violation, unless a required step of its client has that value.
- * A monitor's violation lists no calls, so it also gets the last call on each object and host that it names.
+ * Returns the call that first wrote each value of the violation, unless a required step of the caller shows that value.
+ * A monitor's violation lists no calls, so the last call on each object and host that the violation names is added.
  */
 export function settingCallsOf(failed: Case, required: readonly Line[]): (Line | undefined)[] {
   const { recording, evidence, trace, before, focus } = failed;

@@ -2,7 +2,8 @@
 import { nodeRecordsBefore, type CausalTrace, recordsBefore } from "../../trace/causes.ts";
 import { fateOf } from "./file-steps.ts";
 import type { Focus } from "../focus/focus.ts";
-import { isNumber } from "../state/schemas.ts";
+import { hasId, idsOf } from "../focus/ids.ts";
+import { groupedBy, isNumber } from "../state/schemas.ts";
 import { type Delivery, hasName, type Line } from "../lines/line.ts";
 import { relevanceOf } from "../focus/relevance.ts";
 
@@ -19,6 +20,7 @@ const VALUES_MAX = 2;
  * two files.
  */
 const FILES_MAX = 2;
+const LATER_MAX = 3;
 
 /**
  * Returns the trails of the violation's values. A value in the violating record counts as wrong, unless it is only a
@@ -46,6 +48,20 @@ export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace
       .slice(0, VALUES_MAX)
       .map((value) => ({ value, isMissing: true, steps: trailOfLost(value, lines, focus, causal, isNamed) })),
   ];
+}
+
+/**
+ * Returns the first steps after the violation that contain a missing value, or the system's id for that value. There is
+ * one step of each kind. They show whether the value was only late, or lost.
+ */
+export function laterLines(trails: readonly Trail[], all: readonly Line[], focus: Focus): Line[] {
+  const value = trails.find(({ isMissing }) => isMissing)?.value;
+  if (value === undefined) return [];
+  const [id] = idsOf(value, all, focus);
+  const later = all.filter(
+    (line) => line.at > focus.until && (hasName(line.data, value) || (id !== undefined && hasId(line, id))),
+  );
+  return [...groupedBy(later, ({ shape }) => shape).values()].slice(0, LATER_MAX).map(([first]) => first!);
 }
 
 function storeOf({ changes, file, host }: Line): string | undefined {

@@ -1,7 +1,4 @@
-/**
- * Analyses a run that failed because something never happened: its last state change, and what each host does
- * afterwards.
- */
+/** Describes what each host does at the end of a run that failed because something never happened. */
 import type { RunOutcome } from "../../../run/result.ts";
 import { grouped } from "../../../runtime/text/numbers.ts";
 import { type Detail, detailText } from "../state/facts.ts";
@@ -9,45 +6,24 @@ import { groupedBy } from "../state/schemas.ts";
 import type { Step } from "../state/steps.ts";
 import { cut, listed, ms } from "../lines/words.ts";
 
-export type Stall = {
-  /** The last step that changed state and is not part of what the hosts keep repeating. Null if there is none. */
-  readonly last: Step | null;
-  /** The first occurrence of each mark or log line that then repeats until the end of the run. */
-  readonly onsets: readonly Step[];
-  /** The steps in the second half of the period without progress, where only repetition remains. */
-  readonly tail: readonly Step[];
-};
-
 const REPEATS_MIN = 3;
 const HOSTS_MAX = 4;
 const ONSETS_MAX = 2;
 const STATE_MAX = 4;
 
-export function stallOf(steps: readonly Step[], { result, history }: RunOutcome, healedUs: number): Stall {
+/** Returns the steps in the second half of the period without progress, where only repetition remains. */
+export function tailOf(steps: readonly Step[], { result, history }: RunOutcome, healedUs: number): Step[] {
   const progressUs = Math.max(healedUs, history.findLast(({ type }) => type === "ok")?.timeUs ?? 0);
   const tailUs = (Math.min(progressUs, (healedUs + result.virtualUs) / 2) + result.virtualUs) / 2;
-  const tail = steps.filter(({ timeUs }) => timeUs >= tailUs);
-  const labels = groupedBy(
-    tail.flatMap(({ facts }) => facts),
-    ({ label }) => label,
-  );
-  const isRepeated = (label: string): boolean => (labels.get(label)?.length ?? 0) >= REPEATS_MIN;
-  // While clients have open operations, ignore changes long after their last success: those are background work.
-  const isWaiting =
-    history.filter(({ type }) => type === "invoke").length > history.filter(({ type }) => type !== "invoke").length;
-  const untilUs = isWaiting ? progressUs + (result.virtualUs - progressUs) / 20 : result.virtualUs;
-  const last = steps
-    .filter(({ timeUs }) => timeUs <= untilUs)
-    .findLast(({ facts }) =>
-      facts.some(({ label, sort, isInput }) => sort !== "step" && !isInput && !isRepeated(label)),
-    );
-  const notices = [...labels].filter(([label, facts]) => facts[0]!.sort === "notice" && isRepeated(label));
-  const onsets = notices.map(([label]) => steps.find(({ facts }) => facts.some((fact) => fact.label === label))!);
-  return {
-    last: last ?? null,
-    onsets: [...new Set(onsets)].sort((x, y) => x.event - y.event).slice(0, ONSETS_MAX),
-    tail,
-  };
+  return steps.filter(({ timeUs }) => timeUs >= tailUs);
+}
+
+/** Returns the first occurrence of each mark or log line that the hosts keep repeating in the `tail` of the run. */
+export function onsetsOf(steps: readonly Step[], tail: readonly Step[]): Step[] {
+  const labels = tail.flatMap(({ facts }) => facts.flatMap(({ sort, label }) => (sort === "notice" ? label : [])));
+  const repeated = [...groupedBy(labels, (label) => label)].filter(([, all]) => all.length >= REPEATS_MIN);
+  const onsets = repeated.map(([label]) => steps.find(({ facts }) => facts.some((fact) => fact.label === label))!);
+  return [...new Set(onsets)].sort((x, y) => x.event - y.event).slice(0, ONSETS_MAX);
 }
 
 /**
@@ -56,7 +32,7 @@ export function stallOf(steps: readonly Step[], { result, history }: RunOutcome,
  */
 export function waitingLines(
   steps: readonly Step[],
-  { tail }: Stall,
+  tail: readonly Step[],
   { nodes, named }: { readonly nodes: readonly string[]; readonly named: ReadonlySet<string> },
   stateOf: (host: string) => readonly Detail[],
 ): readonly string[] {

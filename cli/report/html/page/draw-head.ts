@@ -42,12 +42,9 @@ function drawFaults(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/**
- * Draws the share of reruns that fail when everything up to each moment is kept the same. The curve jumps where timing
- * decides the failure.
- */
+/** Draws the share of reruns that fail when everything up to each moment is kept the same. */
 function drawCurve({ context, model, picture, x }: Painter): void {
-  const { curve, decisiveEvent } = model.page.explanation!;
+  const { curve } = model.page.explanation!;
   const { colors, width } = picture;
   const top = AXIS + 5;
   const bottom = AXIS + CURVE - 6;
@@ -79,23 +76,6 @@ function drawCurve({ context, model, picture, x }: Painter): void {
   context.fill();
   context.globalAlpha = 1;
   context.lineWidth = 1;
-  const decisive = curve.find(({ event }) => event === decisiveEvent);
-  if (decisive !== undefined) {
-    const left = x(decisive.timeUs);
-    context.fillStyle = colors.accent;
-    context.beginPath();
-    context.arc(left, y(decisive.share), 3.5, 0, 2 * Math.PI);
-    context.fill();
-    const label = `timing decides (event ${decisive.event})`;
-    const room = context.measureText(label).width;
-    const isRoomRight = left + room + 16 < width;
-    const start = isRoomRight ? left + 8 : left - 8 - room;
-    // Clear the label's background, so that the curve does not run through the text.
-    context.fillStyle = colors.background;
-    context.fillRect(start - 3, (top + bottom) / 2 - 7, room + 6, 14);
-    context.fillStyle = colors.accent;
-    context.fillText(label, start, (top + bottom) / 2);
-  }
   context.restore();
 }
 
