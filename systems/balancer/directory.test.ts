@@ -115,3 +115,21 @@ test("a node that has returned after forget keeps its backends when it fails aga
     await cluster.run(10 * SECOND);
     expect(stored(cluster)).toEqual(["n1,n2,n3"]);
   }));
+
+test.each(["withdraws", "leaves", "loses its disk"])("a key does not grow with the boots of a node that %s", (how) =>
+  withDirectories(3, async (cluster, all) => {
+    const actors = () => cluster.nodes.get("n1")!.kv.read(KEY).context.size;
+    const before = actors();
+    for (let boot = 0; boot < 4; boot++) {
+      if (how === "withdraws") await cluster.call("n3", () => all.get("n3")!.withdraw());
+      if (how === "leaves") await cluster.call("n3", ({ leave }) => leave());
+      cluster.kill("n3");
+      if (how === "loses its disk") cluster.control.wipe("n3");
+      await cluster.run(SECOND);
+      expect(stored(cluster)).toEqual([how === "loses its disk" ? "n1,n2,n3" : "n1,n2"]);
+      cluster.boot("n3");
+      await cluster.run(3 * SECOND);
+      expect([stored(cluster), actors()]).toEqual([["n1,n2,n3"], before]);
+    }
+  }),
+);

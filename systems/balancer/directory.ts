@@ -126,7 +126,7 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
     return isRetired() ? [] : registrations.map(taskOf);
   };
   const options = { ...BALANCER_DEFAULTS, pollUs, pollBackoffUsMax: 10 * pollUs };
-  const publisher = new Publisher(agent, kv, { poll }, options);
+  const publisher = new Publisher(agent, kv, { poll }, options, host.name);
   host.spawn("balancer.publisher", () => publisher.run());
   const listings = new WeakMap<readonly string[], Listing>();
   const standingOf = (node: string): Standing => {

@@ -59,7 +59,10 @@ test("IPv6 backends are listed, and invalid ones affect no others", () =>
     }
     await host.timers.sleep(1_000_000);
     expect(directory.backendsOf("web")).toMatchObject([{ host: "::1", port: 1, weight: 1 }]);
-    expect(membership.kv.read("vip/tcp/web.proxy:1").context.get("n1#1")).toBe(1);
+    const writes = () => membership.kv.read("vip/tcp/web.proxy:1").context.entries;
+    const published = writes();
+    await host.timers.sleep(1_000_000);
+    expect([published.length, writes()]).toEqual([1, published]);
   }));
 
 test("an unreachable backend is the last resort", () => {

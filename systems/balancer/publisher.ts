@@ -9,6 +9,7 @@
 import type { Host } from "../../sim/host.ts";
 import { compareText } from "../kit/text.ts";
 import { isClosed } from "../membership/kv/kv.ts";
+import type { OwnedWrites } from "../membership/kv/owner.ts";
 import type { KvUpdate, MembershipKv } from "../membership/membership.ts";
 import { diffSorted } from "./diff.ts";
 import { backendsIn, BACKENDS_FIELD, keyOfVip, VIP_PREFIX, vipOfKey } from "./entries.ts";
@@ -18,16 +19,19 @@ import { entriesOf, entryText, splitEntry, type TaskSource } from "./tasks.ts";
 
 export class Publisher {
   readonly #host: Host;
-  readonly #kv: MembershipKv;
+  readonly #kv: OwnedWrites & MembershipKv;
   readonly #tasks: TaskSource;
   readonly #options: BalancerOptions;
+  readonly #owner: string | undefined;
   #failures = 0;
   /** The number of publishing rounds (a poll and its writes) in progress. */
   #rounds = 0;
   /** The keys of the replicated map that this publisher has written since the node booted. */
   readonly writtenKeys: Set<string> = new Set();
 
-  constructor(host: Host, kv: MembershipKv, tasks: TaskSource, options: BalancerOptions) {
+  /** With `owner`, the node's name, each write replaces all of the node's entries of a key (membership/kv/owner.ts). */
+  constructor(host: Host, kv: MembershipKv, tasks: TaskSource, options: BalancerOptions, owner?: string) {
+    this.#owner = owner;
     this.#host = host;
     this.#kv = kv;
     this.#tasks = tasks;
@@ -80,11 +84,16 @@ export class Publisher {
       (): PublishRecord => ({ host: this.#host.name, incarnation: this.#host.boot.incarnation, added, removed }),
     );
     let isWritten = true;
-    for (const [vip, updates] of updatesByVip(added, removed)) {
+    const changed = new Set([...added, ...removed].map((entry) => splitEntry(entry)[0]));
+    const written = this.#owner === undefined ? added : wanted.filter((entry) => changed.has(splitEntry(entry)[0]));
+    for (const [vip, updates] of updatesByVip(written, removed)) {
       if (isClosed(this.#kv)) return false;
       this.writtenKeys.add(keyOfVip(vip));
-      const result = await this.#kv.requestOp(keyOfVip(vip), null, updates);
-      if (result.kind === "error") isWritten = false;
+      const result = await this.#kv.requestOp(keyOfVip(vip), null, updates, this.#owner);
+      if (result.kind !== "error") continue;
+      if (this.#failures === 0)
+        this.#host.log(`The backends of ${vip} could not be published: ${result.error}`, undefined, "warn");
+      isWritten = false;
     }
     return isWritten;
   }

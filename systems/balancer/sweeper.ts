@@ -2,16 +2,18 @@
  * Removes the map entries of nodes that have left or were forgotten, since their own publishers no longer can. A node
  * that returns finds its entries missing at its next poll, and publishes them again.
  *
- * Every directory sees such entries, but each additional writer enlarges the key's clock. So the nodes take turns in
+ * Every directory sees such entries, but each write sends the whole key to all nodes. So the nodes take turns in
  * the order of their names, and usually only the first has anything to remove.
  */
 import type { Host } from "../../sim/host.ts";
 import { isClosed } from "../membership/kv/kv.ts";
+import type { OwnedWrites } from "../membership/kv/owner.ts";
 import type { Membership } from "../membership/membership.ts";
 import { BACKENDS_FIELD, backendsIn, VIP_PREFIX } from "./entries.ts";
 
 export type SweeperParts = Pick<Membership, "kv" | "routes"> & {
   readonly host: Host;
+  readonly kv: OwnedWrites;
   /** Returns the name of the node that published a map entry. */
   readonly nodeOf: (entry: string) => string;
   readonly hasLeft: (node: string) => boolean;
@@ -53,8 +55,8 @@ export class Sweeper {
     const { host, kv, routes, nodeOf, hasLeft } = this.#parts;
     if (this.#isWriting || hasLeft(routes.self)) return;
     const stale = kv.keys(VIP_PREFIX).flatMap((key) => {
-      const members = backendsIn(kv.read(key).value).filter((entry) => this.isGone(nodeOf(entry)));
-      return members.length === 0 ? [] : [{ key, members }];
+      const gone = backendsIn(kv.read(key).value).filter((entry) => this.isGone(nodeOf(entry)));
+      return [...new Set(gone.map(nodeOf))].map((node) => ({ key, node }));
     });
     if (stale.length === 0) {
       this.#forgotten.clear();
@@ -66,8 +68,11 @@ export class Sweeper {
     this.#isWriting = true;
     host.spawn("balancer.sweeper", async () => {
       // Ignore the results: the next poll repeats any write that was refused.
-      for (const { key, members } of stale)
-        if (!isClosed(kv)) await kv.requestOp(key, null, [{ kind: "remove", field: BACKENDS_FIELD, members }]);
+      for (const { key, node } of stale) {
+        if (isClosed(kv) || !this.isGone(node)) continue;
+        const members = backendsIn(kv.read(key).value).filter((entry) => nodeOf(entry) === node);
+        await kv.requestOp(key, null, [{ kind: "remove", field: BACKENDS_FIELD, members }], node);
+      }
       this.#isWriting = false;
     });
   }

@@ -8,8 +8,8 @@
  * has it keeps its disk.
  *
  * Each boot uses its own actor name, so a counter never denotes two operations, even after a disk loss. The cost is one
- * entry in a key's clock for each boot that changed the key. As in lashup, keys cannot be removed; drop their fields
- * instead.
+ * entry in a key's clock for each boot that changed the key; owner.ts avoids it for the balancer's directory. As in
+ * lashup, keys cannot be removed; drop their fields instead.
  */
 import { DecodeError } from "../../kit/decode-error.ts";
 import { demandLike } from "../../kit/demands.ts";
@@ -33,6 +33,7 @@ import type { Overlay } from "../overlay/overlay.ts";
 import { Entropy } from "./entropy.ts";
 import { hashOf, joinEntries, type KvEntry, makeEntry, plainClock, readEntry, stateOf, stateOrEmpty } from "./entry.ts";
 import type { KvOptions } from "./options.ts";
+import { applyOwned, type OwnedWrites } from "./owner.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { EntryTable } from "./table.ts";
 import { applyUpdates, EMPTY_VALUE, kvMap, plainValue, refuse } from "./value.ts";
@@ -96,7 +97,7 @@ export async function startKv(parts: KvParts, options: KvOptions): Promise<Membe
   return new KvStore(parts, options, table, journal);
 }
 
-class KvStore implements MembershipKv, Receipts, Closable {
+class KvStore implements MembershipKv, OwnedWrites, Receipts, Closable {
   readonly #host: Host;
   readonly #options: KvOptions;
   readonly #multicast: Multicast;
@@ -167,7 +168,12 @@ class KvStore implements MembershipKv, Receipts, Closable {
     await this.#lastWrite;
   }
 
-  async requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {
+  async requestOp(
+    key: string,
+    context: KvContext | null,
+    updates: readonly KvUpdate[],
+    owner?: string,
+  ): Promise<KvResult> {
     if (this.isClosed) throw new Error("requestOp: this membership was stopped, so nothing was changed.");
     if (typeof key !== "string") refuse("key", "a string", key);
     if (context !== null && typeof context?.equals !== "function")
@@ -177,9 +183,10 @@ class KvStore implements MembershipKv, Receipts, Closable {
     const seen = mine?.clock ?? new Clock();
     if (context !== null && !context.equals(seen)) return { kind: "error", error: "concurrency-violation" };
     const state = mine === undefined ? kvMap.create() : stateOrEmpty(this.#host, mine);
-    applyUpdates(state, this.#actor, updates);
     const clock = seen.copy();
-    clock.raise(this.#actor, clock.get(this.#actor) + 1);
+    if (owner === undefined) applyUpdates(state, this.#actor, updates);
+    const isOfBoot = owner === undefined || applyOwned(this.#host, owner, { clock, state }, updates);
+    if (isOfBoot) clock.raise(this.#actor, clock.get(this.#actor) + 1);
     const entry = makeEntry(key, clock, state);
     if (entry.bytes.length > this.#options.warnBytes) this.#host.mark("kv.value-large");
     if (entry.bytes.length > this.#options.rejectBytes) return { kind: "error", error: "too-large" };
