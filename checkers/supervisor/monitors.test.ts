@@ -96,7 +96,7 @@ const deadThird = [ends(3), ...round(2, [1, 2], [1, 2, 3], [3]), decided("voter 
 
 test.each([
   ["a reseed that keeps all", [...lost(20), ...stopped(1), ...stopped(2), ...seeded(2)]],
-  ["a reseed that loses what only silent agents had", [...lost(20), ...unanswered, ...round(30), ...seeded(1)]],
+  ["a reseed that keeps what silent agents had", [...lost(20), ...unanswered, ...round(30), ...seeded(2)]],
   [
     "the removal of a dead member",
     [...deadThird, decided("voter voter leaving†"), command({ call: "remove", id: "3" })],
@@ -121,7 +121,7 @@ test.each([
   ["without a bump, but 2 was applied", [...lost(20), ...stopped(1), ...stopped(2), ...seeded(1, 0, true)]],
   ["the reseed must add 100", [...lost(20), ...stopped(1), ...stopped(2), ...seeded(2, 0)]],
   ["task 1 had revision 2", [...lost(20), ...stopped(1), ...seeded(1)]],
-  ["task 1 had revision 2 and was reachable", [...lost(20), ...unanswered, ...round(25), ...seeded(1)]],
+  ["task 1 had revision 2 on an intact disk", [...lost(20), ...unanswered, ...round(30), ...seeded(1)]],
   ["without waiting for task 1", [...lost(20), ...seeded(2)]],
   ["without a health check", [...round(2), command({ call: "remove", id: "3" })]],
   ["without having stored that", [command({ call: "remove", id: "3" })]],

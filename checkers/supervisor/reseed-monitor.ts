@@ -1,6 +1,6 @@
 /**
  * Checks the supervisor's reseeds, which start a new cluster from one survivor's data. A reseed may begin only after
- * the quorum has been lost for the timeout. It must keep the writes that reachable survivors had, must not reuse a
+ * the quorum has been lost for the timeout. It must keep the writes that survivors had, must not reuse a
  * revision, and must start from exactly one seed member.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
@@ -102,7 +102,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
       const bump =
         required.source === null ? 0 : this.#rules.revisionBump * (generation - (required.generation ?? generation));
       if (first >= required.revision + bump) return;
-      const had = `task ${required.holder} had revision ${required.revision} and was reachable`;
+      const had = `task ${required.holder} had revision ${required.revision} on an intact disk`;
       this.#fail(
         `cluster ${generation} begins at revision ${first}, but ${had}, and the reseed must add ${bump}.`,
         moment,
@@ -144,7 +144,7 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
     );
     if (unanswered !== undefined) this.#fail(`a seed is chosen without waiting for task ${unanswered.number}.`, moment);
     this.#requiredRevisions.set(generation, {
-      ...this.#mostHeld(before.tasks, boot),
+      ...this.#mostHeld(before.tasks),
       source: seed.source,
       isLossless: seed.isLossless === true,
     });
@@ -153,16 +153,11 @@ export class ReseedMonitor implements Monitor<SupervisorRecords> {
     boot.answeredUs.clear();
   }
 
-  /**
-   * Returns the highest revision held by a reachable, undamaged survivor of the latest cluster. A survivor counts as
-   * reachable unless it has not replied to stop requests for the whole fence timeout.
-   */
-  #mostHeld(tasks: readonly PlacedRecord[], boot: Boot): Omit<RequiredRevision, "source" | "isLossless"> {
+  /** Returns the highest revision held by an undamaged survivor of the latest cluster, reachable or not. */
+  #mostHeld(tasks: readonly PlacedRecord[]): Omit<RequiredRevision, "source" | "isLossless"> {
     const held = tasks.flatMap(({ number, role, generation }) => {
       const run = this.#fleet.runOf(number);
-      const silentUs = silenceOf(number, boot);
-      if (run === undefined || run.isDamaged || role === "discarded" || silentUs >= this.#rules.fenceTimeoutUs)
-        return [];
+      if (run === undefined || run.isDamaged || role === "discarded") return [];
       return [{ generation, holder: number, revision: this.#fleet.revisionHeldBy(run) }];
     });
     // Only the latest cluster counts: it supersedes earlier clusters even if it started with fewer writes.

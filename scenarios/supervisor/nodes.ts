@@ -15,6 +15,7 @@ import {
   startScheduler,
 } from "../../systems/supervisor/index.ts";
 import { SMALL_LSM } from "../etcd/options-of.ts";
+import { operated } from "./operator.ts";
 import { MANAGER, SCHEDULER, type SupervisorContext } from "./settings.ts";
 import { decoding } from "./wire.ts";
 
@@ -45,7 +46,12 @@ async function runScheduler(host: Host, context: SupervisorContext): Promise<voi
   const { size, reseedTimeoutUs, replaceTimeoutUs, fenceTimeoutUs } = context.settings;
   let scheduler: Scheduler | null = null;
   const inner = unreliable(host, agentDriver(host, { manager: MANAGER, timeoutUs: CALL_US }), context);
-  const driver = observed(host, inner, () => scheduler?.view() ?? null);
+  const waitsFor = (): string => scheduler?.view().waitsFor ?? "";
+  const driver = observed(
+    host,
+    operated(host, inner, waitsFor, context.settings.chaosUs + 1_000_000),
+    () => scheduler?.view() ?? null,
+  );
   const timing = { roundUs: ROUND_US, reseedTimeoutUs, replaceTimeoutUs, fenceTimeoutUs };
   scheduler = await startScheduler(host, { driver, size, ...timing });
 }

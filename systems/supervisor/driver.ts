@@ -42,8 +42,17 @@ export type AgentReport = {
 /** The term and index of the last entry in a member's Raft log. */
 export type LogPosition = { readonly term: number; readonly index: number };
 
+/** The end of a stopped member's log. */
+export type LogEnd = LogPosition & {
+  /**
+   * The last entry of each earlier term, beginning with the term of the last entry that the member knew to be
+   * committed. Absent if that is the log's last term.
+   */
+  readonly earlierTerms?: readonly LogPosition[];
+};
+
 /** The data that an ended task has left: the end of its log, or null if no cluster can be started from that data. */
-export type Remains = { readonly position: LogPosition | null };
+export type Remains = { readonly position: LogEnd | null };
 
 /** A running member's local view of the cluster, which it reports without contacting other members. */
 export type MemberStatus = {

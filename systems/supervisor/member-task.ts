@@ -2,11 +2,12 @@
 import { DiskError, type Host } from "../../sim/host.ts";
 import { MemberError } from "../etcd/open/identity.ts";
 import { type RunningMember, startMember } from "../etcd/open/member.ts";
-import { backUpMember, readLogPosition } from "../etcd/open/offline-backup.ts";
+import { backUpMember, describeLog } from "../etcd/open/offline-backup.ts";
 import type { EtcdServerSettings } from "../etcd/server.ts";
 import { makeFolders, removeTree } from "../kit/folders.ts";
 import { type NestedHost, nestHost } from "../kit/nested-host.ts";
 import { nameOf, type Remains, revisionBumpOf, type Start, type Task } from "./driver.ts";
+import { logEndOf } from "./lost-writes.ts";
 import { clientAddressOf, peerPortOf, peerUrlOf } from "./protocol.ts";
 
 function folderOf(task: Task): string {
@@ -73,8 +74,7 @@ export class MemberTask {
     const ended = this.#end("The scheduler has stopped it.");
     this.#reading ??= this.#runSerially(async () => {
       await ended;
-      const log = await readFolder(this.#host, this.task, readLogPosition);
-      return { position: log === null ? null : { term: log.term, index: log.index } };
+      return { position: await readFolder(this.#host, this.task, (host) => describeLog(host, logEndOf)) };
     }).finally(() => {
       this.#reading = null;
     });

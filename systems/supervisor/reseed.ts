@@ -1,19 +1,21 @@
 /**
  * Replaces a cluster that has lost its quorum: stops all members, then chooses the one with the most recent log as the
- * seed from which a new cluster starts.
+ * seed from which a new cluster starts. It waits while another disk may hold writes that the seed lacks.
  *
  * If the outcome of a membership change is unknown, a reseed begins only when every running member has confirmed that
  * it cannot be elected. If the seed is lost before the new cluster is complete, the scheduler reseeds again.
  */
 import type { Host } from "../../sim/host.ts";
 import { compareLogPositions } from "../etcd/open/offline-backup.ts";
-import type { Driver, LogPosition, Task } from "./driver.ts";
+import { type Driver, type LogEnd, nameOf } from "./driver.ts";
+import { mayHoldMoreThan } from "./lost-writes.ts";
+import type { TaskState } from "./state.ts";
 import type { StateStore } from "./state-store.ts";
 import { isFenced, mayVote } from "./quorum.ts";
 import { shareOf } from "./timeouts.ts";
 
-type Answer = { readonly task: Task; readonly position: LogPosition | null; readonly atUs: number };
-type Candidate = Answer & { readonly position: LogPosition };
+type Answer = { readonly task: TaskState; readonly position: LogEnd | null; readonly atUs: number };
+type Candidate = Answer & { readonly position: LogEnd };
 
 type ReseedOptions = { readonly driver: Driver; readonly fenceTimeoutUs: number };
 
@@ -40,7 +42,7 @@ export class Reseed {
     this.#nowUs = nowUs;
     // Include retired tasks: their data is all that is left if a new cluster's seed is lost.
     const tasks = store.tasks.filter(({ role }) => role !== "discarded");
-    const ask = async (task: Task): Promise<void> => {
+    const ask = async (task: TaskState): Promise<void> => {
       const remains = await driver.stop(task);
       if (remains !== null) this.#answers.set(task.number, { task, position: remains.position, atUs: nowUs });
     };
@@ -49,7 +51,7 @@ export class Reseed {
     const stopped = tasks.filter(({ number, hasEnded }) => !hasEnded && this.#answers.has(number));
     await store.update(stopped, { hasEnded: true });
     if (!isFenced(store.tasks)) return "agents to confirm that the old cluster has no quorum";
-    // Expire old replies, so that an agent that has disappeared since replying cannot block the reseed.
+    // Expire old replies, so that the seed is not chosen on an agent that has disappeared since replying.
     const answers = [...this.#answers.values()].filter(({ atUs }) => nowUs - atUs < fenceTimeoutUs);
     const isComplete = answers.length === tasks.length;
     if (!isComplete && nowUs < fenceTimeoutUs) return "the logs of all survivors";
@@ -59,12 +61,15 @@ export class Reseed {
       this.#host.reachable("supervisor: the first member is lost before it has data");
       return await found(this.#host, store, 1);
     }
+    const logs = new Map(answers.map(({ task, position }) => [task.number, position]));
+    const others = mayHoldMoreThan(seed.task, store.state, logs).map((task) => `${nameOf(task)} on ${task.agent}`);
+    if (others.length > 0)
+      return `the data of ${others.join(" and ")}, which may hold writes that ${nameOf(seed.task)} lacks`;
     if (!store.freeAgents().includes(seed.task.agent)) return `an offer from ${seed.task.agent}`;
     this.#host.sometimes(!isComplete, "supervisor: a reseed goes ahead without an agent");
     this.#host.sometimes(seed.task.generation < store.state.generation, "supervisor: a lost seed is replaced");
     // If every possible voter still has its log, as after a reboot, the most recent log contains every committed entry.
-    const hasLog = ({ number }: Task): boolean =>
-      answers.some(({ task, position }) => task.number === number && position !== null);
+    const hasLog = ({ number }: TaskState): boolean => (logs.get(number) ?? null) !== null;
     const isLossless = seed.task.generation === store.state.generation && tasks.filter(mayVote).every(hasLog);
     await store.place(seed.task.agent, "voter", seed.task.number, isLossless);
     this.#host.mark("supervisor.seed-chosen");

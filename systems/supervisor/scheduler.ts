@@ -23,7 +23,7 @@ export type SchedulerTiming = {
   readonly reseedTimeoutUs: number;
   /** How long a member of a healthy cluster may be silent or without a leader before it is replaced. Default: 60 s. */
   readonly replaceTimeoutUs: number;
-  /** How long a reseed waits for agents that do not reply. Default: 10 s. */
+  /** How long a reseed waits for agents that do not reply, if it can do without their data. Default: 10 s. */
   readonly fenceTimeoutUs: number;
 };
 

@@ -53,6 +53,16 @@ export async function readLogPosition(host: DiskHost): Promise<LogPosition | nul
   return await withLog(host, await readIdentity(host), async ({ position }) => position);
 }
 
+/** Like `readLogPosition`, but passes the position of the snapshot and of each later entry to `describe`. */
+export async function describeLog<T>(
+  host: DiskHost,
+  describe: (log: readonly Pick<LogPosition, "term" | "index">[], commit: number) => T,
+): Promise<T | null> {
+  return await withLog(host, await readIdentity(host), async ({ position, snapshot, entries }) =>
+    describe([snapshot ?? { term: 0, index: 0 }, ...entries], position.commit),
+  );
+}
+
 /**
  * Returns a backup of a stopped member's store with every log entry applied, including those above `commit`: the leader
  * may have acknowledged them before this member learned that they were committed. Returns null if the disk has no log.

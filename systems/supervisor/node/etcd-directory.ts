@@ -15,7 +15,8 @@ import { syncDirectory } from "../../../runtime/real/directory.ts";
 import { type Bytes, bytesOfText } from "../../etcd/bytes.ts";
 import { compareLogPositions } from "../../etcd/open/offline-backup.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
-import type { LogPosition } from "../driver.ts";
+import type { LogEnd, LogPosition } from "../driver.ts";
+import { logEndOf } from "../lost-writes.ts";
 import { encodeFields, Fields, RECORD, WalReader, type WalRecord, WalWriter } from "./etcd-wal.ts";
 
 /**
@@ -25,7 +26,7 @@ const ENTRY = { normal: 0, change: 1 } as const;
 const CHANGE = { add: 0, remove: 1, update: 2 } as const;
 
 type Log = {
-  readonly last: LogPosition;
+  readonly last: LogEnd;
   /** The highest term that the member has seen. */
   readonly term: number;
   readonly self: bigint;
@@ -37,7 +38,7 @@ type Log = {
  * Returns the last entry of a stopped etcd's log, or null if it has none. Throws DecodeError if the data is damaged,
  * and passes on errors of the file system.
  */
-export function etcdPosition(directory: string): LogPosition | null {
+export function etcdPosition(directory: string): LogEnd | null {
   if (!fs.existsSync(join(directory, "member/wal"))) return null;
   const { last } = readLog(directory);
   if (last.index > 0 && !fs.existsSync(join(directory, "member/snap/db"))) throw new DecodeError(0, "db is missing.");
@@ -111,8 +112,9 @@ function changeOf(entry: Fields): Fields | null {
 }
 
 function readLog(directory: string): Log {
-  let entry = { term: 0, index: 0 };
-  let snapshot = entry;
+  const entries: LogPosition[] = [];
+  let snapshot = { term: 0, index: 0 };
+  let commit = 0;
   let term = 0;
   let self = 0n;
   const members = new Set<bigint>();
@@ -121,15 +123,19 @@ function readLog(directory: string): Log {
       const fields = new Fields(data);
       if (type === RECORD.metadata) self = fields.ids(1)[0] ?? 0n;
       if (type === RECORD.state) term = fields.number(1);
+      if (type === RECORD.state) commit = fields.number(3);
       if (type === RECORD.snapshot) snapshot = { term: fields.number(2), index: fields.number(1) };
       if (type !== RECORD.entry) continue;
-      // The last entry record wins, because it overwrites all earlier entries from its index on.
-      entry = { term: fields.number(2), index: fields.number(3) };
+      // An entry record overwrites all earlier entries from its index on.
+      const entry = { term: fields.number(2), index: fields.number(3) };
+      while (entries.length > 0 && entries.at(-1)!.index >= entry.index) entries.pop();
+      entries.push(entry);
       for (const id of changeOf(fields)?.ids(3) ?? []) members.add(id);
     }
   }
   if (self === 0n) throw new DecodeError(0, "the log names no member.");
-  const last = compareLogPositions(snapshot, entry) > 0 ? snapshot : entry;
+  const later = entries.filter((entry) => compareLogPositions(entry, snapshot) > 0);
+  const last = logEndOf([snapshot, ...later], Math.max(commit, snapshot.index));
   return { last, term: Math.max(term, last.term), self, members };
 }
 

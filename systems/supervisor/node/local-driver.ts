@@ -240,7 +240,7 @@ export class LocalDriver implements Driver {
     try {
       const last = await this.#program.positionOf(this.directoryOf(task));
       const isWhole = last !== null && last.index >= (this.#recordOf(task)?.indexMin ?? 0);
-      return { position: isWhole ? { term: last.term, index: last.index } : null };
+      return { position: isWhole ? last : null };
     } catch (error) {
       if (this.#recordOf(task)?.wasUnreadable !== true) {
         this.#host.log(`The data of ${nameOf(task)} cannot be used: ${messageOf(error)}`);

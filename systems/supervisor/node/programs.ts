@@ -8,9 +8,10 @@ import { codeOf, messageOf, StartError } from "../../../runtime/real/errors.ts";
 import { configOf } from "../../etcd/node/config.ts";
 import { ETCD_FLAGS } from "../../etcd/node/flags.ts";
 import { readStoppedMember, saveStoppedMember } from "../../etcd/node/stopped-member.ts";
-import { readLogPosition } from "../../etcd/open/offline-backup.ts";
-import type { LogPosition, MemberStatus } from "../driver.ts";
+import { describeLog } from "../../etcd/open/offline-backup.ts";
+import type { LogEnd, MemberStatus } from "../driver.ts";
 import { CALL_MS_MAX, call } from "./calls.ts";
+import { logEndOf } from "../lost-writes.ts";
 import { etcdPosition, reseedEtcd } from "./etcd-directory.ts";
 
 type LocalStatus = Omit<MemberStatus, "hasLeader">;
@@ -22,7 +23,7 @@ export type MemberProgram = {
   /**
    * Returns the last entry of a stopped member's log, or null if it has none. Rejects if it is damaged or unreadable.
    */
-  positionOf(directory: string): Promise<LogPosition | null>;
+  positionOf(directory: string): Promise<LogEnd | null>;
   /**
    * Prepares `target` to start a new cluster from the data in `source`. Returns extra flags for that member, and
    * `indexMin`: a log in the new cluster that ends before this index lacks some of the initial data.
@@ -70,7 +71,7 @@ export function seedbedProgram(serve: readonly string[], flags: readonly string[
     kind: "seedbed",
     command: [...serve, ...flags.map((flag) => `--${flag}`)],
     positionOf: (directory) =>
-      readStoppedMember(directory, readLogPosition).catch((error: unknown) => {
+      readStoppedMember(directory, (host) => describeLog(host, logEndOf)).catch((error: unknown) => {
         if (codeOf(error) === "empty") return null;
         throw error;
       }),
