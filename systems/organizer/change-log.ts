@@ -129,6 +129,6 @@ export class ChangeLog {
   }
 }
 
-function keyOf(index: number): string {
+export function keyOf(index: number): string {
   return PREFIX + String(index).padStart(10, "0");
 }

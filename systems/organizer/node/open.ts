@@ -4,13 +4,14 @@ import { nativeCrc32, openStore } from "../../storage/node/directory.ts";
 import type { Store } from "../../storage/store.ts";
 import { FORMAT_VERSION } from "../change.ts";
 import { STORE_OPTIONS } from "../change-log.ts";
+import { eraseDeletedText } from "../erasure.ts";
 import { Notebook } from "../notebook.ts";
 
 export type OpenNotebook = {
   readonly notebook: Notebook;
-  /** The store of the changes. Keys that do not begin with "change/" are free for this device's own settings. */
+  /** The store of the changes. Keys that do not begin with "change/" or "erasure" are free for own settings. */
   readonly store: Store;
-  /** Saves what is pending, and releases the directory. Rejects with StorageError. */
+  /** Saves what is pending, erases deleted text from the files, and releases the directory. Rejects with StorageError. */
   close(): Promise<void>;
 };
 
@@ -20,6 +21,10 @@ export function open(directory: string): Promise<OpenNotebook> {
     const store = await openLsm(opened.host, "/", STORE_OPTIONS, { checksum: nativeCrc32 });
     const notebook = await Notebook.load(opened.host, store);
     let closing: Promise<void> | null = null;
-    return { notebook, store, close: () => (closing ??= store.close().finally(() => opened.close())) };
+    const close = (): Promise<void> =>
+      eraseDeletedText(notebook.log, store)
+        .finally(() => store.close())
+        .finally(() => opened.close());
+    return { notebook, store, close: () => (closing ??= close()) };
   });
 }
