@@ -137,3 +137,41 @@ test("a value stays if the code has it, but not if only a generated file does", 
   const { env } = read({ ...files, ".env": "PLAN=premium\nA=hunter\nPASSWORD=premium" });
   expect(env).toEqual({ PLAN: "premium", A: "placeh", PASSWORD: "placeholder" });
 });
+
+test.each([
+  "TUNNEL=https://hunter.ngrok.io",
+  "NOTIFY=https://ntfy.sh/hunter-alerts",
+  "DATABASE_URL=postgres://hunter:x@ep-hunter-1.eu-central-1.aws.neon.tech/shop?user=hunter",
+  "DB_HOST=hunter.c9a1c2q32x3z.rds.amazonaws.com",
+  "BROKERS=hunter.example.com:9092,hunter2.example.com:9092",
+  "SMTP_USER=hunter",
+  "FROM=Hunter Doe <hunter@home.net>",
+  "SHARED=hunter@home.net",
+  "NTFY_TOPIC=hunter",
+  "S3_BUCKET=hunter-backups",
+  "ADMIN_PATH=/hunter",
+  'CONFIG={"user":"hunter","host":"hunter.example.com","url":"https://example.com/hunter"}',
+  "CONNECTION=host=hunter.example.com user=hunter",
+  "ARGS=--user hunter",
+  "CLIENT_ID=19841984-3b7d-4bad-9bdd-2b0d7b3dcb6d",
+  "CHAT_ID=198419841984",
+  "OWNER_PHONE=+1 555 1984",
+  "DOOR_CODE=1984",
+  "LOGIN=admin:1984",
+  "ALLOWED=84.19.84.19",
+])("a secret that looks like a setting is replaced: %s", (line) => {
+  const { env, notices } = read({ ".env": line });
+  expect(JSON.stringify(env)).not.toMatch(/hunter|1984|84\.19/i);
+  expect(notices).toContain(`replaced the secrets in ${line.split("=")[0]}`);
+});
+
+test("settings that identify nothing stay, and a name has one placeholder in all variables", () => {
+  const kept = `PORT=8080 LOG_LEVEL=debug TTL=30d DB_NAME=shop DB_HOST=10.0.0.5 REDIS=cache:6379 AWS_REGION=eu-west-1
+    A=postgres://postgres@localhost:5432/shop B=https://api.stripe.com/v1 C=http://localhost:3000/hooks/paid
+    D=https://sqs.eu-west-1.amazonaws.com E=/var/lib/uploads F=noreply@example.com G=https://partner.example.com/orders
+    H=redis://a:6379,redis://[::1]:6379 PASSWORD_LINK_MINUTES=1440`.split(/\s+/);
+  const others = ["S3_BUCKET=hunter", "CDN=https://hunter.s3.amazonaws.com"];
+  const { env } = read({ ".env": [...kept, ...others].join("\n"), "a.js": "partner orders" });
+  const lines = Object.entries(env).map((pair) => pair.join("="));
+  expect(lines).toEqual([...kept, "S3_BUCKET=placeh", "CDN=https://placeh.s3.amazonaws.com"]);
+});

@@ -7,6 +7,7 @@ import * as path from "node:path";
 import { AWS_VARIABLES } from "../../servers/aws/guest.ts";
 import { SERVERS } from "../../servers/kinds.ts";
 import { composeVariablesIn, exampleBelow, exampleIn, expanded, readEnvFile, type Variables } from "./env-file.ts";
+import { withoutIdentities } from "./identities.ts";
 import { isFile, textOf } from "./manifest.ts";
 import { Placeholders } from "./placeholders.ts";
 import { codeSearchOf } from "./project-files.ts";
@@ -90,7 +91,7 @@ export class Environment {
       if (env.has(name)) continue;
       const value = expanded(all[name]!, Object.fromEntries(env));
       if (name === "TZ") this.#notices.add("left out TZ: simulated hosts use UTC");
-      else set(name, value, withoutSecrets(name, value, this.placeholders));
+      else set(name, value, withoutIdentities(name, withoutSecrets(name, value, this.placeholders), this.placeholders));
     }
     const names = Object.keys({ ...all, ...this.#given }).filter((name) => env.has(name));
     const own = Object.fromEntries(names.map((name) => [name, env.get(name)!]));

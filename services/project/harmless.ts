@@ -67,7 +67,7 @@ const SETTINGS: readonly (readonly [name: RegExp, form: RegExp])[] = [
   ],
 ];
 
-function wordsOfName(name: string): string[] {
+export function wordsOfName(name: string): string[] {
   return (
     name
       .replace(/([a-z])([A-Z])/g, "$1_$2")
