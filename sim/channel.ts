@@ -9,6 +9,8 @@ import type { Incarnation, Kernel } from "./kernel.ts";
 export const STATE = "state";
 /** The topic on which a traced run publishes a read-only copy of a host's state whenever that state has changed. */
 export const STATE_CHANGE = "host.state";
+/** The observation that the test has put the system back to an earlier point, so that its past states do not count. */
+export const STATE_RESET = "state.reset";
 
 /**
  * Called with each observation that a host publishes. `hostIndex` is the position of that host among the run's hosts.

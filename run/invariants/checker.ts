@@ -50,6 +50,13 @@ export class InvariantChecker {
     if (change === "down" || change === "wiped") this.#hasFault = true;
   }
 
+  /** Forgets all states. Every host that has one must be down. */
+  reset(): void {
+    this.#check(null);
+    this.states.latest.clear();
+    this.#checked = {};
+  }
+
   afterEvent(owner: Incarnation | null): void {
     this.#budget += VISITS.perEvent;
     const isStarting = owner !== null && this.states.touch(owner);

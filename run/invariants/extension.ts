@@ -1,5 +1,6 @@
 /** The extension that evaluates a scenario's `invariants`, and records the hosts' states in a trace. */
 import { thin, type Verdict } from "../../checkers/verdict.ts";
+import { STATE_RESET } from "../../sim/channel.ts";
 import { PART_PREFIX } from "../../sim/handles.ts";
 import { unknownVerdict, validVerdict } from "../checks.ts";
 import type { Extension, Findings } from "../extension.ts";
@@ -25,7 +26,9 @@ export function invariants({ invariants = {} }: Scenario): Extension {
         if (!checkers.has(prefix)) checkers.set(prefix, new InvariantChecker(control, prefix.slice(0, -1), onFailure));
         return checkers.get(prefix)!;
       };
-      for (const [name, holds] of checked) checkerOf(holds).invariants.push(new Invariant(name, holds));
+      // An operation in a run of episodes is a whole group of executions, and not a call that the system has received.
+      const hasCalls = (): boolean => run.watch.episodes === undefined;
+      for (const [name, holds] of checked) checkerOf(holds).invariants.push(new Invariant(name, holds, hasCalls));
       control.world.listen({
         onState: (boot, read) => checkerOf(read).states.expose(boot, read),
         afterEvent: (owner) => {
@@ -35,7 +38,9 @@ export function invariants({ invariants = {} }: Scenario): Extension {
       control.onLifecycle((host, change) => {
         for (const checker of checkers.values()) checker.noteLifecycle(host, change);
       });
-      if (checked.length > 0) followCalls(run, checkers);
+      if (checked.length === 0) return;
+      control.world.onObservation(STATE_RESET, () => checkerOf(null).reset());
+      followCalls(run, checkers);
     },
     findings: (run) =>
       findingsOf(
@@ -45,8 +50,9 @@ export function invariants({ invariants = {} }: Scenario): Extension {
   };
 }
 
-function followCalls({ workload }: Run, checkers: ReadonlyMap<string, InvariantChecker>): void {
-  workload.onRecord = (host, record, event) => {
+function followCalls(run: Run, checkers: ReadonlyMap<string, InvariantChecker>): void {
+  run.workload.onRecord = (host, record, event) => {
+    if (run.watch.episodes !== undefined) return;
     for (const [prefix, checker] of checkers)
       if (prefix === "") checker.noteCall(host, record, event);
       else if (event.f.startsWith(prefix))

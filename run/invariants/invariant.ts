@@ -27,7 +27,7 @@ class Mistake extends Error {}
 
 /** The name under which a change of the calls is reported to `Invariant.dependsOn`. No host can have it. */
 export const CALLS = "the calls";
-/** Ends an evaluation that has named a host without a state. */
+/** Ends an evaluation that has named a host without a state, or calls that the run lacks. */
 const TOO_EARLY = new Error("The host has no state yet.");
 /** The limits on the recorded reads of an evaluation that looks for misspelt fields, and of one that has failed. */
 const READS_MAX = { audit: 300, failure: 1_000_000 };
@@ -39,18 +39,21 @@ export class Invariant {
   evaluations = 0;
   #nextAudit = 1;
   readonly #holds: Invariants[string];
+  readonly #hasCalls: () => boolean;
   readonly #globals: HostGlobals;
   /** The hosts whose states the latest evaluation has read, and `CALLS` if it has read the calls. */
   readonly #inputs: Set<string> = new Set();
-  /** The host without a state that has ended the latest evaluation, or null. */
+  /** What has ended the latest evaluation: a host without a state, or `CALLS` in a run without calls. Or null. */
   #awaited: string | null = null;
   readonly #missing: Set<string> = new Set();
   /** The inputs of the current or latest call of the user's function. */
   #running: { readonly moment: Moment; readonly reads: Reads | null } | null = null;
-  /** The objects that the function gets, for the `count` hosts that have a state. No host ever loses its state. */
-  #views: { readonly count: number; readonly states: States; readonly previous: States } | null = null;
+  /** The objects that the function gets, for the hosts that have a state. */
+  #views: { readonly hosts: readonly string[]; readonly states: States; readonly previous: States } | null = null;
 
-  constructor(name: string, holds: Invariants[string]) {
+  /** Where `hasCalls` returns false, an evaluation that reads the calls is abandoned. */
+  constructor(name: string, holds: Invariants[string], hasCalls: () => boolean) {
+    this.#hasCalls = hasCalls;
     this.name = name;
     this.#holds = holds;
     this.#globals = globalsOf(`the invariant ${name}`, "", "invariant");
@@ -95,6 +98,7 @@ export class Invariant {
   /** Returns why the invariant has checked nothing in this run, or null. `fields` are those of all its states. */
   whyIdle(fields: ReadonlySet<string>): string | null {
     const subject = `the invariant ${showValue(this.name)}`;
+    if (this.#awaited === CALLS) return `${subject} reads the calls, which only random runs have`;
     if (this.#awaited !== null) return `${subject} reads the state of ${this.#awaited}, which has exposed none`;
     if (this.evaluations === 0) return `${subject} has read no state`;
     const field = [...this.#missing].find((each) => !fields.has(each));
@@ -109,14 +113,15 @@ export class Invariant {
     const { cluster, calls } = moment;
     this.#running = { moment, reads };
     const hosts = Object.keys(cluster.states);
-    if (this.#views?.count !== hosts.length)
-      this.#views = { count: hosts.length, states: this.#viewOf(hosts, false), previous: this.#viewOf(hosts, true) };
+    if (this.#views?.hosts.length !== hosts.length || this.#views.hosts.some((host, i) => host !== hosts[i]))
+      this.#views = { hosts, states: this.#viewOf(hosts, false), previous: this.#viewOf(hosts, true) };
     const views = this.#views;
     const argument = new Proxy(cluster as ClusterState, {
       get: (_, field) => {
         if (field === "states" || field === "previous") return views[field];
         if (typeof field === "string" && field !== "toJSON") requireField(cluster, field);
         if (field !== "calls") return Reflect.get(cluster, field);
+        if (!this.#hasCalls()) return this.#abandon(CALLS);
         this.#inputs.add(CALLS);
         return reads === null ? calls.all : calls.all.map((call, i) => followCall(call, i, reads));
       },
@@ -151,11 +156,15 @@ export class Invariant {
   }
 
   #lacksState(host: string): never {
-    const { moment, reads } = this.#running!; // A view is used only during a call.
+    const { moment } = this.#running!; // A view is used only during a call.
     const hosts = moment.hosts();
     if (!hosts.includes(host))
       throw new Mistake(`reads the state of ${showValue(host)}, which is no host. ${suggestion(host, hosts, "Hosts")}`);
-    if (reads === null) this.#awaited = host;
+    return this.#abandon(host);
+  }
+
+  #abandon(awaited: string): never {
+    if (this.#running?.reads === null) this.#awaited = awaited;
     throw TOO_EARLY;
   }
 

@@ -21,6 +21,8 @@ export type Deployment = {
    */
   readonly setSpare?: (step: Step | null) => void;
   readonly pace: Pace;
+  /** True if invariants check the programs' memory, which must therefore never outlive a restore of the data. */
+  readonly hasInvariants?: boolean;
   /**
    * Registers listeners. `onCrash` is called when a program exits by itself, and `onDown` whenever one ends, also by a
    * kill.

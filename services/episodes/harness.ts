@@ -261,6 +261,7 @@ export class Harness {
   }
 
   async needsBoot(wanted: Snapshots): Promise<boolean> {
+    if (this.deployment.hasInvariants === true) return true;
     const now = await this.#current();
     return this.#stores.some((store, i) => store.needsBoot?.(wanted[i]!, now[i]!) === true);
   }

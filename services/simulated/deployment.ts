@@ -1,5 +1,6 @@
 /** The `Deployment` through which episodes control an application on simulated hosts. */
 import type { Store } from "../../servers/store.ts";
+import { STATE_RESET } from "../../sim/channel.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Program } from "../../sim/host.ts";
 import { isServer } from "../definition.ts";
@@ -24,6 +25,7 @@ export type SimulatedParts = SqlContext & {
   readonly spareOf: ((node: Node) => Program) | null;
   readonly tap: Tap;
   readonly settleUs: number;
+  readonly hasInvariants: boolean;
 };
 
 export class SimulatedDeployment implements Deployment {
@@ -41,6 +43,10 @@ export class SimulatedDeployment implements Deployment {
     this.pace = new SimulatedPace(parts, this.jobSteps);
     if (parts.spareOf !== null) this.setSpare = (step) => this.#setSpare(step);
     parts.tap.eventUs = () => parts.control.nowUs;
+  }
+
+  get hasInvariants(): boolean {
+    return this.#parts.hasInvariants;
   }
 
   get programs(): string[] {
@@ -100,8 +106,9 @@ export class SimulatedDeployment implements Deployment {
     return this.#outsideOfHosts(names, (name) => this.#parts.control.kill(name));
   }
 
-  boot(names: readonly string[]): Promise<void> {
-    const { control } = this.#parts;
+  boot(names: readonly string[], isFresh: boolean): Promise<void> {
+    const { control, host } = this.#parts;
+    if (isFresh && this.hasInvariants) host.observe(STATE_RESET, () => ({}));
     return this.#outsideOfHosts(names, (name) => control.stateOf(name) === "down" && control.boot(name));
   }
 

@@ -46,3 +46,22 @@ test("an application, next to an invariant on its data", async () => {
     "invariants[0]: has always, which takes no query",
   );
 }, 120_000);
+
+test("episodes check an application's invariants, and do not blame it for restored data", async () => {
+  const invariants = [
+    { name: "unique", always: ({ states }) => !states.api.isRepeated },
+    { name: "rising", always: ({ states, previous }) => states.api.last >= previous.api.last },
+    { name: "called", always: ({ states, calls }) => states.api.last < calls.length },
+  ];
+  const resultOf = (env) => {
+    const hosts = { db: { server: "redis" }, api: { entry: "./fixtures/tickets.cjs", port: 3000, env } };
+    const definition = { name: "tickets", hosts, invariants, requests: { "POST /tickets": {} }, searchesStates: false };
+    return run(application(definition), { seed: "episodes/1" });
+  };
+  const held = await resultOf({});
+  expect(held.properties.filter(({ verdict }) => verdict !== "valid")).toEqual([]);
+  expect([held.verdict, held.happened.monitors]).toEqual(["held", { unique: true, rising: true, called: false }]);
+  expect(held.happened.notes).toEqual(['the invariant "called" reads the calls, which only random runs have']);
+  const { properties } = await resultOf({ RACY: "1" });
+  expect(properties.filter(({ verdict }) => verdict === "invalid")).toMatchObject([{ name: "unique" }]);
+}, 300_000);
