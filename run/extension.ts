@@ -97,8 +97,8 @@ export type Findings = {
   /** Unknown verdicts, if the run has not tested what the extension is for. They count only if nothing has failed. */
   readonly untested?: readonly Verdict[];
   /**
-   * The properties that make a campaign unknown if they check nothing in any of its runs. Each has the reason why it
-   * checked nothing in this run, or else null.
+   * Properties that must check something in at least one run of a campaign, or else the campaign's verdict is unknown.
+   * The value is the reason why the property checked nothing in this run, or null if it checked something.
    */
   readonly idle?: { readonly [property: string]: string | null };
   /** The reason why the run can get no verdict at all. The run is then unknown, and no property is reported. */

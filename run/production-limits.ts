@@ -1,9 +1,12 @@
-/** The limits of the production host that a run enforces, unless its scenario has `hasProductionLimits: false`. */
+/**
+ * Concerns the limits of the production host, such as the size of a datagram. A simulated run enforces them too, unless
+ * its scenario has `hasProductionLimits: false`.
+ */
 import type { Control } from "../sim/control.ts";
 import { DATAGRAM_BYTES_MAX } from "../sim/host.ts";
 import { OVERSIZED_MARK } from "../sim/net/datagrams.ts";
 
-/** The advice for a system that never runs on a real network, and so need not keep these limits. */
+/** The hint in an error about such a limit, for a system that never runs on a real network. */
 export const ALLOWING = "hasProductionLimits: false allows that";
 
 export function enforceProductionLimits({ network, world }: Control): void {

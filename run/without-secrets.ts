@@ -10,15 +10,15 @@ import type { RunInput, RunOutcome } from "./result.ts";
 type Change = (value: unknown, field: string | null) => unknown;
 
 /**
- * The fields that hold names, which other code looks up. In these and in the keys of objects, a secret such as "test"
- * is taken for a coincidence.
+ * The fields whose values are identifiers that other code looks up. In these fields and in the keys of objects, a
+ * secret that is a common word, such as "test", is not masked, because the match is probably a coincidence.
  */
 const NAMES: ReadonlySet<string> = new Set(
   `action host hosts from to kind type verdict name f key scenario seed digest observed check accept pair subject route
   routes missed effective writing failing leftOut`.split(/\s+/),
 );
 
-/** Returns the outcome with references in place of secrets. Its input still repeats the run. */
+/** Returns the outcome with each secret replaced by its `{{SEEDBED_SECRET_…}}` reference. Its input can be replayed. */
 export function outcomeWithoutSecrets<Outcome extends RunOutcome>(outcome: Outcome): Outcome {
   if (loadedSecrets.size === 0) return outcome;
   const { input, ...result } = outcome.result;
@@ -40,7 +40,7 @@ export function inputWithSecrets(input: RunInput): RunInput {
   return loadedSecrets.size === 0 ? input : mapInput(input, revealed);
 }
 
-/** Returns plain data with references in place of secrets. In bytes, asterisks replace them, so that offsets stay. */
+/** Returns plain data with references in place of secrets. In byte arrays, a secret becomes asterisks of its length. */
 export function withoutSecrets<T>(data: T): T {
   if (loadedSecrets.size === 0) return data;
   const inText = secretMask("all");
@@ -65,7 +65,7 @@ function mapInput<Input extends RunInput>(input: Input, change: (text: string) =
   const { workload, plan } = input;
   const inName = secretMask("distinct");
   const inArgument: Change = (value) => (typeof value === "string" ? change(value) : value);
-  // A plan consists of names, so a secret that may be a coincidence stays.
+  // The strings in a plan are identifiers, so leave a secret unchanged if it could match one by coincidence.
   const inPlan: Change = (value) =>
     typeof value === "string" && inName(revealed(value)) !== revealed(value) ? change(value) : value;
   const operations = Array.isArray(workload)

@@ -1,6 +1,6 @@
 /**
- * Seedbed may compare a program's exported `state()` without being told to. A failure may then come from an export that
- * has another purpose, so its reason gets a note that names the option to set.
+ * If a program exports `state()`, Seedbed may compare it across replicas even though the test did not ask for that. The
+ * export may have another purpose, so such a failure gets a note on how to turn the comparison off.
  */
 import type { RunOutcome } from "../result.ts";
 import type { Run } from "../run.ts";

@@ -1,7 +1,7 @@
 /**
- * The extension for the crashes that wait for the final reads (docs/simulation/nemesis.md#cold-starts). It
- * injects each round of such faults, and lets the clients read again. The system gets the same phases
- * and deadlines as after healing, so a round demands no more than a crash at the end of the chaos phase.
+ * The extension for cold starts, in which hosts crash together after the final reads
+ * (docs/simulation/nemesis.md#cold-starts). After each round of crashes, the clients read again. The system gets the
+ * same phases and deadlines to recover as after the chaos phase.
  */
 import { COLD_US } from "../../nemesis/draw/cold-starts.ts";
 import { isAfterReads } from "../../nemesis/execute/endings.ts";
@@ -27,7 +27,10 @@ export function coldStarts(): Extension {
   };
 }
 
-/** Injects one round of faults. A fault that outlasts the others keeps its hosts down, if the system can do without. */
+/**
+ * Injects the crashes of cold start number `count`, and boots the hosts again. Hosts whose fault lasts longer than
+ * `COLD_US` stay down, provided that the system must work without them.
+ */
 async function restart(run: Run, count: number): Promise<void> {
   const { control, context, nemesis, workload } = run;
   workload.assign([], { mustSucceed: false });
@@ -45,7 +48,10 @@ async function restart(run: Run, count: number): Promise<void> {
   run.faultsEndUs = control.nowUs;
 }
 
-/** Boots the nodes that `healing: core` has kept down, if this round restarts them while another minority stays down. */
+/**
+ * With `healing: core`, a minority of the nodes has stayed down since the chaos phase. If the scenario declares
+ * `coldStarts.replicas`, this boots each such node that cold start number `count` restarts.
+ */
 function releaseMinority(run: Run, count: number): void {
   const { control, input, keptDown, nemesis, scenario } = run;
   if (keptDown === null || scenario.faults.coldStarts?.replicas === undefined) return;

@@ -45,7 +45,8 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     clientKinds: clientKinds.length > 0 ? clientKinds : undefined,
     impliedKinds: some("impliedKinds") && { nodes: allBut(nodes), clients: allBut(clients) },
     favouredKinds: some("favouredKinds") && policies.flatMap((it) => it.favouredKinds ?? []),
-    // The parts share their hosts, so the files of one part do not show that the others survive a crash.
+    // Keep only the kinds that every part always adds. A kind that depends on the profile is dropped, because one
+    // part's use of files does not show that the other parts on that host survive a crash.
     addedKinds:
       policies[0]!.addedKinds &&
       addedWhere(policies[0]!.addedKinds, (kind, host) =>
@@ -69,7 +70,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     learnsTiming: some("learnsTiming"),
     conditions: some("conditions") && conditions,
     storms: every("storms"),
-    // The parts need not agree on their replicas, so all nodes boot again.
+    // Omit `replicas`, because the parts may name different ones. All nodes then boot again after a cold start.
     coldStarts: every("coldStarts") && { readsFirst: policies.every((it) => it.coldStarts?.readsFirst) },
     // Neither field is merged: the composition learns its own timing profile, and `compose` builds the variant by
     // calling this function with `values`.
@@ -86,7 +87,7 @@ export function merged<T>(fields: { readonly [Field in keyof Required<T>]: T[Fie
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }
 
-/** Merges the parts' classes by name, so that a run has the same class in each part that has it. */
+/** Merges the parts' run classes (such as "small" or "long") by name, so that all parts of a run get the same class. */
 function composeClasses(parts: readonly Part[]): RunClass[] {
   const all = parts.flatMap((part) => part.classes());
   return [...new Set(all.map(({ name }) => name))].map((name) => unite(all.filter((each) => each.name === name)));

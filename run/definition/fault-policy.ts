@@ -91,7 +91,10 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    * be tested.
    */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
-  /** The fault kinds that a ready workload adds for single hosts, some of them only if the profile calls for them. */
+  /**
+   * For each host, the fault kinds that a ready workload enables by default. A kind is enabled "always", or is
+   * "learned": enabled only if a profiling run shows a reason, such as a host that keeps data in files.
+   */
   readonly addedKinds?: AddedKinds;
   /**
    * Fault kinds that should be frequent: with `timing: "auto"`, most plans get additional faults of these kinds. A
@@ -100,10 +103,7 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly favouredKinds?: readonly FaultKind[];
   /** If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */
   readonly hasActions?: boolean;
-  /**
-   * The classes of runs (small, full, long and so on), each with its share of a campaign's events. Set by ready
-   * workloads.
-   */
+  /** The classes of runs, such as small or long runs, and how often each is drawn. Ready workloads set this. */
   readonly classes?: readonly RunClass[];
   /**
    * The fault kinds that any part of a composition names. A warning lists those that the composition lacks. Set by

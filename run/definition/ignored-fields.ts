@@ -1,4 +1,4 @@
-/** The note about `edition` and `hasStrictServers`, two fields that are accepted and have no effect. */
+/** Warns about the scenario fields `edition` and `hasStrictServers`, which are accepted and have no effect. */
 import { warn } from "../warnings.ts";
 
 /** Warns that a field with its value, such as `edition "0.9"`, no longer selects older defaults. */

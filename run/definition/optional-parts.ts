@@ -26,9 +26,7 @@ export function isGiven(part: unknown): boolean {
   return typeof part === "function" && !("isPlaceholder" in part);
 }
 
-/**
- * True if the scenario is the unchanged result of `cluster()`, to which nothing to run or to check was added.
- */
+/** True if the scenario is the result of `cluster()`, and the user has added no operations, script or checks. */
 export function isBareCluster(scenario: Scenario): boolean {
   const { watch, script, operations, livenessOperations, checks = [], invariants } = scenario;
   if (isWatched({ invariants })) return false;
@@ -62,7 +60,7 @@ type Parts = {
   readonly faults: { readonly killsClients?: unknown; readonly clientKinds?: unknown };
 };
 
-/** True if the scenario looks at the inside of its system, and so has something to check without any operation. */
+/** True if the scenario has monitors or invariants. These check internal state, so they need no client operations. */
 export function isWatched({ watch, invariants = {} }: Pick<Parts, "watch" | "invariants">): boolean {
   return watch !== undefined || Object.keys(invariants).length > 0;
 }

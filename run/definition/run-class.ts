@@ -1,25 +1,29 @@
-/** Classes of runs, among which a scenario divides the events of a campaign (run/fitted/classes.ts). */
+/**
+ * Defines run classes: named groups of settings, such as those of a small or a long run. Each run draws one class, so
+ * that a campaign spends a fixed share of its simulated events on each (run/fitted/classes.ts).
+ */
 import type { SettingValue } from "../settings.ts";
 
-/** One row of a table of classes. The first row describes the usual run. */
+/** One class of runs. In a scenario's list of classes, the first one is the usual run, to which costs are relative. */
 export type RunClass = {
-  /** The name by which the first runs of a campaign, and the parts of a composition, refer to the class. */
+  /** The name of the class, such as "small". A composition merges its parts' classes by this name. */
   readonly name: string;
   /**
-   * The share of a campaign's events, relative to the other classes. If a test cannot have a class, the others gain in
-   * proportion.
+   * The share of a campaign's simulated events that runs of this class should use, as a weight relative to the other
+   * classes that are available to the scenario.
    */
   readonly share: number;
-  /** Classes with the same group state one share, which those that the test can have divide equally. */
+  /** Classes in the same group all give the group's total as their `share`. The available ones divide it equally. */
   readonly group?: string;
   /**
-   * What predicts the events of a run: its size in percent of a usual run, and a factor for its operations. By default,
-   * that factor is the mean of the settings with `isLoad` at the largest size, and otherwise 1.
+   * The inputs for estimating how many events a run of this class has. `size` is in percent of a usual run, and `load`
+   * multiplies the number of operations. At the largest size, `load` defaults to the mean of the settings that have
+   * `isLoad`, and otherwise to 1.
    */
   readonly cost: { readonly size: number; readonly load?: number };
   /**
-   * The class is drawn only if it costs at most this fraction of a usual run. If no class of its group does, the usual
-   * runs get the share.
+   * The class is drawn only if its runs have at most this fraction of a usual run's events. If that excludes every
+   * class of a group, the group's share goes to the usual run.
    */
   readonly costMax?: number;
   /** If set, the chaos phase is several times as long as usual, or is extended for one fault condition. */

@@ -1,4 +1,4 @@
-/** Names the faults that a run got by default, although its test does not declare them, and how to leave them out. */
+/** Reports the fault kinds that a ready workload injected by default, and how the test can turn them off. */
 import { CLIENTS } from "../../nemesis/draw/fitted/profile.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
@@ -6,7 +6,7 @@ import type { Extension } from "../extension.ts";
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
 
-/** Why a host gets a kind that is added only if its profile needs it. */
+/** For each fault kind that depends on the profile, the reason that is shown for injecting it on a host. */
 const REASONS: { readonly [kind in FaultKind]?: string } = {
   kill: "it keeps data in files",
   "power-loss": "it syncs its files",
@@ -15,7 +15,7 @@ const REASONS: { readonly [kind in FaultKind]?: string } = {
 
 type Added = { readonly kind: FaultKind; readonly host: string; readonly isLearned: boolean };
 
-/** Returns one entry for each added kind that has had an effect. */
+/** Returns one entry for each fault kind that was enabled by default and has had an effect in the run. */
 function addedIn({ scenario, control, context, nemesis }: Run): Added[] {
   const stats = nemesis.stats();
   const all = injectedFaults(control).flatMap(({ kind, hosts }) =>

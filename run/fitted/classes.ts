@@ -1,6 +1,7 @@
 /**
- * Draws the class of a run from a scenario's table of classes. Runs differ tenfold in cost, so the probability of a
- * class is proportional to its share of a campaign's events divided by its cost, which the profile predicts.
+ * Draws the class of a run, such as small or long (run/definition/run-class.ts). Each class should use a given share of
+ * a campaign's simulated events, and runs differ tenfold in events. So the probability of a class is proportional to
+ * its share divided by the events per run, which are estimated from the profile.
  */
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import { Random } from "../../sim/random.ts";
@@ -12,7 +13,7 @@ import { costOf, meanLoad } from "./sizes.ts";
 
 type Values = { readonly [name: string]: unknown };
 
-/** A class as one seed would get it. If it has a longer chaos phase, its settings include the seed's `chaosUs`. */
+/** A class with the estimated events of its run for one seed. With a longer chaos phase, `settings` has `chaosUs`. */
 type Candidate = RunClass & { readonly events: number };
 
 /** Scales the weights of classes to integers. */
@@ -26,7 +27,8 @@ export function classOf(scenario: Scenario, profile: Profile, seed: string, fixe
   const agreesWith = (values: Values) => (each: RunClass) =>
     Object.entries(each.settings).every(([name, own]) => String(values[name] ?? own) === String(own));
   const allowed = ranked(new Random(seed, "class"), candidatesOf(scenario, profile, seed)).filter(agreesWith(fixed));
-  // A campaign chooses its runs without faults before it has a profile, so the class must not give them faults.
+  // Prefer a class that keeps the seed's own `hasFaults`. A campaign selects its fault-free seeds by that setting,
+  // before it has the profile that is needed to draw a class.
   const wanted = { hasFaults: drawnSetting(scenario, seed, "hasFaults"), ...settingsOfRun(scenario, seed), ...fixed };
   return allowed.find(agreesWith(wanted)) ?? allowed[0];
 }
@@ -47,8 +49,8 @@ function candidatesOf(scenario: Scenario, profile: Profile, seed: string): Candi
 }
 
 /**
- * Draws all classes in turn, each by its weight. Those that get no share come last, because the first runs of a
- * campaign and `--set` can still ask for them.
+ * Returns all classes in a random order, drawn by weight without replacement. Classes that are too costly to get a
+ * share come last, so that fixed settings, as from `--set`, can still select them.
  */
 function ranked(random: Random, candidates: readonly Candidate[]): Candidate[] {
   const shares = sharesOf(candidates);
@@ -63,7 +65,7 @@ function ranked(random: Random, candidates: readonly Candidate[]): Candidate[] {
   return [...order, ...candidates.filter((each) => !shares.has(each))];
 }
 
-/** Returns the share of each class that is worth its cost. The classes of one group divide the group's share. */
+/** Returns the share of each class that is within its `costMax`. The classes of a group divide the group's share. */
 function sharesOf(candidates: readonly Candidate[]): Map<Candidate, number> {
   const [usual] = candidates;
   const kept = candidates.filter(({ events, costMax = Infinity }) => events <= costMax * usual!.events);

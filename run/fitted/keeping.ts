@@ -10,15 +10,23 @@ import { clientHostsOf } from "../resolve.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import type { FileUse } from "./file-use.ts";
 
-/** A host is killed `afterWrite` after one of its writes, stays down for `down`, and then has `restart` to read. */
+/**
+ * The timing of the run that tests whether a host reads its files again. The host is killed `afterWrite` after one of
+ * its writes, and stays down for `down`. The run ends `restart` after the last kill.
+ */
 const TRIAL_US = { afterWrite: 200_000, down: 50_000, restart: 3_000_000 };
 
 type Calm = { readonly profile: Profile; readonly files: FileUse; readonly context: ScenarioContext };
 
-/** Repeats the run without faults with these faults, until the given time. Null if that run cannot be used. */
+/**
+ * Repeats the profiling run with `faults` added, until `untilUs`. Returns its file accesses, or null if it is unusable.
+ */
 type Trial = (faults: readonly Fault[], untilUs: number) => Promise<FileUse | null>;
 
-/** Returns the kinds of crash that each host needs, by its name in the profile. */
+/**
+ * Returns the crash faults to inject on each host: "kill" if it keeps data in files, and "power-loss" too if it syncs
+ * them. The keys are the nodes' names, and `CLIENTS` for all clients.
+ */
 export async function crashesNeeded(
   { addedKinds = {} }: FaultPolicy,
   { profile: { startUs }, files, context }: Calm,
@@ -39,7 +47,7 @@ export async function crashesNeeded(
   return needs;
 }
 
-/** Returns the profile with these kinds among the needs of its hosts. */
+/** Returns a copy of the profile in which each host's `needs`, the fault kinds to inject on it, include those given. */
 export function withNeeds(profile: Profile, needs: ReadonlyMap<string, readonly FaultKind[]>): Profile {
   const hosts = Object.entries(profile.hosts).map(([name, host]) => [
     name,

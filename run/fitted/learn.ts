@@ -192,7 +192,7 @@ function learnCrashes(
   execute: Execute,
 ): ReturnType<typeof crashesNeeded> {
   const context = contextOf(calm.input.settings as Settings, scenario);
-  // The trial may kill a host although the test's plans may not.
+  // This profiling run kills hosts, so allow "kill" even if the scenario's own fault kinds exclude it.
   const killing = { ...scenario, faults: { ...scenario.faults, kinds: [...scenario.faults.kinds, "kill" as const] } };
   return crashesNeeded(scenario.faults, { profile, files, context }, async (faults, untilUs) => {
     const limits = { untilUs, eventsMax: calm.events + ADDED_EVENTS.busy };

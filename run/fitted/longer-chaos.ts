@@ -46,7 +46,7 @@ export function longerChaosOf(
   const mean = lengthsUs((LONG_RUN_TIMES.min + LONG_RUN_TIMES.max) / 2);
   if (own.length === 0 || mean.length === 0) return null;
   const meanUs = mean.reduce((sum, us) => sum + us / mean.length, 0);
-  return { us: random.pick(own), meanStretch: meanUs / flexibleChaos(scenario)!.max }; // only such a range has lengths
+  return { us: random.pick(own), meanStretch: meanUs / flexibleChaos(scenario)!.max }; // not null, since lengths exist
 }
 
 function lengthsOf(scenario: Scenario, times: number): { extendedUs: number[]; longUs: number | null } {

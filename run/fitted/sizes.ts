@@ -74,8 +74,8 @@ export function meanLoad({ settings = {} }: Scenario, loadMax: number = 1): numb
 }
 
 /**
- * Makes smaller run sizes more likely, by repeating them in the setting's `of`, so that each original entry gets about
- * the same number of events. It applies to a scenario's own `isSize` settings. A workload has classes.ts instead.
+ * Makes small runs more likely, so that a campaign spends about the same number of events on each size. It repeats the
+ * smaller values in the list `of` of each `isSize` setting. Scenarios with run classes use classes.ts instead.
  */
 export function withWeightedSizes(scenario: Scenario, profile: Profile): Scenario {
   const load = meanLoad(scenario, profile.loadMax);

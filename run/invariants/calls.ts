@@ -5,7 +5,7 @@ import type { CallRecord } from "../clients/call-records.ts";
 import { Copier, valueIn } from "./copies.ts";
 import type { ClientCall } from "./definition.ts";
 
-/** The fields that the language looks for on any object. */
+/** The fields that `await` and `JSON.stringify` read on any object. */
 const PROBED = ["then", "toJSON"];
 
 /** The prototype of all calls. It makes the read of an unknown field throw, which would otherwise pass unnoticed. */

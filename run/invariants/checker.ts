@@ -16,13 +16,13 @@ import type { ClusterState } from "./definition.ts";
 import { HostStates } from "./host-states.ts";
 import { CALLS, type Invariant, type Moment } from "./invariant.ts";
 
-/** The budget, as a number of values that may be traversed. */
+/** The budget for evaluations, in traversed values of the states: its initial amount, and what each event adds. */
 const VISITS = { atStart: 30_000, perEvent: 50 };
 
 export class InvariantChecker {
   readonly invariants: Invariant[] = [];
   readonly states: HostStates;
-  /** The first violation or mistake. Nothing is evaluated after it. */
+  /** The first violation of an invariant, or the first error in an invariant's own code. It ends all evaluation. */
   failure: Invalid | null = null;
   readonly #control: Control;
   readonly #onFailure: () => void;
@@ -63,13 +63,15 @@ export class InvariantChecker {
     if (isStarting || this.#hasFault || this.#budget > this.states.copier.visits) this.#check(owner?.hostName ?? null);
   }
 
-  /** Makes up for a postponed evaluation, and looks for misspelt fields once more. */
+  /** Call this at the end of the run. It performs any postponed evaluation, and checks again for misspelt fields. */
   finish(): void {
     this.#check(null);
     if (this.failure === null) for (const invariant of this.invariants) invariant.audit(this.#moment());
   }
 
-  /** `host` is the host whose event has just ended, for the trace. */
+  /**
+   * Evaluates the invariants whose inputs have changed. `host` has just executed an event, and is named in the trace.
+   */
   #check(host: string | null): void {
     this.states.refresh();
     const { changed, started, mistake } = this.states;

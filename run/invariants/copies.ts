@@ -15,12 +15,12 @@ type Container = { readonly shape: Shape; readonly keys: Copies; readonly items:
 export type Copy = Container | string | number | bigint | boolean | null | undefined;
 type Copies = readonly Copy[];
 
-/** Thrown for a state that is not data. The message completes the words "the state". */
+/** Thrown for a state that is not plain data. The message is a predicate, which is shown after "the state". */
 export class NotData extends Error {}
 
 /** A state that is nested deeper than this is taken to contain a cycle. */
 const DEPTH_MAX = 200;
-/** Building a changed container takes about as long, for each of its items, as this many visits. */
+/** The cost of copying one item of a changed container, as a number of `visits`. */
 const BUILD_VISITS = 8;
 const NONE: Copies = [];
 
@@ -111,7 +111,10 @@ function refuse(loss: Loss): void {
   if (loss.kind !== "private fields") throw new NotData(`has ${describeLoss(loss)}`);
 }
 
-/** Inside a state, a function or a promise becomes null, so that a state may contain a record with callbacks. */
+/**
+ * Throws NotData for a value that cannot be copied, except for a function or a promise. Those are copied as null, so
+ * that a state may contain a record with callbacks.
+ */
 function refuseOpaque(loss: Loss): void {
   if (loss.kind !== "code") refuse(loss);
 }
@@ -132,7 +135,7 @@ const BUILDERS: { readonly [shape in Shape]: (items: unknown[], keys: unknown[],
       clear: REFUSED,
     }),
   Set: (items) => Object.defineProperties(new Set(items), { add: REFUSED, delete: REFUSED, clear: REFUSED }),
-  // This keeps a Buffer a Buffer, whose own `slice` would not copy.
+  // Copies a Buffer as a Buffer. `Buffer.prototype.slice` would share the memory instead.
   Uint8Array: (_items, _keys, original) => Uint8Array.prototype.slice.call(original),
 };
 

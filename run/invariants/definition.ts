@@ -25,8 +25,8 @@ export type ClusterState<State = Untyped> = {
    */
   readonly states: { readonly [host: string]: State };
   /**
-   * The states at the previous evaluation, which may be from before a restart. A host's first state is its own
-   * predecessor, and so is the first state of each boot from a damaged disk.
+   * The states at the previous evaluation, which may be from before a restart. For a host's first state, and for the
+   * first state after a boot from a damaged disk, `previous` equals `states`.
    */
   readonly previous: { readonly [host: string]: State };
   /** The hosts whose state is from a boot that has ended: they are down, or have not yet exposed a state again. */

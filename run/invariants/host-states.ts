@@ -58,8 +58,8 @@ export class HostStates {
   }
 
   /**
-   * Notes that the boot has executed an event. Returns true if its state must be read now, because it would be the
-   * boot's first.
+   * Notes that the boot has executed an event. Returns true if the boot has exposed a state that was not yet read
+   * successfully. The caller must then read it without delay.
    */
   touch(boot: Incarnation): boolean {
     const reader = this.#readers.get(boot.hostName);
@@ -76,8 +76,8 @@ export class HostStates {
   }
 
   /**
-   * Reads the last state of a host at the moment at which it goes down. That may be in the middle of its own event,
-   * after it has sent a reply, and the rest of that event must not count.
+   * Reads the last state of a host at the moment at which it goes down. That may be in the middle of an event, such as
+   * after it has sent a reply. Changes that the rest of that event makes must not appear in the state.
    */
   end(host: string): void {
     const reader = this.#readers.get(host);

@@ -22,14 +22,17 @@ export type Moment = {
 
 type States = ClusterState["states"];
 
-/** A mistake in an invariant that Seedbed has recognized. The message completes the words "the invariant". */
+/** A recognized error in an invariant's own code. The message is a predicate, which is shown after "the invariant". */
 class Mistake extends Error {}
 
 /** The name under which a change of the calls is reported to `Invariant.dependsOn`. No host can have it. */
 export const CALLS = "the calls";
 /** Ends an evaluation that has named a host without a state, or calls that the run lacks. */
 const TOO_EARLY = new Error("The host has no state yet.");
-/** The limits on the recorded reads of an evaluation that looks for misspelt fields, and of one that has failed. */
+/**
+ * The most reads that are recorded when an invariant is evaluated again: to look for misspelt fields (`audit`), or to
+ * show the values that violate it (`failure`).
+ */
 const READS_MAX = { audit: 300, failure: 1_000_000 };
 const MUTATION = /read.only|not extensible|Cannot delete property|only a getter/;
 
@@ -83,7 +86,7 @@ export class Invariant {
       return this.#mistake(moment, `returned ${found}, but must return true, false, a message or nothing.`);
     }
     if (this.#inputs.size === Number(this.#inputs.has(CALLS))) return null;
-    // Audit the evaluations 1, 8, 64 and so on, because an invariant may read some fields only in some states.
+    // Look for misspelt fields in evaluations 1, 8, 64 and so on, since some fields may be read only in some states.
     if (++this.evaluations < this.#nextAudit) return null;
     this.#nextAudit *= 8;
     this.audit(moment);
@@ -95,7 +98,7 @@ export class Invariant {
     for (const field of this.#follow(moment, READS_MAX.audit).missing) this.#missing.add(field);
   }
 
-  /** Returns why the invariant has checked nothing in this run, or null. `fields` are those of all its states. */
+  /** Returns why the invariant has checked nothing in this run, or null. `fields` are the field names of all states. */
   whyIdle(fields: ReadonlySet<string>): string | null {
     const subject = `the invariant ${showValue(this.name)}`;
     if (this.#awaited === CALLS) return `${subject} reads the calls, which only random runs have`;
@@ -174,7 +177,7 @@ export class Invariant {
     try {
       this.#call(moment, reads);
     } catch {
-      // The reads up to the error are wanted, whether it is an assertion, a mistake or the limit on reads.
+      // Ignore the error, whether it comes from the invariant or from the limit on reads. Only the reads matter.
     }
     return reads;
   }

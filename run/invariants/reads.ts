@@ -21,7 +21,7 @@ const READS_SHOWN_MAX = 4;
 const STATES_SHOWN_MAX = 7;
 
 export class Reads {
-  /** The names that were read as fields of an object that lacks them. Names with digits are taken for keys of data. */
+  /** The field names that were read on an object that lacks them. Names with digits are omitted, as likely map keys. */
   readonly missing: Set<string> = new Set();
   /** The index of the last call that was read, or -1. */
   lastCall = -1;
@@ -72,7 +72,8 @@ export class Reads {
    */
   last(): Read[][] {
     const lastPath = this.#all.at(-1)?.path;
-    // A spread reads all entries early. The one that matters has the path that was then looked up in another state.
+    // An invariant that spreads a collection reads all its entries early. Treat the reads with the same path as the
+    // last read as the latest ones, because the invariant probably compared the states at that path.
     const ordered = [...this.#all, ...this.#all.filter(({ path }) => path === lastPath)];
     const isPassedOver = passedOverIn(this.#all);
     const byState = new Map<string, Map<string, Read>>();
@@ -92,8 +93,8 @@ export class Reads {
 }
 
 /**
- * If the key of the last read was looked up in several states, the invariant compared them at that key. Returns a test
- * for the reads of other keys in the same collections, which it probably only passed over.
+ * Returns a predicate for reads that are probably irrelevant to a violation. For example, if the last read was of
+ * `log[5]`, and that path was read in several states, then the reads of `log[0]` to `log[4]` only led up to it.
  */
 function passedOverIn(all: readonly Read[]): (read: Read) => boolean {
   const isKey = (part: string): boolean => /^\[|\d/.test(part);

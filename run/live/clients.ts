@@ -49,7 +49,7 @@ export function openClients(input: LiveInput, folder: string, onError: OnError):
   const open = async (name: string): Promise<Client> => {
     const directory = path.join(folder, name);
     const options = { name, directory, peers: context.addresses, address: CLIENT_ADDRESS, isClusterFirst: true };
-    // The address is in the run's own network namespace.
+    // Listening without a cluster key is safe here, because the address is in the run's own network namespace.
     const { host, ended } = await openHost({ ...options, acceptsOpenAccess: true });
     void ended.then(({ kind, reason }) => onError(new ScenarioError(`client(${name})`, `its host ${kind}: ${reason}`)));
     let client = scenario.client(host, context);

@@ -1,7 +1,7 @@
 /**
- * Finds races in which information flows both ways between two processes of a machine. One simulation cannot show
- * them, so a run that passes is repeated with two conflicting file calls in the other order
- * (runtime/guests/machines/reordering.ts).
+ * Finds file races between two processes of a machine in which each process sees a change by the other. A single
+ * simulation executes each callback atomically, and cannot show them. So a run that passes is repeated with two
+ * conflicting file calls in the opposite order (runtime/guests/machines/reordering.ts).
  */
 import { machinesOf } from "../../runtime/guests/machines/machines.ts";
 import type { Conflict } from "../../runtime/guests/machines/reordering.ts";
@@ -11,25 +11,27 @@ import type { Confirm, Simulation } from "../reruns.ts";
 import type { SimulationOptions } from "../run-options.ts";
 
 export type OrderOptions = SimulationOptions & {
-  /** The conflict whose calls this simulation puts in the other order. */
+  /** The two conflicting file calls that this simulation executes in the opposite order. */
   readonly reversed?: Conflict;
-  /** The conflict whose calls no rerun could put in the other order. It makes the run unknown. */
+  /**
+   * Two conflicting file calls that no rerun could execute in the opposite order. The run's verdict is then unknown.
+   */
   readonly irreversible?: Conflict;
 };
 
 /** The most kinds of conflict that one run reverses. The seed selects them, so a campaign tries the others too. */
 const KINDS_MAX = 2;
-/** The most conflicts of one kind that are tried until a rerun is not discarded. */
+/** The most reruns for one kind of conflict. Another conflict of the kind is tried only if a rerun was discarded. */
 const ATTEMPTS_MAX = 3;
 
 export const tryOtherOrders: Confirm = async (simulate, scenario, input, options) => {
   const first = await simulate(scenario, input, options);
   const { untilUs, ...whole } = options;
   if (untilUs !== undefined && first.run !== null) {
-    // A run that is stopped early must show the state of the simulation that the whole run would return.
+    // A run that stops at `untilUs` must be a prefix of the complete run, so first find which calls that run reverses.
     if (!machinesOf(first.run.control)?.all.some(({ timeline }) => timeline !== null)) return first;
     const { run } = await tryOtherOrders(simulate, scenario, input, whole);
-    const { reversed } = run!.options as OrderOptions; // The same input has begun before.
+    const { reversed } = run!.options as OrderOptions; // `run` is set, as it was for `first` with this input.
     return reversed === undefined ? first : simulate(scenario, input, { ...options, reversed });
   }
   const { verdict, happened } = first.outcome.result;
@@ -51,7 +53,7 @@ export const tryOtherOrders: Confirm = async (simulate, scenario, input, options
 };
 
 function isDiscarded({ run }: Simulation): boolean {
-  return machinesOf(run!.control)!.reordering.isDiscarded; // A rerun begins like the first simulation.
+  return machinesOf(run!.control)!.reordering.isDiscarded; // `run` is set, as it was in the first simulation.
 }
 
 /** Returns some conflicts of a simulation, grouped by kind. A kind ignores the numbers in paths and host names. */

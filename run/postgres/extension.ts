@@ -19,7 +19,7 @@ const WAITED =
   "a transaction had to wait for another one, because PGlite runs only one at a time, so their races cannot show\n" +
   "Leave out the engine, so that the installed Postgres or Seedbed's SQL engine serves the test.";
 
-/** Returns the choice of an input. An input of an earlier release names no engine, and was recorded with PGlite. */
+/** Returns the Postgres engine that an input asks for. An input of an earlier release names none, and gets PGlite. */
 export function postgresChoiceOf(scenario: Scenario, { settings = {} }: RunInput): PostgresChoice {
   const older = hasRetired(settings, settingsSpec(scenario)) ? "pglite" : undefined;
   return { wanted: (settings[POSTGRES_ENGINE] as PostgresEngine | undefined) ?? older, isUsed: false };

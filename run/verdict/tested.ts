@@ -272,7 +272,7 @@ function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }
   };
 }
 
-/** Adds the properties of extensions that must check something, which a campaign treats like monitors. */
+/** Adds the extensions' `idle` properties to `monitors`, which says whether each has checked anything in this run. */
 function withIdle(happened: Happened, idle: Facts["findings"]["idle"]): Happened {
   const entries = Object.entries(idle);
   if (entries.length === 0) return happened;

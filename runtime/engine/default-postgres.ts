@@ -23,12 +23,12 @@ export const ENGINE_NAMES: { readonly [engine in PostgresEngine]: string } = {
 /** The name of the setting that records the choice. Every scenario accepts it, and none draws it. */
 export const POSTGRES_ENGINE = "postgresEngine";
 
-/** The choice of one run. `wanted` comes from its input, and `isUsed` becomes true once a server depends on it. */
+/** The Postgres engine of one run. `wanted` comes from its input. `isUsed` becomes true once a server asks for it. */
 export type PostgresChoice = { readonly wanted: PostgresEngine | undefined; isUsed: boolean };
 
 let current: PostgresChoice | null = null;
 
-/** Makes `choice` the choice of the run that is about to start. Null ends that run. */
+/** Sets the Postgres engine of the run that is about to start. Pass null when that run has ended. */
 export function choosePostgres(choice: PostgresChoice | null): void {
   current = choice;
 }

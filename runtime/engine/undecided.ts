@@ -10,7 +10,10 @@ export type Undecided = {
   readonly cause: string;
   /** What the user can do to get a verdict. */
   readonly remedy: string;
-  /** The time of the refusal. A safety violation before it still fails the run. If absent, no violation does. */
+  /**
+   * The time from which the run could not be judged. A safety violation before that time still fails the run. If this
+   * is absent, the run is unknown despite any violation.
+   */
   readonly sinceUs?: number | undefined;
 };
 

@@ -4,8 +4,8 @@ import * as path from "node:path";
 import { ancestorsOf } from "./paths.ts";
 
 /**
- * Makes git ignore an existing folder. Within .seedbed, that whole folder is ignored. Any other folder must still be
- * empty, or it is left alone: it may be the user's own, as with `--out .`.
+ * Writes a .gitignore that makes git ignore an existing folder. For a folder inside .seedbed, all of .seedbed is
+ * ignored. Any other folder is ignored only if it is empty, because it may hold the user's files, as with `--out .`.
  */
 export function ignoreInGit(folder: string): void {
   const own = ancestorsOf(path.resolve(folder)).find((each) => path.basename(each) === ".seedbed");

@@ -49,7 +49,10 @@ export function* decodeText(chunks: Iterable<Uint8Array>, options: DecodeOptions
   }
 }
 
-/** Decodes the chunks. It collects the first ones, which hold the byte order mark, and all if it escapes bytes. */
+/**
+ * Decodes the chunks. It buffers them until it has enough bytes to detect a byte order mark, or until the end with
+ * `escapesInvalidBytes`.
+ */
 function* decoded(chunks: Iterable<Uint8Array>, { escapesInvalidBytes }: DecodeOptions): Generator<Decoded> {
   const head: Uint8Array[] = [];
   let decode: Decode | undefined;

@@ -57,7 +57,7 @@ function guardModule(replace: Replace, name: string, instead: Advice): void {
   }
   for (const key of Object.keys(module)) {
     const isPure = name === "node:zlib" && (key.endsWith("Sync") || key === "crc32");
-    // Packages call it to check whether a debugger is attached.
+    // Allow `inspector.url()`, which packages call to check whether a debugger is attached.
     if (name.startsWith("node:inspector") && key === "url") continue;
     const { value } = Object.getOwnPropertyDescriptor(module, key)!;
     const isForbidden = typeof value === "function" ? !/^[A-Z]/.test(key) || OPENING.test(key) : OPENING.test(key);

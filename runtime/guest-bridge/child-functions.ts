@@ -8,5 +8,5 @@ import type { Host } from "../../sim/host.ts";
 /** Returns the functions for a child that runs on `host`. */
 export type ChildFunctions = (host: Host) => { readonly [name: string]: unknown };
 
-/** The functions for the descendants of a boot, by the globals of that boot. */
+/** Maps a boot, identified by its globals, to the functions that its child processes and threads get. */
 export const childFunctions: WeakMap<HostGlobals, ChildFunctions> = new WeakMap();

@@ -16,8 +16,8 @@ export const guestUse = {
    */
   hastenedTurns: 0,
   /**
-   * The queues and buckets that `aws()` has called missing in the current run, and that no program has created since.
-   * Null if it finds every name instead (run/guests/provisioned.ts).
+   * The queues and buckets that `aws()` has reported as missing in the current run, and that no program has created
+   * since. Null in a run in which `aws()` treats every name as existing (run/guests/provisioned.ts).
    */
   missingNames: null as Set<string> | null,
   /** The packages that guests have loaded in the current run, by name. */

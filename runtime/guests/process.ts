@@ -105,7 +105,7 @@ export function makeProcess(boot: Boot, filename: string, files: () => Internal)
         const { code, syscall } = error as NodeJS.ErrnoException;
         throw syscall === undefined ? error : boot.systemError(code!, "chdir", cwd, folder);
       }
-      // The reference is to an inode, so first apply the pending file calls, which may create or replace that inode.
+      // The working directory is held by inode. First apply the pending file calls, which may create or replace it.
       self?.machine.settle();
       boot.directory = folderOf(host, cwd);
     },

@@ -11,7 +11,7 @@ import { descriptorOf, isShared, writeAtOnce } from "./shared-buffer.ts";
 const CODES: readonly NetErrorCode[] = ["ECONNREFUSED", "ECONNRESET", "ETIMEDOUT", "EPIPE", "ECONNABORTED"];
 /** `write` returns false (backpressure) once this many bytes are queued. */
 const HIGH_WATER_BYTES = 1 << 20;
-/** From this size on, a write gains more from saving its copy than from sharing a system call. */
+/** A write of at least this size goes straight to the kernel. Smaller ones are copied, and batched into one call. */
 const LARGE_BYTES = 1 << 14;
 /** How long a closed connection may take to send what is queued. */
 const LINGER_MS = 30_000;
@@ -130,7 +130,8 @@ export class RealConnection implements Connection {
 
   pause(): void {
     this.#isPaused = true;
-    // Pause only the stream, which reads on until its buffer is full. `close` and a reset depend on that buffer.
+    // Pause only the stream, and not the socket's handle, which keeps reading until the stream's buffer is full.
+    // `close` and the handling of a reset rely on that.
     Duplex.prototype.pause.call(this.#socket);
   }
 

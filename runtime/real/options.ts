@@ -56,8 +56,8 @@ export type HostOptions = {
   readonly isPlainPort?: (port: number, protocol: "TCP" | "UDP") => boolean;
   /**
    * Whether an empty data directory means that the cluster is new. If false, an empty directory requires `incarnation`.
-   * It has no effect on a directory that was used before. Default: true without `resolve`, unless `peers` names
-   * another host.
+   * It has no effect on a directory that was used before. Default: true if there is no `resolve`, and `peers` names no
+   * other host.
    */
   readonly isClusterFirst?: boolean;
   /**

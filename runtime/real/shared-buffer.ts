@@ -1,6 +1,6 @@
 /**
- * Reads all TCP sockets into one buffer, and writes from a caller's array straight to the kernel. Node's streams
- * allocate a buffer for each read and keep the array of each write, which is most of what relaying bytes costs.
+ * Reads all TCP sockets into one shared buffer, and writes from a caller's array straight to the kernel. Node's streams
+ * allocate a buffer for each read and queue the array of each write, which dominates the cost of a proxy.
  */
 import { writeSync } from "node:fs";
 import { type OnReadOpts, type Server, Socket } from "node:net";
@@ -12,7 +12,7 @@ const SHARED: Buffer = Buffer.allocUnsafeSlow(1 << 18);
 /** Node's internal field for the libuv handle of a socket or server. On Windows, its descriptor is -1. */
 type Handled = { _handle?: { readonly fd?: number; onconnection?(status: number, handle: unknown): void } | null };
 
-/** True if the next read of any socket overwrites these bytes. */
+/** True if `bytes` is a view of the shared read buffer, which the next read of any socket overwrites. */
 export function isShared(bytes: Uint8Array): boolean {
   return bytes.buffer === SHARED.buffer;
 }
@@ -22,14 +22,18 @@ export function descriptorOf(socket: Socket): number {
   return (socket as Handled)._handle?.fd ?? -1;
 }
 
-/** Connects a socket whose `data` events may carry shared bytes. */
+/**
+ * Connects a socket that reads into the shared buffer. The bytes of a `data` event are valid only until the next read
+ * of any socket, so a listener must copy what it keeps.
+ */
 export function connectSharing(host: string, port: number, localAddress: string | undefined): Socket {
   return sharingSocket(undefined).connect({ host, port, localAddress }).setNoDelay(true);
 }
 
 /**
- * Binds a server whose sockets' `data` events may carry shared bytes. A server has no option `onread`, so this
- * replaces the callback that wraps each accepted handle. A failed `accept`, such as EMFILE, is ignored.
+ * Binds a server whose sockets read into the shared buffer, like those of `connectSharing`. A server has no option
+ * `onread`, so this replaces the callback that wraps each accepted handle. A failed `accept`, such as EMFILE, is
+ * ignored.
  */
 export function bindSharing(ip: string, port: number, backlog?: number): Binding<Server> {
   const binding = bindTcp(ip, port, backlog);
@@ -42,7 +46,7 @@ export function bindSharing(ip: string, port: number, backlog?: number): Binding
 
 function sharingSocket(handle: unknown): Socket {
   const onread = sharedReads(() => socket);
-  // Node sets the last three itself. If it must add them to its copy, Node 20 creates hidden classes for every socket.
+  // The last three options are Node's own values. If they are omitted, Node 20 creates V8 hidden classes per socket.
   const options = { handle, onread, allowHalfOpen: true, emitClose: false, autoDestroy: true, decodeStrings: false };
   const socket: Socket = new Socket(options);
   return socket;
@@ -63,7 +67,7 @@ function sharedReads(socketOf: () => Socket): OnReadOpts {
 /** Gives the kernel as many bytes as it takes without waiting, and returns the rest. */
 export function writeAtOnce(socket: Socket, bytes: Uint8Array): Uint8Array {
   const descriptor = descriptorOf(socket);
-  // The descriptor of a TLS socket lies below the encryption.
+  // Never write to the descriptor of a TLS socket, because that would bypass the encryption.
   if (descriptor < 0 || socket.writableLength > 0 || "encrypted" in socket) return bytes;
   try {
     return bytes.subarray(writeSync(descriptor, bytes));

@@ -60,7 +60,7 @@ export function isMarkerName(name: string): boolean {
   return name.startsWith(MARKER);
 }
 
-/** Removes all markers, so that no library misses its files. */
+/** Removes all markers, so that libraries treat the empty disk as a first start, and not as a loss of their files. */
 export function forgetMarkers(directory: string): void {
   for (const name of fs.readdirSync(directory)) if (isMarkerName(name)) fs.rmSync(join(directory, name));
 }

@@ -10,7 +10,8 @@ export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;
 
 /**
  * The values of the secrets by name. They are loaded before a run, because simulated clients cannot read the
- * environment or files. Those of the environment count from the start, since a scenario can also read them itself.
+ * environment or files. Secrets in environment variables are added at once, so that they are masked even if a scenario
+ * reads them from `process.env` itself.
  */
 export const loadedSecrets: Map<string, string> = new Map(
   Object.entries(process.env).flatMap(([name, value]) =>
@@ -18,13 +19,13 @@ export const loadedSecrets: Map<string, string> = new Map(
   ),
 );
 
-/** One way in which a secret can be written. A form that is not distinct matches only as a whole word. */
+/** One encoding of a secret. If it could occur by chance (`isDistinct` is false), it matches only as a whole word. */
 type Form = { readonly text: string; readonly reference: string; readonly isDistinct: boolean };
 type Match = { readonly start: number; readonly end: number; readonly reference: string };
 
-/** The shortest part of a secret that is recognized next to an ellipsis, and at the start or end of a line. */
+/** The minimum length at which a truncated secret is recognized: next to an ellipsis, or at the edge of a line. */
 const PART_MIN = { ellipsis: 4, edge: 8 };
-/** A shorter encoding of a secret, in hexadecimal or base64, could occur by chance. */
+/** The minimum length of a secret's hexadecimal or base64 form that is masked. A shorter one could occur by chance. */
 const ENCODED_MIN = 6;
 /** Matches the end of a text after which a word can start: an escape such as \n or %20, or no letter or digit. */
 const BEFORE_WORD = /(?:^|[^\p{L}\d]|\\[nrt]|%[\dA-F]{2})$/u;
@@ -42,9 +43,9 @@ export function revealed(text: string): string {
 }
 
 /**
- * Returns a function that masks the secrets loaded so far. With "distinct", it leaves those that may occur by chance,
- * which suits text with Seedbed's own names and numbers. With "exact", `revealed` undoes the change. `fill` returns the
- * replacement of a match.
+ * Returns a function that masks the secrets loaded so far. "all" masks every encoding of every secret. "distinct" skips
+ * those that may occur by chance, which suits text with Seedbed's own names and numbers. "exact" masks only whole,
+ * unencoded values, so that `revealed` can undo it. `fill` returns the replacement of a match.
  */
 export function secretMask(
   which: "all" | "distinct" | "exact",
@@ -92,7 +93,7 @@ function formsOf(name: string, secret: string): Form[] {
     new URLSearchParams({ a: secret }).toString().slice("a=".length),
     secret.replaceAll("'", "''"),
     secret.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;"),
-    // The lines of a key are often printed one by one. The first and last lines of a PEM file are the same in all.
+    // The lines of a multi-line key are often printed one by one. Skip the BEGIN and END lines that all PEM files have.
     ...secret.split(/\r?\n/).filter((line) => line.length >= 2 * PART_MIN.edge && !line.startsWith("-----")),
   ];
   // Base64 encodes groups of three bytes, so the text depends on where in a group the secret starts, as in Basic
@@ -126,7 +127,7 @@ function wholeMatches(text: string, form: Form): Match[] {
     .filter((match) => form.isDistinct || isWord(match));
 }
 
-/** Finds the start of a secret that is followed by a cut, and the end of a secret that follows a cut. */
+/** Finds truncated secrets: a prefix before an ellipsis or a line's end, or a suffix after one or at a line's start. */
 function partMatches(text: string, { text: secret, reference }: Form): Match[] {
   const matches: Match[] = [];
   const isCut = (length: number, beside: string, ellipsis: RegExp, edge: RegExp): boolean =>

@@ -22,7 +22,7 @@ export function limitClosingHandshakes({ host }: Boot, channels: Internal): () =
     if (request["upgrade"]) upgrading.add(socket["once"]("close", () => upgrading.delete(socket)));
   });
   return () => {
-    // Node has just begun to listen to this socket's data. There is none if the WebSocket is a stream of HTTP/2.
+    // The WebSocket's socket is the newest upgraded one with a "data" listener. Over HTTP/2, there is no such socket.
     const socket = [...upgrading].findLast((each) => each["listenerCount"]("data") > 0);
     if (socket === undefined) return () => {};
     upgrading.delete(socket);

@@ -95,7 +95,7 @@ export class Descriptors {
     };
   }
 
-  /** Returns the names for the trace of the operation `name`, whose paths in `args` are canonical. */
+  /** Returns the file names that the trace shows for the operation `name`. Paths in its arguments must be canonical. */
   namesOf(name: string, [first, second]: readonly unknown[]): FileNames | undefined {
     if (name === "rename") return { to: second as string };
     const is = this.#open.get(first as number)?.is;

@@ -69,7 +69,10 @@ export class SharedMachine {
   timeline: Timeline | null = null;
   readonly #hosts: Machine[] = [];
   readonly #preemptPerMillion: number;
-  /** The stream for preemptions before file calls. It is separate, so that more calls in a rerun delay no message. */
+  /**
+   * The random stream for preemptions before file calls. It is separate, so that additional file calls in a rerun do
+   * not change the delays of messages.
+   */
   readonly #fileRandom: Random;
   readonly #reordering: Reordering;
   /**
@@ -236,7 +239,7 @@ export class SharedMachine {
     host.sharing = {
       isSystemUp: () => this.#hosts.length > 1 && this.#cut === null,
       delaysExit: (exit) => this.processOn(host)?.delaysExit(exit) === true,
-      // The other processes must get the time for the calls whose effects this one has already seen.
+      // In a rerun, delay a crash while file calls that were inserted in advance (reordering.ts) are still to be made.
       delaysCrash: (crash) => this.timeline?.isForeseen() === true && this.processOn(host)?.delaysExit(crash) === true,
       suspends: (forUs) => {
         if (this.timeline !== null) this.processOn(host)?.waitUntil(this.control.nowUs + forUs);

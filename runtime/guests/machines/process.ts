@@ -286,8 +286,8 @@ export class MachineProcess {
   }
 
   /**
-   * Linux merges a signal with a pending one of its kind. A signal is pending until its process gets a processor, so
-   * the seed decides, unless the process is stopped.
+   * Queues a signal. Linux drops a signal if the same one is still pending. That is certain for a stopped process. For
+   * a running one it depends on scheduling, so the seed decides.
    */
   #queue(signal: string): void {
     if (this.#pendingSignals.has(signal) && (this.incarnation.isPaused || this.machine.random.chance(500_000))) return;

@@ -1,11 +1,13 @@
 /**
- * Lets a second simulation of a seed put a file call where the first could not.
+ * Lets a rerun of a seed execute two conflicting file calls in the opposite order.
  *
- * The timeline moves a call back if it would change a result that another process has already seen. That hides every
- * race in which information flows both ways between two callbacks. So a simulation notes such a `Conflict`, with all
- * the calls that had overtaken the other process until then. The next simulation is the same until the overtaken call.
- * There the timeline adds the noted calls in advance, so that this call gets its other result. When their processes
- * run, they must make those very calls. Otherwise the simulation is no possible history, and is discarded.
+ * The timeline (timeline.ts) delays a call if it would change a result that another process has already seen. That
+ * hides every race in which each of two callbacks sees a change by the other. So a simulation records each such
+ * `Conflict`: the call whose result would have changed (the overtaken call), and the calls that would precede it.
+ *
+ * The rerun is identical up to the overtaken call. There, the timeline inserts the recorded calls in advance, so that
+ * the overtaken call gets its other result. Their processes must later make exactly those calls. Otherwise the rerun is
+ * not a possible execution, and is discarded.
  */
 import type { OpenFile } from "../../../sim/disk/file-system.ts";
 import { type Cell, isPromised, type Step } from "./steps.ts";
@@ -21,7 +23,7 @@ export type Placement = {
 export type Conflict = {
   /** The call whose result would have changed. */
   readonly overtaken: Pick<Placement, "id" | "atUs">;
-  /** The calls that were made after it, but take effect before it. The last of them changes its result. */
+  /** The calls that were made after the overtaken call, but take effect before it. The last one changes its result. */
   readonly overtaking: readonly Placement[];
   /** Names both calls, for the user. */
   readonly description: string;
@@ -31,14 +33,19 @@ export type Conflict = {
 const CONFLICTS_MAX = 1_000;
 
 export class Reordering {
-  /** The conflicts that this simulation has avoided. */
+  /** The conflicts that this simulation has resolved by delaying a call. A rerun can reverse one of them. */
   readonly conflicts: Conflict[] = [];
-  /** The conflict of an earlier simulation whose calls this one puts in the other order, or null. */
+  /** In a rerun, the conflict whose calls are to be executed in the opposite order. Null in a first simulation. */
   readonly wanted: Conflict | null;
-  /** True once this simulation has departed from the calls of `wanted`. Its outcome then means nothing. */
+  /**
+   * True once the programs have made other calls than those recorded in `wanted`. The rerun's outcome is then ignored.
+   */
   isDiscarded = false;
   readonly #onDiscard: () => void;
-  /** The cells of all handles in a rerun, which a call shares with the copy that was added in advance. */
+  /**
+   * In a rerun, the placeholder of each file handle, by id. A call that was inserted in advance and the program's
+   * actual call must refer to the same placeholder.
+   */
   readonly #cells: Map<string, Cell> = new Map();
 
   constructor(wanted: Conflict | null = null, onDiscard: () => void = () => {}) {
@@ -61,12 +68,15 @@ export class Reordering {
     return cell;
   }
 
-  /** Returns a step of the earlier simulation with the handles of this one. `open` has the disk's open files. */
+  /**
+   * Returns a file operation that the first simulation recorded, with its file handles replaced by those of this rerun.
+   * `open` lists the files that are open on the disk.
+   */
   adopt(step: Step, open: Iterable<OpenFile>): Step {
     const [of, ...rest] = step.args;
     const subject = (): unknown => {
       if (isPromised(of)) return { path: of.path, cell: this.cellOf(of.cell.id) };
-      // A file that was opened without the timeline has no cell.
+      // A file that was opened directly on the disk has no placeholder, so find it by its path and its opener.
       const { path, opener } = Object(of) as Partial<OpenFile>;
       return [...open].find((file) => file.path === path && file.opener === opener) ?? of;
     };

@@ -27,7 +27,10 @@ export type Step = {
  */
 type Promised = { readonly path: string; readonly cell: Cell; readonly names?: FileNames };
 
-/** `id` names the system call and the step that have opened the handle, so it is the same in a rerun. */
+/**
+ * The placeholder for a file handle, whose `real` is set once the file is opened on the disk. `id` identifies the
+ * operation that opened the file, and is the same in a rerun.
+ */
 export type Cell = { readonly id: string; real?: Handle; names?: FileNames };
 
 /**
@@ -64,7 +67,7 @@ export function diskTarget(disk: SystemFiles): Target {
     // A sync in progress keeps its file open, even if the program has closed the descriptor.
     const subject = verb === "sync" ? { ...(real as Handle), isOpen: true } : real;
     const result: unknown = Reflect.apply(disk[verb], disk, [subject, ...rest]);
-    // Share the names, so that the process learns of a rename of its file.
+    // Both handles use the same `names` object, so that the process sees a later rename of its file.
     if (opened !== undefined) opened.cell.real = Object.assign(result as Handle, { names: opened.cell.names ?? {} });
     return result;
   };

@@ -44,7 +44,7 @@ type Entry = Placement & {
   readonly call: string;
   /** The position of the call in the order in which the programs have made their calls. */
   readonly order: number;
-  /** The time of the first change that the same callback has made before this call. Infinity if there was none. */
+  /** The time at which the callback that made this call first changed a file. Infinity if it had not yet done so. */
   readonly changedUs: number;
   /** The calls that were made after this one, but take effect before it. */
   readonly overtaking: Placement[];
@@ -54,7 +54,10 @@ type Entry = Placement & {
   readonly perform: ((steps: readonly Step[]) => Step | undefined) | null;
 };
 
-/** The number of a boot's file calls, and the event and the time of the first change in its latest changing callback. */
+/**
+ * The number of file calls that a boot has made, and the last event in which it changed a file. `changedUs` is the time
+ * of the first change in that event.
+ */
 type Caller = { calls: number; event: number; changedUs: number };
 
 /** The services that a `Timeline` needs from its machine in order to schedule file calls. */
@@ -153,7 +156,7 @@ export class Timeline implements CallScheduler {
     const waiting = this.#waiting;
     while (waiting.length > WAITING_MAX || (waiting.length > 0 && waiting[0]!.atUs <= untilUs)) {
       const { atUs, host, steps, perform } = waiting[0]!;
-      // The program may still make a foreseen call at this very time.
+      // A rerun inserted this call in advance. If its time has passed and the program has not made it, give up.
       if (perform === null) return void (atUs === untilUs || this.#discard());
       waiting.shift();
       this.doneUs = atUs;
@@ -226,7 +229,8 @@ export class Timeline implements CallScheduler {
       const conflict = later.find((entry) => firstDifference(entry.steps, view) !== undefined);
       if (foreseen.index !== null && (conflict !== undefined || atUs !== foreseen.atUs)) throw this.#discard();
       if (conflict !== undefined) {
-        // Unless that callback has changed something before, a run in which it comes second shows the other order.
+        // Record the conflict for a rerun only if the other callback has already changed a file. Otherwise another
+        // seed, which simply runs that callback later, shows the opposite order.
         if (conflict.changedUs <= atUs && isSoleConflict(conflict, later, view)) {
           const overtaking = [...conflict.overtaking, placement];
           const overtaken = { id: conflict.id, atUs: conflict.atUs };
@@ -259,8 +263,9 @@ export class Timeline implements CallScheduler {
   }
 
   /**
-   * Returns the earliest time of a call in a rerun, and its place if that is fixed. The call that is to be overtaken
-   * adds the overtaking calls in advance. Each of those later takes the place of its copy.
+   * In a rerun, returns the earliest time of the call `id`, and its index in the queue if that is fixed. For the
+   * overtaken call, this inserts the recorded overtaking calls in advance. When a program later makes such a call, the
+   * call replaces its inserted copy.
    */
   #foresee(id: string): { readonly atUs: number; readonly index: number | null } {
     const { reordering, files } = this.#parts;
@@ -322,7 +327,7 @@ export class Timeline implements CallScheduler {
 }
 
 /**
- * True if no call that was made before `conflict` would get another result too. A rerun could not change that result.
+ * True if `conflict` is the earliest-made call in `later` whose result would change. Only then can a rerun reverse it.
  * `view` has the calls of `later` up to `conflict` applied.
  */
 function isSoleConflict(conflict: Entry, later: readonly Entry[], view: Target): boolean {

@@ -101,9 +101,9 @@ export class Waits {
   }
 
   /**
-   * Called when the running callback has exceeded a limit of steps or time. If the callback was busy-waiting for another process,
-   * reports that to `onEndless` and returns true. So it does for any loop of a child process or thread, which its parent
-   * might end in a real run. `place` is the function with the loop.
+   * Called when the running callback has exceeded a limit of steps or time. Returns true, and calls `onEndless`, if
+   * another process might end the loop in a real run: the callback was busy-waiting for one, or it belongs to a child
+   * process or thread, which its parent can terminate. `place` is the function with the loop.
    */
   explainsLoop({ host, parent }: MachineProcess, place: string): boolean {
     this.#forgetEarlierEvents();

@@ -137,14 +137,17 @@ export class EsModule {
   #evaluateDependency(index: number, path: EsModule[]): Promise<void> | undefined {
     const dependency = this.#hooks.dependency(this.#specifiers[index]!);
     const pending = dependency instanceof EsModule ? dependency.evaluate(path) : undefined;
-    // The names of a module are complete only once it has run.
+    // Check the imported names only if the dependency has finished running, because it may still add exports.
     if (this.#hooks.checksNames && dependency instanceof EsModule && pending === undefined && !dependency.#isInCycle)
       this.#checkNames(index, importedFrom(dependency));
     this.#link(index, dependency);
     return pending;
   }
 
-  /** Throws Node's error if a name is imported that `namespace` lacks. The setter reads each from its parameter. */
+  /**
+   * Throws Node's SyntaxError if import number `index` names an export that `namespace` lacks. The imported names are
+   * found in the source of the import's setter function, as properties of its parameter.
+   */
   #checkNames(index: number, namespace: Internal): void {
     const [, parameter, body = ""] = /\(([\w$]+)\)(.*)/s.exec(String(this.#declared.setters[index])) ?? [];
     for (const [, object, name] of body.matchAll(/([\w$]+)\.([\p{ID_Continue}$]+)/gu))
