@@ -5,8 +5,8 @@ import { makeFolder, orExit } from "../systems/kit/files.ts";
 const PREFIX = "boot-";
 
 /**
- * Returns the host with an `incarnation` that is counted on its disk. A rollback or a wipe then repeats the number, as
- * a data directory does that is restored from an older copy, or lost. Only `boot.id` stays unique.
+ * Returns a view of the host whose `boot.incarnation` is counted on its disk. A rollback or a wipe of the disk then
+ * repeats the number, as in production when a data directory is restored or lost. Only `boot.id` stays unique.
  */
 export function withBootCountOnDisk(host: Host): Promise<Host> {
   return orExit(host, async () => {

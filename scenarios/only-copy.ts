@@ -1,7 +1,8 @@
 /**
- * Tests a store that has no peers, and so has the only copy of its data. An operator flips a bit in its files before
- * some starts, and accepts the loss whenever a start is refused. The monitor "only-copy" checks that no acknowledged
- * write is lost without a refusal, that only damage is refused, and that the damaged file is kept.
+ * Tests a store that has no peers, and so has the only copy of its data. Before some starts, a simulated operator flips
+ * a bit in the store's files. If the store then refuses to start, the operator starts it with `skipsDamage`. The
+ * monitor "only-copy" checks that no acknowledged write is lost without such a refusal, that an undamaged store never
+ * refuses to start, and that the damaged file is kept.
  */
 import type { Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
@@ -50,7 +51,10 @@ function report(observer: Host, step: Step): void {
   observer.observe(KIND, () => step);
 }
 
-/** Flips one bit before the last seal of a file, where no crash can break it. Returns the file's name, if there is one. */
+/**
+ * Flips one bit in the sealed part of the journal or its snapshot, where the damage cannot be mistaken for a write that
+ * a crash has torn. Returns the file's name, or null if it flipped nothing.
+ */
 async function flipBit<Store>(observer: Host, { host, folder }: OnlyCopy<Store>): Promise<string | null> {
   const pair = await readPair(host, folder, (await listFolder(host.disk, folder)) ?? []);
   if (pair === null) return null;
@@ -81,7 +85,8 @@ export function withOnlyCopyMonitor(watch: Watch, control: Control, options: Wat
     else if (record.step === "started") {
       const lost = [...acknowledged].find((value) => !record.values.includes(value));
       isFlipped = false;
-      // A disk fault can leave a state that a crash could have left too, such as an older one. A wipe cannot.
+      // Skip the check after other disk faults, whose damage may look like that of a crash. A wipe is always
+      // detectable.
       if (disk.hasFalseClaims || disk.lastingHarm.some(({ kind }) => kind !== "wipe")) return null;
       if (lost !== undefined) return `starts without the acknowledged value "${lost}", and was not refused`;
       if (record.erased !== null) return `has erased the damaged file ${record.erased}`;

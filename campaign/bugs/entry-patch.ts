@@ -1,6 +1,6 @@
 /**
- * Reads the patch that brings back the bug of a corpus entry (docs/campaigns/ci.md). A patch is applied only
- * in memory, so it cannot change a file of the user.
+ * Reads the patch that reintroduces the bug of a corpus entry (docs/campaigns/ci.md). A patch is applied only in
+ * memory, so it never changes the user's files.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
@@ -25,7 +25,9 @@ export type EntryPatch = {
 type Target = { readonly file: string; readonly hunks: readonly Hunk[]; readonly patched: string | null };
 
 const NO_FILE = "/dev/null";
-/** Matches the files that `keep` writes. A diff of all uncommitted changes has them too, but they are part of no bug. */
+/**
+ * Matches the corpus's own files. A diff of all uncommitted changes may include them, but they are not part of a bug.
+ */
 const OF_CORPUS = /(^|\/)corpus\/([^/]+\.jsonl|\.gitattributes|bugs\/[^/]+\.patch)$/i;
 
 /**
@@ -37,7 +39,7 @@ export function readEntryPatch(file: string, project: string): EntryPatch {
   const home = path.resolve(project);
   const ofProgram = parsePatch(text).filter(({ from, to }) => !OF_CORPUS.test(to === NO_FILE ? from : to));
   if (ofProgram.length === 0) throw new PatchError("it changes only the files of the corpus");
-  // A file that the patch deletes may stay, because the patch also removes its imports.
+  // Ignore deletions of whole files. Such a file is harmless, because the patch also removes its imports.
   const changes = ofProgram.filter(({ to }) => to !== NO_FILE);
   if (changes.length === 0) throw new PatchError("it only deletes files");
   const patched = new Map<string, string>();
@@ -86,8 +88,9 @@ function targetOf(change: FilePatch, home: string, read: (file: string) => strin
 }
 
 /**
- * Returns the existing files that the names of a change may mean, the likeliest first. Git's names have a prefix, and are
- * relative to the repository. Those of `diff -u` are relative to where it ran, and one of the two names a copy.
+ * Returns the existing files to which a file's diff may refer, the likeliest first. Git's paths have a prefix such as
+ * `a/`, and are relative to the repository. The paths of `diff -u` are relative to where it ran, and either of the two
+ * may name a backup copy.
  */
 function filesNamedIn({ from, to }: FilePatch, home: string): string[] {
   if (from === NO_FILE) throw new PatchError(`it creates ${quoted(to)}. Put that code into a file that exists`);

@@ -17,7 +17,7 @@ export type Hunk = { readonly header: string; readonly lines: readonly string[] 
 /** The changes to one file. `from` and `to` are its names in the lines `---` and `+++`, with any prefix such as `a/`. */
 export type FilePatch = { readonly from: string; readonly to: string; readonly hunks: readonly Hunk[] };
 
-/** A change applies loosely only within this many lines of some line of its context. */
+/** `applyLoosely` applies a change only within this many lines of a line that matches its context. */
 const NEAR_LINES = 10;
 
 /** Parses a unified diff. Throws PatchError if the text is not a unified diff. */
@@ -87,8 +87,8 @@ export function applyExactly(path: string, text: string, hunks: readonly Hunk[])
 }
 
 /**
- * Applies hunks to a text that may have been edited near them. Each run of changed lines goes where its removed lines
- * match, and where most of the adjacent context does. Indentation is ignored. Throws PatchError.
+ * Applies hunks to a text that may have been edited near them. Each block of changed lines is placed where its removed
+ * lines match, and where the most context lines match. Indentation is ignored. Throws PatchError.
  */
 export function applyLoosely(path: string, text: string, hunks: readonly Hunk[]): string {
   const lines = text.split("\n");
@@ -105,7 +105,10 @@ export function reversed({ header, lines }: Hunk): Hunk {
   return { header, lines: lines.map((line) => line.replace(/^[+-]/, (sign) => (sign === "+" ? "-" : "+"))) };
 }
 
-/** One run of changed lines. Only `added` keeps its indentation. `above` and `below` begin with the nearest line. */
+/**
+ * One block of consecutive changed lines. Only `added` keeps its indentation. `above` and `below` are its context
+ * lines, the nearest first.
+ */
 type Change = Readonly<Record<"above" | "removed" | "added" | "below", readonly string[]>> & {
   /** The index of the change's first line in the file from which the patch was made. */
   readonly formerAt: number;
@@ -162,7 +165,7 @@ function placesOf(wanted: readonly string[], lines: readonly string[]): number[]
   return starts.filter((start) => wanted.every((line, i) => lines[start + i] === line));
 }
 
-/** Returns the error for a hunk whose lines `wanted` have no place, or several, among the `lines` of a file. */
+/** Returns the error for a hunk whose lines `wanted` match nowhere, or in several places, in a file's `lines`. */
 function misfit(path: string, wanted: readonly string[], lines: readonly string[], places: number): PatchError {
   const own = wanted.map((line) => line.trim()).filter((line) => line !== "");
   const missing = own.find((line) => !lines.some((each) => each.trim() === line));

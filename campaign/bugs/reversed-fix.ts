@@ -20,9 +20,9 @@ const PLAIN = "--diff-filter=M --no-color --no-ext-diff --no-textconv --no-relat
 const PREFIXES = ["--src-prefix=a/", "--dst-prefix=b/"];
 
 /**
- * Returns the reverse of the uncommitted changes to code, or else of the last commit that changed code. A change counts
- * only if it is newer than the code of all `failures`, and includes none of the `patches` of other bugs. Returns null if
- * there is no such change, or if `folder` is in no repository.
+ * Returns a patch that reverses the uncommitted changes to code, or else the last commit that changed code. That change
+ * must be newer than the code on which all `failures` occurred, and must not contain one of the `patches` of other
+ * bugs. Returns null if there is no such change, or if `folder` is in no repository.
  */
 export function reversedFix(
   folder: string,

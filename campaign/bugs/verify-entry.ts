@@ -1,7 +1,7 @@
 /**
  * Checks that a corpus entry still finds its bug (docs/campaigns/ci.md). Workers with the bug's patch execute the
- * recorded runs, then their variations, and then fresh seeds. A failure counts only if the same run lacks it without the
- * patch.
+ * recorded runs, then their variations, and then fresh seeds. A failure counts only if the same run does not fail in
+ * that way without the patch.
  */
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { runsEpisodes } from "../../run/episodes/episodes.ts";
@@ -31,11 +31,11 @@ import { batchesOf } from "./batches.ts";
 type Found = { readonly kind: string; readonly details: FailureDetails };
 
 export type Finding =
-  /** A recorded run fails with the entry's kind. `runs` says which of the entry's runs do. */
+  /** A recorded run fails with the entry's kind of failure. `runs` says whether the full or the shrunk run does. */
   | { readonly status: "live"; readonly kind: string; readonly runs: "full" | "shrunk" | "both" }
   /**
-   * Only another run finds the bug, or the bug now has another kind. `isCaught` is true if an ordinary campaign
-   * executes that run for the entry.
+   * The bug is found only by a variation or a fresh seed, or with another kind of failure. `isCaught` is true if an
+   * ordinary campaign's replay of the entry would still find it.
    */
   | (Found & { readonly status: "moved"; readonly by: "entry" | "variation" | "seed"; readonly isCaught: boolean })
   /** A recorded run also fails without the patch. */
@@ -56,7 +56,7 @@ export type VerifyOptions = {
   readonly signal: AbortSignal;
 };
 
-/** Matches the properties that any mistake in a patch violates, such as a reference to a renamed variable. */
+/** Matches the properties that any broken patch would violate, such as one that refers to a renamed variable. */
 const OF_ANY_ERROR = /error|crash-loop/;
 const RUNS_PER_WORKER = 2;
 
@@ -131,7 +131,7 @@ export class EntryVerifier {
     return { status: "moved", by: "variation", isCaught: results.length < neighboursWithin(origins, 0), ...found };
   }
 
-  /** Tries the seeds of an ordinary campaign, in turns with seeds that have the settings of the full recorded run. */
+  /** Tries the seeds of an ordinary campaign, alternating with seeds that use the settings of the unshrunk run. */
   async #inSeeds(origins: readonly Origin[]): Promise<Finding | null> {
     const { scenario } = this.#entry;
     const moved = (found: Found): Finding => ({ status: "moved", by: "seed", isCaught: false, ...found });
@@ -188,8 +188,8 @@ export class EntryVerifier {
   }
 
   /**
-   * Returns a run's failure if it has the entry's kind, or at least violates the entry's property. An entry that was
-   * recorded after the fix has no property, and accepts any.
+   * Returns a run's failure if it has the entry's kind of failure, or at least violates the same property. An entry
+   * that was recorded after the fix names no property, so a violation of any property counts.
    */
   #failureIn(result: PoolResult | undefined): Found | null {
     if (result?.type === "error") this.#others.add(result.message.split("\n")[0]!);

@@ -29,7 +29,7 @@ export type Search = Pick<PlacedEntry, "run"> & {
   readonly recorded: readonly RecordedRun[];
   /** The results by run number, for all recorded runs and for the variations that did not pass. */
   readonly attempts: Map<number, Attempt>;
-  /** Everything that the runs have reached (reached.ts). */
+  /** The fault kinds, message types and marks that occurred in any of the entry's runs (reached.ts). */
   readonly reached: Set<string>;
   handedOut: number;
   results: number;
@@ -51,9 +51,9 @@ export function originsOf({ recorded, attempts }: Search): Origin[] {
 }
 
 /**
- * Returns what the entry's failure reached, and none of its runs does any longer. What was removed from the sources does
- * not count. Returns nothing if few variations ran, since those may miss something by chance, or if the entry has a
- * patch, with which `corpus verify` is exact.
+ * Returns the fault kinds, message types and marks that occurred in the entry's original failure, but in none of its
+ * runs now. Names that were removed from the sources are omitted. The list is empty if few variations ran, since they
+ * may miss something by chance, or if the entry has a patch, since `corpus verify` then checks it exactly.
  */
 export function lostIn({ run, recorded, attempts, reached, results }: Search): string[] {
   const { kept } = run.kept;

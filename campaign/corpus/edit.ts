@@ -185,8 +185,9 @@ export function entriesNamed(ids: readonly string[]): ListedEntry[] {
 }
 
 /**
- * Replaces each corpus entry with one of these ids by the result of `change`, or removes it if that is null. A patch that
- * no entry has any longer is deleted. Returns the entries as they were before. On a UsageError, nothing is written.
+ * Replaces each corpus entry with one of these ids by the result of `change`, or removes it if that is null. Deletes
+ * patches that no entry refers to any longer. Returns the entries as they were before. On a UsageError, nothing is
+ * written.
  */
 export function changeEntries(ids: readonly string[], change: (entry: ListedEntry) => Repro | null): ListedEntry[] {
   const files = [...new Set(entriesNamed(ids).map(({ file }) => file))];

@@ -9,7 +9,7 @@ import { corpusFiles, entriesIn, hasRepros, shortId, writing } from "./file.ts";
 const PATCHES_FOLDER = "bugs";
 const NAME_LENGTH_MAX = 80;
 
-/** How patches, and the files that they change, are read. */
+/** The options for reading patches, and the files that they change. */
 export const PATCH_READING: TextFileOptions = { bytesMax: 64 * MIB, escapesInvalidBytes: true };
 
 /** Returns the path of the patch `name` of an entry in the file `corpus`. */
@@ -29,8 +29,8 @@ export function patchedFolder(corpus: string): string {
 }
 
 /**
- * Stores a patch for entries of the file `corpus`, and returns its name. That is the name of the user's file `given`,
- * with a hash if another patch already has it.
+ * Stores a patch for entries of the file `corpus`, and returns its name. The name is that of the user's file `given`. A
+ * hash is appended if a different patch already has that name.
  */
 export function storePatch(corpus: string, given: string, text: string): string {
   const stem = path
@@ -50,7 +50,7 @@ export function storePatch(corpus: string, given: string, text: string): string 
   return path.basename(file);
 }
 
-/** Deletes the patch `name`, unless an entry in the folder of the file `corpus` still has it. */
+/** Deletes the patch `name`, unless an entry of any corpus file in the same folder as `corpus` still refers to it. */
 export function releasePatch(corpus: string, name: string | undefined): void {
   if (name === undefined) return;
   const files = corpusFiles([path.dirname(corpus)]).filter(hasRepros);

@@ -1,6 +1,7 @@
 /**
- * Tells whether the user's sources spell out the name of a message or mark. If they did when an entry failed, and no
- * longer do, the message or mark was removed. A name that is computed, or comes from a package, is never spelled out.
+ * Finds the names of messages and marks that appear as string literals in the user's sources. If a name appeared when a
+ * corpus entry failed, and no longer does, the message or mark was removed. This cannot be decided for a name that is
+ * computed, or comes from a package.
  */
 import * as fs from "node:fs";
 import * as path from "node:path";

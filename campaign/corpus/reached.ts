@@ -1,15 +1,16 @@
 /**
- * Compares what a failure reached with what its corpus entry reaches today. An entry whose runs all miss one of those
- * faults, messages or marks probably no longer tests its bug. The converse does not hold, so this verifies nothing.
+ * Compares the fault kinds, message types and marks that occurred in a failure with those in its corpus entry's runs
+ * today. If one of them no longer occurs, the entry probably no longer tests its bug. If all still occur, that does not
+ * prove that it does.
  */
 import type { RunResult } from "../../run/result.ts";
 
 /** Matches the simulator's own marks. They record the damage that a fault did, which a fix may well prevent. */
 const OF_SIMULATOR = /^(disk|net|host)\./;
-/** Matches the costs that count one type of message. Streams count by port, and have no types. */
+/** Matches the name of a cost that counts one type of message. It excludes streams, which are counted by port. */
 const OF_MESSAGE = /^messages (?!unnamed$|port \d|dynamic port)(.+)/;
 
-/** Returns a run's kinds of fault with an effect, types of message and marks, each in the form "mark checkpoint". */
+/** Returns a run's effective fault kinds, message types and marks, each in a form such as "mark checkpoint". */
 export function reachedIn({ faults = {}, costs = {}, marks = {} }: Partial<RunResult>): string[] {
   return [
     ...Object.entries(faults).flatMap(([kind, { effective }]) => (effective > 0 ? `fault ${kind}` : [])),
@@ -19,8 +20,8 @@ export function reachedIn({ faults = {}, costs = {}, marks = {} }: Partial<RunRe
 }
 
 /**
- * Returns what every recorded run of a failure reached, and no run of its entry reaches today. `recorded` and `replayed`
- * have a list for each recorded run, and `varied` has everything that the variations reached.
+ * Returns the names (see `reachedIn`) that occurred in every recorded run of a failure, and occur in no run of its
+ * entry today. `recorded` and `replayed` have one list per recorded run. `varied` has the names from all variations.
  */
 export function lostOf(
   recorded: readonly (readonly string[])[],

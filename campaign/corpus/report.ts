@@ -34,7 +34,10 @@ export type CorpusReport = {
    * Absent in reports of 0.11.0 or earlier.
    */
   readonly verified?: number;
-  /** The entries whose runs no longer reach something that their failure did, which `lost` lists. Absent if none. */
+  /**
+   * The entries whose runs no longer reach a fault kind, message type or mark that their failure reached. `lost` lists
+   * those. Absent if there is no such entry.
+   */
   readonly drifted?: readonly (EntryName & { readonly lost: readonly string[] })[];
   /** The number of variations of corpus entries that ran. `unknownRuns` is how many of them had no verdict. */
   readonly nearRuns: number;

@@ -73,7 +73,7 @@ function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[]
         anomaly,
         former: anomaly === SAME_TERM ? SAME_TOKEN : (formerKind ?? anomaly),
       }));
-    // A sentence that introduces further lines ends with a colon, which is no part of its kind.
+    // Drop the colon from a sentence that introduces further lines, so that it is not part of the kind of failure.
     const anomalies =
       errors.length === 0 ? [former.replace(/:$/, "")] : errors.map((error) => errorKind(error, run.history));
     return [...new Set(anomalies)].map((anomaly) => ({ property, anomaly, former }));

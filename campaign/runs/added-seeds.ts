@@ -97,9 +97,9 @@ function goalsOf(scenario: Scenario, covering: Covering): CoverageGoal[] {
 }
 
 /**
- * Returns the settings of the runs without faults that a ready workload promises. The settings' `inRuns` provide
- * them only for seeds that end in certain numbers. So this asks for those that as many counted seeds would have, and at
- * least for the first.
+ * Returns the combinations of settings for the fault-free runs that every campaign of a ready workload should have.
+ * `inRuns` gives these settings only to seeds that end in certain run numbers, which arbitrary seeds may lack. So this
+ * asks for those that seeds numbered from 0 would get in a campaign of this size, and always for the first.
  */
 function faultFreeGoals(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
   const checksCalls = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);

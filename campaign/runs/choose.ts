@@ -82,7 +82,9 @@ export type RunChoice = {
    * seeds draws. A campaign with a count, such as `--seeds 10`, always adds them.
    */
   readonly coversSettings?: boolean;
-  /** The faults for which seeds are added until they have had an effect. Ignored if the faults are chosen otherwise. */
+  /**
+   * Fault kinds that should have an effect. The campaign adds seeds until they do, unless the user chose the faults.
+   */
   readonly wantedFaults?: readonly WantedFaults[];
   /** Restricts the campaign to the runs of this shard. */
   readonly shard?: Shard;

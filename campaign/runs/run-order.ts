@@ -57,7 +57,10 @@ export class RunOrder {
     }
   }
 
-  /** Returns the index of the next added seed for each scenario in which no fault, or not each wanted one, had an effect. */
+  /**
+   * Returns the indexes of the next seeds to add: one for each scenario in which no fault has had an effect, or else
+   * those that are likely to inject a wanted fault kind (wanted-faults.ts).
+   */
   #toAdd(): number[] {
     const { plan, withoutFault, hasEffect, hasResult } = this.#parts;
     const isOpen = (index: number): boolean => !this.#added.has(index) && !hasResult(index);

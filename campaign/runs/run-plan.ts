@@ -79,7 +79,10 @@ export type RunPlan = Iterable<PlannedRun> & {
    * can pass without faults.
    */
   addable?(scenario: string): readonly number[];
-  /** Returns the indexes of the seeds to add next for wanted faults (wanted-faults.ts), among those that are open. */
+  /**
+   * Returns the indexes of the next seeds to add for wanted faults (wanted-faults.ts). `isOpen` is true for a seed that
+   * has been neither added nor run.
+   */
   promising?(hasEffect: (scenario: string, kind: string) => boolean, isOpen: (index: number) => boolean): number[];
   /** Present if earlier results determine later runs, as in a guided search. */
   readonly rounds?: Rounds;
@@ -241,7 +244,7 @@ export function isFromCorpus(run: Pick<PlannedRun, "origin">): boolean {
   return run.origin === "corpus" || run.origin === "last-failure" || run.origin === "variation";
 }
 
-/** Gives the run of a seed the origin that follows from its input. */
+/** Returns a seed's run with its `origin`: "aimed", "episodes" or "seed", depending on its input. */
 export function seedRun(run: GivenRun): FreshRun {
   if (run.input.aim !== undefined) return { ...run, origin: "aimed" };
   return { ...run, origin: runsEpisodes(run.entry.scenario, run.input.seed) ? "episodes" : "seed" };

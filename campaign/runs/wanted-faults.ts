@@ -1,19 +1,21 @@
 /**
- * Chooses the added seeds (added-seeds.ts) that give a group of scenarios the kinds of fault that its own seeds lack.
- * A seed's plan is known before it runs, but only the run shows whether a fault has an effect. So the campaign adds one
- * promising seed at a time, until the faults have had an effect or no such seed is left.
+ * Chooses extra seeds (added-seeds.ts) for a group of scenarios in which some wanted fault kinds have had no effect. A
+ * seed's plan is known before it runs, but only the run shows whether a fault has an effect. So the campaign adds one
+ * seed with such faults at a time, until they have had an effect or no such seed is left.
  */
 import { resolvePlan } from "../../run/resolve.ts";
 import type { RunPlan } from "./run-plan.ts";
 
 export type WantedFaults = {
-  /** The scenarios whose runs count together. Seeds are added to the first. */
+  /** The scenarios of the group. An effect in any of them counts, and seeds are added to the first. */
   readonly scenarios: readonly string[];
   /** The families of fault kinds. In each, some kind should have an effect. */
   readonly families: readonly (readonly string[])[];
 };
 
-/** Returns the plan with `promising`. The plan must have added seeds. */
+/**
+ * Returns the campaign's plan with the method `promising`, which picks the seeds to add. `plan.addable` must be set.
+ */
 export function withWantedFaults(plan: RunPlan, wanted: readonly WantedFaults[]): RunPlan {
   const planned = new Map<number, readonly string[]>();
   const kindsAt = (index: number): readonly string[] => {
@@ -29,7 +31,7 @@ export function withWantedFaults(plan: RunPlan, wanted: readonly WantedFaults[])
     wanted.flatMap(({ scenarios, families }) => {
       const lacking = families.filter((kinds) => !scenarios.some((name) => kinds.some((it) => hasEffect(name, it))));
       if (lacking.length === 0) return [];
-      // A second and a third fault of a family make an effect more likely, but another family is worth more.
+      // Score a seed mainly by how many of the missing families its plan has, and then by its faults in each, up to 3.
       const scoreOf = (index: number): number =>
         lacking
           .map((kinds) => kindsAt(index).filter((kind) => kinds.includes(kind)).length)

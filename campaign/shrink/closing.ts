@@ -24,9 +24,12 @@ export function closingCallsInProof({ input, details }: Failing): number {
   return proofOf(details).filter(({ callUs }) => callUs > chaosEndUs(input.settings)).length;
 }
 
-/** Returns the size of a run's input, with the closing calls up to the violation if it may involve them. */
+/**
+ * Returns the size of a run's input. If the violation may involve closing calls, which follow the chaos phase, the size
+ * includes those made before the violation.
+ */
 export function sizeWithClosingCalls(failing: Failing): InputSize {
-  // A monitor or an invariant lists no calls, so each call before its violation counts.
+  // The violation of a monitor or an invariant names no calls, so any call before it may be involved.
   const isOfMonitor = proofOf(failing.details).length === 0;
   const untilUs = isOfMonitor || closingCallsInProof(failing) > 0 ? failedUs(failing) : 0;
   const closingCalls = closingCallsIn(failing).filter(({ timeUs }) => timeUs <= untilUs).length;

@@ -20,7 +20,10 @@ export class MissedFaults {
   }
 }
 
-/** Sorts first the reason from the run that came closest to the fault, or else from the run that saw the most names. */
+/**
+ * Orders the reasons why a fault was not injected, the most informative first: those of runs that reached the trigger's
+ * point, and then longer ones, which list more of the names that did occur.
+ */
 function compareReasons(x: Unstruck, y: Unstruck): number {
   const isFar = ({ code }: Unstruck): number => Number(code === "point-never-reached");
   return isFar(x) - isFar(y) || y.reason.length - x.reason.length || compareText(x.reason, y.reason);

@@ -20,8 +20,8 @@ export function undrawnValues(report: ScenarioReport, { leftOut }: Conclusion, s
 }
 
 /**
- * Reports the faults of `--plan` that no run injected. A user's scenario may draw its own plan, in which a fault can
- * miss by chance. There, only a trigger that never occurred is reported.
+ * Reports the faults of `--plan` that no run injected. If a user's scenario draws its own plan, a fault may be missed
+ * by chance, so it is reported only if its trigger never occurred.
  */
 export function missedFaults(
   { name, failed, plans: { missed = [] } }: ScenarioReport,

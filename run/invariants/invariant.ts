@@ -27,7 +27,7 @@ class Mistake extends Error {}
 
 /** The name under which a change of the calls is reported to `Invariant.dependsOn`. No host can have it. */
 export const CALLS = "the calls";
-/** Ends an evaluation that has named a host without a state, or calls that the run lacks. */
+/** Thrown to abort an evaluation that reads a host which has no state yet, or the calls in a run without any. */
 const TOO_EARLY = new Error("The host has no state yet.");
 /**
  * The most reads that are recorded when an invariant is evaluated again: to look for misspelt fields (`audit`), or to
@@ -46,12 +46,12 @@ export class Invariant {
   readonly #globals: HostGlobals;
   /** The hosts whose states the latest evaluation has read, and `CALLS` if it has read the calls. */
   readonly #inputs: Set<string> = new Set();
-  /** What has ended the latest evaluation: a host without a state, or `CALLS` in a run without calls. Or null. */
+  /** The missing input that aborted the latest evaluation: a host's name or `CALLS`. Null if it was not aborted. */
   #awaited: string | null = null;
   readonly #missing: Set<string> = new Set();
   /** The inputs of the current or latest call of the user's function. */
   #running: { readonly moment: Moment; readonly reads: Reads | null } | null = null;
-  /** The objects that the function gets, for the hosts that have a state. */
+  /** The cached objects `states` and `previous` that the invariant gets, and the hosts that have a state in them. */
   #views: { readonly hosts: readonly string[]; readonly states: States; readonly previous: States } | null = null;
 
   /** Where `hasCalls` returns false, an evaluation that reads the calls is abandoned. */

@@ -104,7 +104,7 @@ export class DeployedDevice {
    */
   #check(): void {
     const whole = crdt.CrdtDocument.load(ALL_FIELDS, this.#document.save(), NEVER_WRITES);
-    // Updates that still wait may have erased content, so check the save's state, which a new peer gets without them.
+    // A save also holds buffered updates, which may contain deleted content. So check only what a new peer would get.
     this.#withoutErased(whole.changesSince(crdt.CrdtDocument.open(undefined, NEVER_WRITES).version()));
     const { actual, expected } = tallyOf(whole);
     reject(this.#host, "document-deploys", mismatch("the save of the notes", actual, expected));

@@ -107,7 +107,7 @@ function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): v
   else if (way < 10) for (const bytes of random.shuffle(events)) to.receive("an event", bytes);
   else if (way === 10) receive("a save", source.save(), true);
   else if (way === 11) {
-    // The later events wait for the first one in a server, and reach the other document only in that server's save.
+    // A relay server gets all events but the first, and so must buffer them. `to` gets them only in its save.
     const server = crdt.CrdtDocument.open(undefined, { random });
     for (const bytes of events.slice(1)) server.receive(bytes);
     receive("a save with waiting changes", server.save(), true);

@@ -1,6 +1,6 @@
 /**
  * A second application that runs on a store's host and misuses its own replica. The store's monitors detect it if this
- * damages the store's files. The replica has no peers, so it also tests damage to an only copy.
+ * damages the store's files. The replica has no peers, so it also tests disk damage that no peer can repair.
  */
 import type { Host } from "../../sim/host.ts";
 import { KeyedReplica, orSet, Replica, textCodec } from "../../systems/crdt/index.ts";
@@ -14,7 +14,7 @@ type Prepare = (state: Tags, actor: string) => Operation | null;
 
 type Store = {
   readonly isKeyed: boolean;
-  /** The host as the store sees it. A folder is reserved under the boot's number, which the store may count itself. */
+  /** The host as the store sees it. Folders are locked by boot number, which may differ from the simulator's number. */
   readonly host: Host;
 };
 

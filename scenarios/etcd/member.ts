@@ -5,7 +5,10 @@ import { listFolder, orExit } from "../../systems/kit/files.ts";
 import { memberOptions } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 
-/** Runs `etcdMember`. A host that has lost its disk stays out, as the manual requires, because nobody replaces it. */
+/**
+ * Runs `etcdMember`, unless the host has lost its disk. The manual forbids such a member to rejoin, and these scenarios
+ * have no operator to replace it.
+ */
 export async function runMember(host: Host, context: EtcdContext): Promise<void> {
   const isLost = !host.boot.isClusterFirst && (await orExit(host, () => listFolder(host.disk, "/etcd"))) === null;
   if (!isLost) await etcdMember(memberOptions(host, context))(host);

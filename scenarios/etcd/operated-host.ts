@@ -21,7 +21,7 @@ export async function runOperatedHost(host: Host, context: EtcdContext): Promise
   const founding = memberOptions(host, context);
   const isJoining = !host.boot.isClusterFirst || context.nodes.indexOf(host.name) >= VOTERS;
   const settings = serverSettings(context.settings, host);
-  // The checks of Raft's inputs do not model these options.
+  // The checks of Raft's inputs do not model these options, so only runs without `hasInputChecks` get them.
   const served = { hasCommitNotices: true, snapshotThresholdBytes: SNAPSHOT_BYTES, hasEagerBacklog: true };
   const options = {
     ...founding,

@@ -53,7 +53,7 @@ export function peersOf(context: EtcdContext): NamedPeer[] {
   return membersOf(context).map((member) => ({ name: member.host, peerURLs: [peerUrlOf(member)] }));
 }
 
-/** Returns the options of `etcdMember` for a booting host, as a founder of a cluster of all nodes. */
+/** Returns the options of `etcdMember` for a booting host, in a cluster whose initial members are all the nodes. */
 export function memberOptions(host: Host, context: EtcdContext): MemberOptions & { readonly clientPort: number } {
   return {
     name: host.name,
@@ -125,7 +125,7 @@ export function serverSettings(settings: EtcdContext["settings"], host?: Host): 
   };
 }
 
-/** `founders` are the members that found the cluster. */
+/** Returns the limits that the store has with this run's settings. `founders` are the cluster's initial members. */
 export function limitsOf(context: EtcdContext, founders: readonly NamedPeer[]): EtcdLimits {
   const { chaosUs, isOnDisk, sessionTtl, pendingMax, uncommittedBytesMax } = context.settings;
   const { raft, ...server } = serverSettings(context.settings);

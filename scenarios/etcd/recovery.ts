@@ -121,7 +121,7 @@ function killsAtRenames(random: Random, { settings }: EtcdContext): readonly obj
   return [interrupt("kill", "trigger", { when, forUs: random.logarithmic(1_000, 40_000) })];
 }
 
-/** Runs the member. Some boots first take an offline backup of what the crash left. */
+/** Runs the member. Some boots first take an offline backup of the files that the previous crash left. */
 async function backUpAndRun(host: Host, context: EtcdContext): Promise<void> {
   if (host.random.chance(400_000)) {
     const backup = await orExit(host, () => orNull(backUpMember(host)));

@@ -3,10 +3,13 @@ import type { Specification } from "../../run/scenario.ts";
 import { membershipSpecification } from "../raft/membership-specification.ts";
 import { raftSpecification, withRepairs } from "../raft/specification.ts";
 
-/** The position of the snapshot with the founders' records, with which the log of every cluster starts. */
+/** The log position of the snapshot with which every cluster starts. That snapshot lists the initial members. */
 const FIRST = { index: 1, term: 1 };
 
-/** `founders` is the number of initial members if the membership changes, and undefined if damaged disks are repaired. */
+/**
+ * Returns the TLA+ specification of a run. If the membership changes, `founders` is the number of initial members.
+ * Otherwise it is undefined, and the specification allows for repairs of damaged disks instead.
+ */
 export function etcdSpecification(founders: number | undefined): Specification {
   return founders === undefined
     ? withRepairs(raftSpecification(FIRST), FIRST)

@@ -46,8 +46,8 @@ export const CLIENT_PORT = 7001;
 /** Number of loyal clients, which keep waiting for an unresponsive server instead of trying another. */
 const LOYAL_CLIENTS = 2;
 /**
- * Minimum time for which a fault chain cuts the leader off from its peers, and the time for which loyal clients keep
- * trying one server. It exceeds a lease, a quorum check and a read timeout.
+ * Minimum time for which a fault chain cuts the leader off from its peers. Clients that stick to one server keep trying
+ * it for as long. It exceeds a lease, a quorum check and a read timeout.
  */
 const DEPOSED_US = 1_500_000;
 /**

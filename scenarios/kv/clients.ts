@@ -20,9 +20,14 @@ const FEW_CALLS = 20;
 const SIDE_PAUSE_US_MAX = 80_000;
 /** The number of callers in a burst. It exceeds the 64 calls that a client has in flight. */
 const BURST_CALLERS = 80;
-/** How many of them write. Each write may register a session, which every later snapshot has to carry. */
+/**
+ * The number of callers in a burst that write. Each write may register a session, which enlarges every later snapshot.
+ */
 const BURST_WRITERS = 4;
-/** A call must end within this many steps after its timeout. A pause of the host uses up only one of them. */
+/**
+ * A call must end within this many sleeps of `GRACE_STEP_US` after its timeout. Sleeps are counted instead of time, so
+ * that a long pause of the host uses up only one.
+ */
 const GRACE_STEPS = 6;
 const GRACE_STEP_US = 50_000;
 
@@ -41,7 +46,7 @@ export function storeClient(host: Host, context: KvContext, store: KvOptions, re
   const readers = readsAnywhere ? nodes.map((name) => createKvClient(host, onlyAt(store, name))) : [];
   if (settings.sessions !== "ample" && host.name === clients.at(-1)) {
     host.spawn("side-calls", () => makeSideCalls(host, context, (operation) => current.client.invoke(operation)));
-    // Over connections, the servers may hold the sockets of a burst until their keep-alive ends, beyond the leak check.
+    // Make bursts only over datagrams. Over TCP, servers could still hold a burst's sockets at the final leak check.
     if (store.raft?.transport === "datagrams") host.spawn("burst", () => makeBurst(host, context, store));
   }
   return {
@@ -67,7 +72,9 @@ function onlyAt({ founders: _, ...store }: KvOptions, name: string): KvOptions {
   return { ...store, members: [name], timeoutUs: store.attemptTimeoutUs! };
 }
 
-/** Makes calls while the process's calls are open on the same client, which may be closed under these calls. */
+/**
+ * Makes extra calls on the workload's client, concurrently with its own. The client may be closed during such a call.
+ */
 async function makeSideCalls(host: Host, { settings }: KvContext, invoke: Invoke): Promise<void> {
   const own = ownKey(host, `side/${host.boot.incarnation}`, invoke);
   while (host.clock.monotonicUs() - bootUsOf(settings) < chaosEndUs(settings)) {
@@ -102,8 +109,8 @@ async function makeBurst(host: Host, { settings }: KvContext, store: KvOptions):
 }
 
 /**
- * Returns the calls of the only user of a key. A read must return the last acknowledged value or one whose outcome was
- * unknown. A stale read may return any earlier value, but none whose write has failed.
+ * Returns functions that write and read a key which no other caller uses. A read must return the last acknowledged
+ * value, or one whose write had an unknown outcome. A stale read may return any earlier value, unless its write failed.
  */
 function ownKey(host: Host, key: string, invoke: Invoke): { write(): Promise<void>; read(): Promise<void> } {
   const outcomes = new Map<string | null, Outcome["type"]>([[null, "ok"]]);

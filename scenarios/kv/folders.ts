@@ -60,9 +60,9 @@ export async function changeFolder(host: Host, change: FolderChange): Promise<Ho
 }
 
 /**
- * Returns a view of the host that publishes nothing until the server has given up its folder. The monitors would
- * otherwise blame Raft for the lost entries. They still see its messages, and everything that the other members do. If
- * `mustAbstain` is true, the server must grant no vote or pre-vote.
+ * Returns a view of the host that publishes no observations until the server detects that its folder is an older copy.
+ * The monitors would otherwise blame Raft for the lost entries. They still see the server's messages, and everything
+ * that the other members do. If `mustAbstain` is true, the server must grant no vote or pre-vote.
  */
 function hidden(host: Host, mustAbstain: boolean): Host {
   let isHidden = true;

@@ -1,11 +1,11 @@
 /**
  * A simulated operator that changes the KV store's group with `createKvAdmin`. Under faults, it adds, removes and
- * replaces servers, erases folders, takes backups, and sometimes makes an invalid request. It keeps enough voters for the
- * group to survive the loss of one more disk.
+ * replaces servers, erases folders, takes backups, and sometimes makes an invalid request. It keeps enough voters for
+ * the group to survive the loss of one more disk.
  *
- * After the faults, it replaces the lost disks. It then gives one follower an older copy of its folder, or the folder of
- * another store. That server must report the problem, and is replaced too. In some runs, the older copy first meets
- * candidates that lack a committed entry, while the peers that know better are slow to reply.
+ * After the faults, it replaces the lost disks. It then gives one follower an older copy of its folder, or the folder
+ * of another store. That server must report the problem, and is replaced too. In some runs, that server first reaches
+ * only candidates that lack a committed entry, and is cut off from the peers that have the entry.
  */
 import { pairsBetween } from "../../nemesis/execute/targets.ts";
 import type { Watch } from "../../run/scenario.ts";
@@ -24,7 +24,7 @@ import { has, type KvContext } from "./settings.ts";
 
 const PAUSE_US_MAX = 120_000;
 const EAGER_PAUSE_US_MAX = 20_000;
-/** The interval at which a server's host looks for a change of its folder, and the operator for the next step. */
+/** The polling interval of each server's host, for a pending change of its folder, and of the operator. */
 const POLL_US = 50_000;
 /** The timeout of the operator's calls. A change takes several heartbeat intervals. */
 const TIMEOUT_US = 700_000;
@@ -37,7 +37,10 @@ const BACKUP_PER_MILLION = 100_000;
 const IDS_MAX = 10;
 const REPAIR_US_MAX = 40_000_000;
 const EXIT_REASON = "The operator changes the folder.";
-/** The number of times that an older copy boots among stale candidates. Not every boot coincides with an election. */
+/**
+ * How often a server boots from an older copy of its folder while it can reach only candidates with outdated logs.
+ * Several boots are needed, because not every boot coincides with an election.
+ */
 const CONTESTED_BOOTS = 4;
 
 const operators: WeakMap<KvContext, GroupOperator> = new WeakMap();
@@ -51,7 +54,7 @@ export class GroupOperator {
   readonly ledger: Ledger;
   readonly #control: Control;
   readonly #context: KvContext;
-  /** False if the servers share their machines with other systems, which must not be restarted. */
+  /** True if the operator may erase or replace folders. That restarts the host, so it must run no other system. */
   readonly #changesFolders: boolean;
   readonly #folderChanges: Map<string, FolderChange> = new Map();
   /** What the operator waits for after the faults. */
@@ -84,7 +87,10 @@ export class GroupOperator {
     return this.#repairs() ? this.ledger.phase !== "done" : this.ledger.isUnderFaults();
   }
 
-  /** Makes a pending change of a server's folder, and restarts its host for the next. Returns the server's host. */
+  /**
+   * Called at a server's boot. Applies any pending change of its folder, and returns the host on which the server must
+   * run. When the operator orders another change, the host exits, so that its next boot applies it.
+   */
   async prepareServer(host: Host): Promise<Host> {
     // Forget an exit that the operator ordered, so that the run does not report several of them as a crash loop.
     const { exits } = this.#control;
@@ -120,7 +126,7 @@ export class GroupOperator {
       }
     };
     host.spawn("group-operator", async () => {
-      // Two operators make changes overlap, and one goes on while the other waits for a server that is down.
+      // Run two loops, so that changes overlap, and one loop continues while the other waits for a server that is down.
       await Promise.all([work(), work()]);
       if (!this.#repairs()) return;
       while (this.ledger.phase === "faults") await host.timers.sleep(POLL_US);
@@ -141,9 +147,9 @@ export class GroupOperator {
     const hasLeft = role === "removed" && !isMember(name);
     if (mayErase && (hasLeft || (ledger.isSound(name) && ledger.tryToDiscard(name))))
       return void this.#folderChanges.set(name, { kind: "erase" });
-    // A folder that is about to be erased must not get a new member.
+    // Do not add a member on a host whose folder is about to be erased.
     if (this.#folderChanges.has(name)) return;
-    // Mostly let a change complete, because a removal at every turn would keep the group small.
+    // Usually let a change complete first, because a removal in every iteration would keep the group small.
     const isSettled = ledger.voters.length >= VOTERS_WANTED && !ledger.staying.some((it) => ledger.isSpare(it.name));
     if (isMember(name) && role !== "waiting" && !isSettled && random.chance(PATIENCE_PER_MILLION)) return;
     const sensible = isMember(name) ? (role === "waiting" ? "replace" : "remove") : "add";
@@ -153,8 +159,9 @@ export class GroupOperator {
   }
 
   /**
-   * Chooses the server of the next call. Only the replacement of a disk is a joint change, and only a group of five
-   * voters can spare one. The operator therefore prefers to grow the group to that size, and then turns to its voters.
+   * Chooses the server for the next membership change. Only the replacement of a disk uses joint consensus, and a disk
+   * may be erased only in a group of five voters. So this prefers members with a lost disk, then non-members until the
+   * group has five, and then members.
    */
   #chooseServer(random: Random): string {
     const { ledger } = this;
@@ -183,7 +190,7 @@ export class GroupOperator {
     if (call.code !== "indeterminate") attempt.versionMax = -1;
   }
 
-  /** Checks that a backup is whole, and has everything that the server had applied before. */
+  /** Checks that a backup is complete, and contains everything that the server had applied before it was requested. */
   async #checkBackup(host: Host, admin: KvAdmin, name: string): Promise<void> {
     const applied = (await admin.health(name))?.applied ?? 0;
     const backup = await admin.backup(name).catch(ignoreReplicaError);
@@ -192,7 +199,10 @@ export class GroupOperator {
     host.always(backup.index >= applied, "kv.outcomes", () => ({ backupIndex: backup.index, applied }));
   }
 
-  /** Replaces each member that waits, until every member with an undamaged disk votes. Others get one attempt. */
+  /**
+   * Replaces each member whose role is "waiting", and repeats that until every member with an undamaged disk is a
+   * voter. Members with damaged disks get only one attempt.
+   */
   async #replaceLostDisks(host: Host, admin: KvAdmin): Promise<void> {
     const { ledger } = this;
     const isDue = (name: string): boolean =>
@@ -207,7 +217,7 @@ export class GroupOperator {
     }
   }
 
-  /** Returns true if the host runs the member that the roster lists for it. */
+  /** Returns true if the host's server has the member id that the group's configuration lists for that host. */
   #isSeated(host: string): boolean {
     return this.ledger.staying.some(({ id, name }) => name === host && id === this.ledger.ids.get(host));
   }
@@ -215,7 +225,7 @@ export class GroupOperator {
   async #swapFolder(host: Host, admin: KvAdmin, store: KvOptions, random: Random): Promise<void> {
     const { ledger } = this;
     const { voters, founders } = ledger;
-    // The group must be able to spare one member, so none may be lost, catching up or leaving.
+    // The group must tolerate the loss of one member, so no member may already be lost, catching up or leaving.
     const count = Math.max(ledger.staying.length, membersOf(ledger.newest.configuration).length);
     if (voters.length < count || !voters.every((name) => ledger.isSound(name))) return;
     const leader = (await admin.status(voters[0]!))?.leader ?? null;
@@ -236,7 +246,7 @@ export class GroupOperator {
       do await host.timers.sleep(POLL_US);
       while (this.#folderChanges.has(name) || (await admin.status(name))?.role !== role);
     };
-    // Only among an odd number of voters can one member complete two quorums that share no other.
+    // Two quorums can overlap in this member alone only if the number of voters is odd.
     if (voters.length % 2 === 1 && random.chance(600_000)) {
       const stale = voters.filter((voter) => voter !== leader && voter !== name).slice(0, (voters.length - 1) / 2);
       const informed = ledger.nodes.filter((node) => node !== name && !stale.includes(node));
@@ -259,9 +269,9 @@ export class GroupOperator {
   }
 
   /**
-   * Returns a change after which the server boots several times with an older copy, and then with an empty folder. Each
-   * boot with the copy is shorter than the election timeout for which a member waits for its peers' replies, so a
-   * correct member votes in none of them.
+   * Returns a folder change after which the server boots several times from an older copy, and then with an empty
+   * folder. After a boot, a member waits up to an election timeout for its peers' replies before it may vote. Each of
+   * these boots is shorter than that, so a correct member votes in none of them.
    */
   #briefBoots(files: FolderCopy): FolderChange {
     const forUs = Math.floor((this.#context.settings.electionTimeoutUsMin * 9) / 10);

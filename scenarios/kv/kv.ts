@@ -17,7 +17,7 @@ const underAllFaults = kvScenario({
     losesLeader: losesLeader(120_000, {
       ...KV_FEATURES.hasMembershipChanges.requires,
       hasMembershipChanges: [true],
-      // A joint change replaces a lost disk, so only five voters can lose their leader in it.
+      // Joint consensus is used only to replace a lost disk. Losing the leader at that time too needs five voters.
       nodes: [5, 6, 7],
       storm: ["none"],
     }),

@@ -3,7 +3,10 @@ import type { ResourceBounds } from "../../run/leaks.ts";
 import type { ScenarioContext } from "../../run/scenario.ts";
 import { has } from "./settings.ts";
 
-/** The connections of one client's host to one server: two for calls, one for reads there, and one of an operator. */
+/**
+ * The most connections from a client's host to one server: two for calls, one for reads that are sent to that
+ * particular server, and one for an operator.
+ */
 const CONNECTIONS_PER_CLIENT = 4;
 
 /** Returns the limits of one node for the leak check. Raft has a connection to each peer, and one from each. */

@@ -1,9 +1,9 @@
 /**
  * Restores a backup of the KV store under faults, and compares the result with the store's log. The restored store is a
  * second one, with its own ports and folders on the first three nodes. Some runs then back up and restore that store
- * too, close to a limit of the manual:
+ * too, close to one of its documented limits:
  *
- * - "sessions": The backup gets so many sessions that the next writes evict those of an open client.
+ * - "sessions": The backup is filled with so many sessions that the next writes evict those of an open client.
  * - "snapshot": The state is too large to send. After it has shrunk, the group must be able to add a member.
  */
 import type { KvRecords } from "../../checkers/kv/record.ts";
@@ -30,11 +30,14 @@ import type { KvContext } from "./settings.ts";
 type Write = { readonly index: number; readonly key: string; readonly value: string | null };
 type Values = Map<string, string | null>;
 
-/** A member takes an oversized snapshot again at most every 30 s. */
+/** The drill's deadline after the faults. A member retries an oversized snapshot only every 30 s. */
 const WITHIN_US = 60_000_000;
 /** The number of calls that a client has in flight, each with its own session. */
 const SESSIONS_PER_CLIENT = 64;
-/** With the sessions of four clients, this exceeds the 112,500 sessions at which the oldest are evicted. */
+/**
+ * The number of sessions that are added to a backup. Together with those of four clients, they exceed the 112,500
+ * sessions at which the store evicts the oldest.
+ */
 const CROWD_SESSIONS = 112_500 - 3 * SESSIONS_PER_CLIENT;
 const BALLAST_BYTES = 8_000;
 const PROPERTY = "kv.restores-backup";
@@ -125,7 +128,7 @@ export class RestoreDrill {
   #backUp(host: Host, store: KvOptions): Promise<ReplicaBackup> {
     const admin = createKvAdmin(host, store);
     return this.#until(host, "no server has sent a backup", async () => {
-      // A backup is a read, and the first store must recover from the faults without any request.
+      // Take no backup just after the faults end. It is a read, and the first store must recover without requests.
       if (this.#control.nowUs >= chaosEndUs(this.#context.settings) && !this.#isSilenceOver) return undefined;
       const name = host.random.pick(store.members);
       const backup = await admin.backup(name).catch(ignoreReplicaError);
@@ -133,7 +136,7 @@ export class RestoreDrill {
     });
   }
 
-  /** Founds a store with the option `restore`, and checks that it has these values. */
+  /** Creates a new store from a backup, with the option `restore`, and checks that it contains `values`. */
   async #restore(host: Host, client: KvClient, store: KvOptions, values: Values): Promise<void> {
     this.servers.stop();
     await this.#until(host, "a restored server has not stopped", async () => !this.servers.isAnyRunning() || undefined);
@@ -188,7 +191,7 @@ export class RestoreDrill {
       const view = await admin.group(name);
       return view?.configuration.voters.includes(view.member) || undefined;
     };
-    // This call may use up the snapshot that a member takes at once. The drill then waits for the next.
+    // Sometimes try this before the state shrinks. The member must then retry its failed snapshot later.
     if (host.random.chance(200_000))
       host.always(!(await tryToAdd()), PROPERTY, () => `${name} was added although the snapshot is too large`);
     await this.#insist(host, client, { f: "delete", key: "ballast" });

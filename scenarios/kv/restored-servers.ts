@@ -8,7 +8,7 @@ import { hiddenHosts } from "../raft/hidden-host.ts";
 /** A restored store, and the hosts that have formatted a folder for it. */
 type Founded = { readonly options: KvOptions; readonly started: Set<string> };
 
-/** The interval at which each party of a drill looks for its next step. */
+/** The interval at which the restore drill's client and servers poll for their next step. */
 export const POLL_US = 50_000;
 
 export class RestoredServers {
@@ -25,7 +25,7 @@ export class RestoredServers {
     this.names = nodes.slice(0, 3);
   }
 
-  /** Founds a store in new folders. */
+  /** Makes the hosts create a new store with these options, in new folders. */
   found(options: KvOptions): void {
     if (this.#store === "retired") return;
     this.#store = { options: { ...options, folder: `/restored-${++this.#count}` }, started: new Set() };

@@ -160,7 +160,7 @@ function programOf(variant: MembershipVariant, name: string, context: Membership
     // Add reentrant listeners only without the protocol monitor, which would attribute a listener's write to the
     // current client request.
     if (variant.hasReentrantListeners) listenReentrantly(host, membership, options.kv.flushUs);
-    // In a large cluster, comparing all records would dominate the cost of a run.
+    // `mirror` checks the change notifications against all records, which would dominate the cost in a large cluster.
     if (context.nodes.length <= 20) mirror(host, membership);
   });
 }
@@ -208,7 +208,8 @@ export function optionsOf({ nodes, settings }: MembershipContext): MembershipOpt
   const { activeViewMax } = settings;
   const options = membershipOptions({
     contacts: nodes.slice(0, settings.contacts),
-    // A sole contact that loses data before it has met another node had the only copy. Its operator accepts that.
+    // If the only contact node has disk damage before any other node has joined, no peer can repair its data. Let it
+    // start without the damaged data, instead of refusing to start.
     skipsDamage: settings.contacts === 1,
     overlay: {
       activeViewMax,

@@ -1,4 +1,4 @@
-/** A second membership on a host, which knows no other node. It is stopped, damaged and started again in one boot. */
+/** Runs a second, single-node membership cluster on a host. Within one boot, it is stopped, damaged and restarted. */
 import type { Host } from "../../sim/host.ts";
 import { onSinglePort } from "../../systems/kit/single-port.ts";
 import { SWIM_DEFAULTS } from "../../systems/membership/detector/options.ts";

@@ -109,7 +109,8 @@ function optionsOf({ settings }: Context): MembershipOptions {
   const swim = { ...SWIM_DEFAULTS, startUs: 200_000, directUs: 220_000, indirectUs: 220_000, suspectUs: 500_000 };
   return {
     ...rest,
-    // If the contact loses data while it has no other member, it had the only copy. Its operator accepts that.
+    // If the contact node has disk damage while it is the only member, no peer can repair its data. Let it start
+    // without the damaged data, instead of refusing to start.
     skipsDamage: true,
     overlay: { ...overlay, activeViewMax, joinUs: 200_000, saveUs: 300_000 },
     detector: { kind: "swim", swim },

@@ -243,7 +243,10 @@ class MembershipWatch {
     return nowUs < this.#quietUs! + QUIET_US ? "the quiet time is not over" : null;
   }
 
-  /** Checks the quiet period that a cold start ends. The next one begins once the overlay has healed again. */
+  /**
+   * Ends the quiet period, in which no fault is active, and runs its final checks. Called at a cold start. The
+   * next quiet period begins once the overlay has healed again.
+   */
   #endQuiet(): void {
     this.#multicast.finish(this.#control.nowUs);
     this.#half.finish(this.#control.nowUs);

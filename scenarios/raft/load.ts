@@ -35,16 +35,22 @@ type Message = {
   readonly amount?: number;
   readonly outcome?: Outcome;
 };
-/** When each command of the load has succeeded, and whether the load has ended. */
+/** The times at which the load's commands have succeeded, and whether the load has ended. */
 type Load = { readonly control: Control; readonly successesUs: number[]; isOver: boolean };
 
 const RAFT_PORT = 7000;
 const CLIENT_PORT = 7001;
 const SECOND_US = 1_000_000;
 const CLIENT_TIMEOUT_US = 6 * SECOND_US;
-/** The throughput is measured for longer than a timeout, because a group that collapses first works for that long. */
+/**
+ * The period over which throughput is measured. It exceeds a command's timeout, because an overloaded group can seem
+ * healthy until its first commands time out.
+ */
 const MEASURED_US = 6 * SECOND_US;
-/** The fraction of the load, or of the capacity if that is lower, which must succeed. Headers take some of the rest. */
+/**
+ * The required throughput, as a fraction of the offered load or of the links' capacity, whichever is lower. It is below
+ * 1 because headers use bandwidth too.
+ */
 const SHARE_MIN = 0.75;
 const WITHIN_US = 30 * SECOND_US;
 const codec = jsonCodec<Message>();
@@ -136,7 +142,9 @@ function offeredRate({ settings }: Context): number {
   return (settings.capacity * settings.loadPercent) / 100;
 }
 
-/** The liveness condition that the group carries its load, or nearly its capacity, again. The load then ends. */
+/**
+ * The liveness condition that the group's throughput returns to `SHARE_MIN` of what is possible. The load then ends.
+ */
 function throughputReturns(load: Load, context: Context): Eventually {
   const wanted = Math.floor(
     (SHARE_MIN * Math.min(offeredRate(context), context.settings.capacity) * MEASURED_US) / 1e6,

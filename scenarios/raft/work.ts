@@ -15,7 +15,10 @@ type Leadership = {
   readonly sentUpTo: Map<number, number>;
   /** For each follower, the highest log index in any append that was sent to it. */
   readonly highestSent: Map<number, number>;
-  /** The number of commands that it has accepted since its last append, and that are not counted as held back yet. */
+  /**
+   * The number of commands that the leader has accepted since its last append, and that have not yet been counted in
+   * "raft.command-held-back".
+   */
   unsent: number;
   round: number;
   answeredRound: number;

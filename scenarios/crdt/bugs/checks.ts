@@ -35,9 +35,7 @@ export const EDITOR_CHECKS: Bug["checks"] = [
   "no-uncaught-error",
 ];
 
-/**
- * The checks that may detect a catalogued bug in how CRDT documents synchronize across changes of their record.
- */
+/** The checks that may detect a catalogued bug in how CRDT documents synchronize across changes of their schema. */
 export const DEPLOY_CHECKS: Bug["checks"] = [
   "document-deploys",
   "document-erased",

@@ -1,10 +1,13 @@
-/** The witnesses of the bugs in how a replica without peers starts, and takes nested updates. */
+/** Scripted cases for the catalogued bugs in how a replica without peers restarts, and handles nested updates. */
 import type { Host } from "../../../sim/host.ts";
 import { load, type Verdict } from "../../witness.fixture.ts";
 
 type Crdt = typeof import("../../../systems/crdt/index.ts");
 
-/** Runs `script` as a program. It returns a counter's value, which must be `expected`, or null after a refusal. */
+/**
+ * Runs `script` as a program. The script returns a counter's value, which must equal `expected`, or null if the replica
+ * has refused to start.
+ */
 async function witness(
   root: string,
   expected: number,
@@ -35,7 +38,7 @@ async function startCounter(crdt: Crdt, host: Host, port: number) {
   return { add, state: replica.state, value: () => crdt.pnCounterValue(replica.state), type: crdt.pnCounter };
 }
 
-/** A bit of the first of two updates flips. */
+/** Flips a bit on the disk in the first of two stored updates. */
 export const witnessOnlyCopy = (root: string): Promise<Verdict> =>
   witness(root, 11, async (host, start) => {
     const { add } = await start(host);
@@ -48,7 +51,7 @@ export const witnessOnlyCopy = (root: string): Promise<Verdict> =>
     );
   });
 
-/** Two boots have the same count, because the second starts from a copy that was made before the first. */
+/** Two boots have the same incarnation number, because the second starts from a backup taken before the first. */
 export const witnessRestored = (root: string): Promise<Verdict> =>
   witness(root, 23, async (host, start) => {
     const boot = async (id: number, amount: number) => {
@@ -63,7 +66,7 @@ export const witnessRestored = (root: string): Promise<Verdict> =>
     return first.value();
   });
 
-/** A `prepare` computes its operation, and then makes another update. */
+/** A `prepare` callback computes its operation, and then makes another update before it returns. */
 export const witnessNested = (root: string): Promise<Verdict> =>
   witness(root, 11, async (host, start) => {
     const { add, value } = await start(host);

@@ -1,11 +1,14 @@
-/** The servers of a store on the simulator, with the real node, log and disk, and the monitor of their group. */
+/** Runs the servers of a KV store on the simulator, with the real node, log and disk, under the Raft monitor. */
 import { RaftMonitor } from "../../../checkers/raft/monitor.ts";
 import type { RaftStateRecord } from "../../../checkers/raft/record.ts";
 import type { Control } from "../../../sim/control.ts";
 import { RAFT_DEFAULTS } from "../../../systems/raft/options.ts";
 import { load } from "../../witness.fixture.ts";
 
-/** The store has three servers by default. The code is that below `root`, the sources or a mutant. */
+/**
+ * Calls `use` with a running store, of three servers by default. Its code is loaded from the folder `root`, which holds
+ * either the sources or a copy with a bug's patch.
+ */
 export async function withRealStore<T>(
   root: string,
   { seed, members = ["n1", "n2", "n3"] }: { readonly seed: string; readonly members?: readonly string[] },

@@ -1,8 +1,8 @@
 /**
- * The state machine of the counter that generations.ts runs, and a client that checks its calls. The client uses what
- * the manual allows and the store's workload does not do: several open calls of one client, results of every kind that
- * can be stored, and bursts that cross the manual's limits. It repeats commands of any earlier generation, so it also
- * checks that a backup holds the records of client ids.
+ * The state machine of the counter that generations.ts runs, and a client that checks its calls. The client tests
+ * documented features that the KV store's workload does not use: concurrent calls of one client, results of every
+ * storable type, and bursts that exceed the documented limits. It also repeats commands that it sent before a restore,
+ * to check that a backup keeps the records that deduplicate commands by client id.
  */
 import { showCompactly } from "../../../checkers/differences.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -19,7 +19,7 @@ import { CALLS_MAX } from "./model.ts";
 export type Id = { readonly client: string; readonly sequence: number; readonly kind: number };
 
 export type State = {
-  /** Each call of `initial` sets another value, so this shows which initial state a member started from. */
+  /** A value that differs for each call of `initial`, and so shows which initial state a member started from. */
   founder: string;
   count: number;
   version: number;
@@ -37,7 +37,7 @@ export type Command =
   | { readonly id: Id };
 export type Counter = Replica<State, Command, unknown>;
 
-/** The number of records that a group keeps for one client, as the manual states it. */
+/** The documented number of commands per client whose results a group keeps for deduplication. */
 const RECORDS_MAX = 128;
 const BURST_PER_MILLION = 40_000;
 const FLOOD_PER_MILLION = 4_000;
@@ -53,7 +53,7 @@ const RESULTS: readonly { readonly of: (count: number) => Outcome; readonly isSt
   { of: (count) => ({ result: String(count).padEnd(40_000) }) },
   { of: (count) => ({ result: String(count).padEnd(1_048_577) }), isStored: false },
 ];
-/** The position of the result that takes a crowd of large results over its limit. */
+/** The index in `RESULTS` of a long result. Runs use it to exceed the limit on the total size of stored results. */
 const LONG_RESULT = 6;
 
 /** Applies a command with a client id. The state shows whether it was applied before, also in a restored group. */
@@ -87,7 +87,7 @@ export class CounterClient {
     const ids = Array.from({ length: isBurst ? RECORDS_MAX + random.between(-1, 3) : random.between(1, 3) }, (): Id => {
       const drawn = random.below(random.chance(50_000) ? RESULTS.length : LONG_RESULT);
       const kind = crowd?.limit === "results" ? LONG_RESULT : drawn;
-      // A long result would make every later snapshot slow, if the run has small chunks.
+      // Use long results only in runs that test the limits. With small chunks, they make every later snapshot slow.
       const isPlain = isBurst || (kind === LONG_RESULT && crowd === null);
       return { client: this.#name, sequence: (this.#sequence += random.between(1, 2)), kind: isPlain ? 0 : kind };
     });
@@ -115,7 +115,7 @@ export class CounterClient {
     }
   }
 
-  /** Repeats a command that the group's first backup has recorded. Only the oldest records may have expired. */
+  /** Repeats a command of a synthetic client (crowd.ts). Only the oldest clients' records may have expired. */
   async #repeatFromCrowd(counter: Counter, { clients, keptFrom, result }: Crowd): Promise<void> {
     const number = this.#random.pick([0, keptFrom, this.#random.below(clients)]);
     const outcome = await submit(counter, { client: `c${number}`, sequence: CROWD_SEQUENCE, kind: 0 });
@@ -125,7 +125,7 @@ export class CounterClient {
       expectEqual(this.#host, "replica-results", `the command of c${number}`, textOf(outcome), textOf({ result }));
   }
 
-  /** Rarely submits a command that is too large, or makes more calls at once than a member takes. */
+  /** Occasionally submits a command that is too large, or more concurrent calls than a member accepts. */
   async crossLimits(counter: Counter, command: Command, raft: RaftOptions): Promise<void> {
     const host = this.#host;
     const isServing = counter.status().problem === null;
@@ -135,7 +135,7 @@ export class CounterClient {
       expectEqual(host, "replica-errors", "a command above the limit", code, "too-large");
     } else if (this.#random.chance(FLOOD_PER_MILLION)) {
       host.mark("kv.calls-flood");
-      // The surplus must be refused, and the calls before it are cancelled, because they would take most of the run.
+      // The call beyond the limit must be refused. Cancel the others, because they would take most of the run.
       const controller = new AbortController();
       const { signal } = controller;
       const calls = Array.from({ length: CALLS_MAX }, () => counter.submit(command, { signal }));

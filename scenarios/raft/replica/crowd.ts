@@ -1,6 +1,7 @@
 /**
- * Makes a backup whose records of client ids are just below one of their limits. No run is long enough to submit that
- * many commands, so a group starts from such a backup, and its first commands cross the limit.
+ * Makes a backup with a crowd: so many synthetic clients that their deduplication records are just below a limit. No
+ * run is long enough to submit that many commands, so a group starts from such a backup, and its first commands cross
+ * the limit.
  */
 import type { Random } from "../../../sim/random.ts";
 import { withVersion } from "../../../systems/kit/sealed.ts";
@@ -12,11 +13,11 @@ import { Sessions } from "../../../systems/raft/replica/sessions.ts";
 import { storeOutcome } from "../../../systems/raft/replica/stored-outcome.ts";
 import { jsonState } from "../../../systems/raft/replica-json.ts";
 
-/** The clients `c0`, `c1` and so on, each of which has had one command with this `result`. `c0` is idle longest. */
+/** The synthetic clients `c0`, `c1`, …, each with one recorded command that returned `result`. `c0` is the oldest. */
 export type Crowd = {
   readonly limit: "clients" | "results";
   readonly clients: number;
-  /** The number of the first client whose record must outlast the run, according to the manual. */
+  /** The records of the clients from this number on must not expire during the run, given the documented limits. */
   readonly keptFrom: number;
   readonly result: string;
 };
@@ -39,7 +40,7 @@ export function backupOf({ clients, result }: Crowd, state: object): Uint8Array 
   return encodeBackup(wrap([RESTORED_RECORD, part], jsonState().encode(state)));
 }
 
-/** Returns a KV store's backup with further clients, which have written later than its own, and with higher numbers. */
+/** Returns a KV store's backup with `clients` synthetic sessions added. These are newer than the existing sessions. */
 export function withCrowd(backup: Uint8Array, clients: number): Uint8Array {
   const { sections, state } = unwrap(decodeBackup(backup).state);
   const sessions = new Sessions(1);

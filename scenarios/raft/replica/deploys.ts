@@ -2,8 +2,9 @@
  * Deploys and rolls back releases of the KV store that runs on `startReplica`, and checks the library's response.
  *
  * In a run with versions, release N declares version N - 1 of the state machine. Some runs also submit probes: commands
- * that change no key of the store, and for which `apply` may throw. Under faults, a probe has one outcome everywhere, and
- * must raise no alarm. After the faults, one probe throws on a single member, which must halt and is then replaced.
+ * that change no key of the store, and for which `apply` may throw. Under faults, a probe has the same outcome on all
+ * members, so none may report a divergence. After the faults, one probe throws on a single member, which must halt and
+ * is then replaced.
  */
 import type { Eventually } from "../../../run/scenario.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -38,7 +39,10 @@ export type Definition<State, Command, Result> = Pick<
 
 /** A command for which `apply` throws always, never, or only in the replica with this number. */
 type Probe = { readonly probe: boolean | number };
-/** The test in which the replica `start` on `host` diverges. `index` is at least that of the probe, once that is known. */
+/**
+ * The state of the test in which one replica diverges. `start` identifies that replica on `host`. `index` is an upper
+ * bound on the log index of the probe that makes it throw, once that is known.
+ */
 type Drill = { readonly host: string; readonly start: number; index: number; hasThrown: boolean; turns: number };
 type Submitter = { status(): ReplicaStatus; submit(command: never): Promise<unknown> };
 

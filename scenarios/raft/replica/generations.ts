@@ -31,7 +31,7 @@ type Generation = {
   readonly restore: Uint8Array | null;
   /** The version of the group's code. It rises with each restore. */
   readonly version: number;
-  /** The clients whose records the group's first backup held, or null. */
+  /** The synthetic clients (crowd.ts) in the backup from which the first group started, or null. */
   readonly crowd: Crowd | null;
   /** The hosts that have formatted a data folder for this group. */
   readonly started: Set<string>;
@@ -65,7 +65,9 @@ const PORT = 7002;
 const MEMBERS = 3;
 const GENERATIONS_MAX = 6;
 const RUNS_PER_MILLION = 350_000;
-/** The probability that the first group starts near a limit of its records. Each of its backups has megabytes. */
+/**
+ * The probability that the first group starts from a crowd (crowd.ts). It is low, because such backups take megabytes.
+ */
 const CROWD_PER_MILLION = 150_000;
 const CROWD_GENERATIONS_MAX = 2;
 const PAUSE_US_MAX = 150_000;
@@ -94,7 +96,7 @@ export function operateGenerations(host: Host, context: KvContext): void {
   host.spawn("generations", () => new CounterOperator(host, context, history).work());
 }
 
-/** The liveness condition that the founding or the restore of the counter's last group ends, wherever it was interrupted. */
+/** The liveness condition that the counter's last group finishes its creation or restore, despite any interruption. */
 export function lastGenerationServes(context: KvContext): Eventually {
   const pending = (): string | null => {
     const { generations, running } = histories.get(context)!;
@@ -194,7 +196,8 @@ class CounterOperator {
       },
     };
     const raft = this.#raftOptionsOf(generation);
-    // Only a restored group changes, because a late founder of any other may belong to a later generation.
+    // Change the members only of a restored group. In a new one, an initial member that starts late may already belong
+    // to a later generation.
     const canChange = generation.restore !== null && raft.hasPreVote && raft.hasCheckQuorum;
     const replica = await startReplica(host, {
       ...machine,
@@ -221,7 +224,10 @@ class CounterOperator {
     if (backup !== undefined) this.#foundNext(generation, backup.bytes, 0);
   }
 
-  /** A crowd's snapshots are too large for the small thresholds and chunks that runs draw. */
+  /**
+   * Returns a generation's Raft options. The snapshots of a crowd (crowd.ts) are too large for the small thresholds and
+   * chunks that runs draw.
+   */
   #raftOptionsOf({ crowd }: Generation): RaftOptions {
     const drawn = withoutSizeLimit(replicaRaftOptions(this.#context.settings));
     const { transport, heartbeatUs, electionTimeoutUsMin, electionTimeoutUsMax } = drawn;

@@ -20,7 +20,7 @@ export type Call = {
    * for a call without them.
    */
   readonly identity: string;
-  /** All calls with this `identity`, in order. The command carries the name of the first, because it must not vary. */
+  /** All calls with this `identity`, in order. Each retry must submit the same command, which names the first call. */
   readonly attempts: Call[];
   /** The code with which the call has failed, or null if it has not. */
   code: ReplicaErrorCode | null;

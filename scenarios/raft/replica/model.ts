@@ -46,7 +46,7 @@ export class CheckedReplica<State, Command, Result> {
   /** For each listener of `onApplied`, the position of the next command, or null if that is unknown. */
   readonly #watchers: Map<Call, Position | null> = new Map();
   #isInCall = false;
-  /** True once a call has ended as "indeterminate". Its command may then delay later ones. */
+  /** True once a call has ended as "indeterminate". Its command may still be pending, and delay later commands. */
   #hasAbandoned = false;
 
   constructor(host: Host, ledger: Ledger, timing: Timing) {

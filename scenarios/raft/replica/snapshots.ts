@@ -54,12 +54,13 @@ export function withoutSizeLimit({ snapshotBytesMax: _, ...options }: RaftOption
 }
 
 /**
- * The liveness condition that every serving member takes the snapshot that is due, if its state can be stored. A member
- * may wait for its turn, for a successor or for another attempt, but not forever, even if the awaited peer has crashed.
+ * The liveness condition that every serving member takes a snapshot once one is due, if its state can be serialized. A
+ * member may postpone it while a peer takes one, while it hands over its leadership, or after a failed attempt. It must
+ * not do so forever, even if the peer that it waits for has crashed.
  */
 export function snapshotsTaken(control: Control, ledger: Ledger, settings: KvContext["settings"]): Eventually {
   const { snapshotThresholdEntries, snapshotBytesPerEntry = Infinity } = replicaRaftOptions(settings);
-  // The next attempt after a state that could not be stored comes 10 s later, so only some runs wait for it.
+  // A member retries 10 s after it has failed to serialize its state. To save time, only some runs wait for that.
   const awaitsAttempts = new Random(String(settings.transferDraw), "attempts").chance(OPTION_PER_MILLION);
   const pending = (): string | null => {
     for (const { id, name } of ledger.staying) {
