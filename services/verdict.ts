@@ -143,8 +143,8 @@ function openGaps(name: string, gaps: readonly Gap[]): string[] {
     const start = `${name} has gaps of the kind "${kind}", which can hide a race`;
     if (!Object.hasOwn(NEXT_STEPS, kind)) return `${start} (${gapText(own[0]!)}). Run the campaign again.`;
     return (
-      `${start}. To close them, ${NEXT_STEPS[kind as AcceptableKind]}. To accept them, pass ` +
-      `--accept-gaps ${kind} to try, or add to the scenario acceptGaps: ["${kind}"], or for only these ${acceptOf(subjects)}`
+      `${start}. To close them, ${NEXT_STEPS[kind as AcceptableKind]}. To accept them, give the command "try" ` +
+      `--accept-gaps ${kind}, or add to the scenario acceptGaps: ["${kind}"], or for only these ${acceptOf(subjects)}`
     );
   });
 }

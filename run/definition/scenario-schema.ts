@@ -169,6 +169,8 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
   switch (issue.code) {
     case "unrecognized_keys": {
       const key = issue.keys[0]!; // this kind of issue lists at least one key
+      if (key === "hasShares" || (key === "size" && issue.path[0] === "settings"))
+        return complain(path, `the field ${showValue(key)} is gone.`, "Remove it, or declare faults.classes instead.");
       return complain(
         path,
         `unknown field ${showValue(key)}.`,

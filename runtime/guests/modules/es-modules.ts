@@ -1,6 +1,9 @@
 /** Links and evaluates the ES modules of one boot, which transform.ts has turned into `System.register` calls. */
 import type { Internal } from "../internals.ts";
 
+/** Matches the error for a variable that only CommonJS modules have. Like Node, the loader adds the reason to it. */
+const COMMONJS_GLOBAL = /^(require|module|exports|__dirname|__filename) is not defined$/;
+
 export type Setter = (namespace: Internal) => void;
 type Declared = { readonly setters: readonly (Setter | null)[]; readonly execute: () => Promise<void> | undefined };
 
@@ -122,6 +125,8 @@ export class EsModule {
       });
       return this.#pending;
     } catch (error) {
+      if (error instanceof ReferenceError && COMMONJS_GLOBAL.test(error.message))
+        error.message += " in ES module scope. Use `import`, `createRequire` or `import.meta.dirname` instead.";
       this.#failure = { error };
       throw error;
     } finally {

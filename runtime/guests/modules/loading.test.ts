@@ -43,7 +43,7 @@ test("an ES module that Node could not run fails here too", async () => {
   });
   expect(lines).toEqual([
     "SyntaxError: The requested module './lib.mjs' does not provide an export named 'absent'",
-    "ReferenceError: __dirname is not defined",
+    "ReferenceError: __dirname is not defined in ES module scope. Use `import`, `createRequire` or `import.meta.dirname` instead.",
     "loaded",
   ]);
 });
