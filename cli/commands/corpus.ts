@@ -231,7 +231,7 @@ function patchOffer(entries: readonly ListedEntry[]): string[] {
   );
   if (fix === null)
     return [
-      'Git has no new change that could be the fix. For "corpus verify", store a patch that brings the bug back:',
+      'No change in a git repository looks like the fix. For "corpus verify", store a patch that brings the bug back:',
       keep("FILE"),
       "If the fix is in an installed package, compare its file with a copy that still has the bug:",
       "  diff -u node_modules/PACKAGE/index.js BUGGY-COPY.js > FILE",
