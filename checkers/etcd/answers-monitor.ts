@@ -25,7 +25,7 @@ type Call = Omit<EtcdAskedRecord, "request"> & {
   readonly withinUs: number;
   /** True if the member proposed or forwarded a command when the request arrived. */
   isProposed?: true;
-  /** The time at which a snapshot replaced the member's store, before the member had applied anything after that. */
+  /** The time at which the member restored a snapshot, if it had applied no entry since it proposed this command. */
   overtakenUs?: number;
   /** For a streaming call, the revision in its latest response. */
   revision?: number;
@@ -124,7 +124,10 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     if (this.#latest?.member.host === host && this.#latest.askedUs === timeUs) this.#latest.isProposed = true;
   }
 
-  /** A member repeats an attempt that an election has ended, so the last one begins up to a request timeout later. */
+  /**
+   * Returns the time that a member may take to respond. If an election interrupts a request, the member retries it, so
+   * the last attempt may begin up to a request timeout after the request arrived.
+   */
   #timeoutOf(method: string, request: Fields, isRead: boolean): number {
     const { requestTimeoutUs, confirmTimeoutUs } = this.#limits;
     const repeatUs = requestTimeoutUs + RETRY_US;
@@ -181,7 +184,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
       refused === null ? `was answered with ${shown(response)}` : `was refused (${refused ?? "unknown"})`;
     const isRight = refused !== undefined && this.#isRightNow(call, response, refused, record.isRelayed, timeUs);
     if (!isRight) this.#report(call, `${outcome()}, which the member's state does not justify`);
-    // A relayed outcome is compared with the log at the leader that gave it.
+    // If this member only relayed the leader's reply, that reply is checked against the log at the leader.
     if (!isRight || record.isRelayed || (refused !== null && TRANSIENT.includes(refused))) return;
     const member = { state: call.member.state };
     const fits = (): boolean => this.#fitsLog(call, { response, refused, member });
@@ -220,7 +223,7 @@ export class EtcdAnswersMonitor implements Monitor<EtcdRecords> {
     if (LOCAL.includes(method)) return false;
     const isEntry = isCommand(method, request);
     const isRead = CONFIRMED.includes(method) || (method === "kv/txn" && !isEntry);
-    // A member waits out an election, so it reports none for a read or a command.
+    // During an election a member waits for a leader, so it must not refuse a read or a command for lack of one.
     if ((isRead && refused !== "timeout") || (isEntry && /leader/.test(refused))) return false;
     if (member.runningSinceUs >= askedUs) return true;
     if (isEntry && this.#isOvertaken(call, timeUs)) return false;

@@ -60,7 +60,7 @@ function hasUrlOf({ peerURLs = [] }: Fields, host: Host | undefined): boolean {
   return (peerURLs as readonly string[]).includes(peerUrlAt(host));
 }
 
-/** Returns the host for which the member was added, or on which it founded the cluster. */
+/** Returns the host of a member: that of its peer URL if it was added later, or else that of its founder's id. */
 function hostOfMember(id: number, { states, limits }: Exchange): Host | undefined {
   const record = states.at(-1)!.members.get(String(id)) ?? {};
   return "peerURLs" in record ? limits.hosts.find((host) => hasUrlOf(record, host)) : limits.hosts[id - 1];

@@ -203,7 +203,7 @@ export class EtcdLeaseClockMonitor implements Monitor<EtcdRecords> {
     const member = this.#group.at(host);
     this.#open.delete(`${host} ${record.call}`);
     if (call === undefined || member === undefined || !("response" in record) || !this.#store.isSound) return;
-    // A relayed response is checked at the leader that gave it.
+    // If this member only relayed the leader's response, that response is checked at the leader.
     if (record.isRelayed) return;
     this.#judged += 1;
     const { ID, TTL, grantedTTL } = record.response as { ID: string; TTL: number; grantedTTL?: number };

@@ -59,7 +59,8 @@ export class EtcdRequestedMonitor implements Monitor<EtcdRecords & RaftRecords> 
       const isLearner = request["isLearner"] === true;
       const isSame = (asked: Fields): boolean =>
         isEqual(asked["peerURLs"], request["peerURLs"]) && asked["isLearner"] === request["isLearner"];
-      // A record with peer URLs adds a member. Any other is that of a member which starts, and must keep its role.
+      // A record with peer URLs adds a member. A record without them is written when a member starts, and must not
+      // change whether that member is a learner.
       const isNew = "peerURLs" in request;
       this.#require(
         moment,

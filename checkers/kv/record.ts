@@ -23,8 +23,9 @@ export type KvAppliedRecord = {
   readonly sequence: number;
   readonly write: KvWriteRecord;
   /**
-   * `isSwapped` is false only for a cas that did not write, and `isRepeated` means that the session had this result.
-   * Null if the write was ignored, because the session no longer knows whether it has taken effect.
+   * The write's result. `isSwapped` is false only for a cas that did not write. `isRepeated` is true for a retry that
+   * got the stored result of its first attempt. Null if the write was ignored, because it is too old for the session to
+   * know whether it has already taken effect.
    */
   readonly result: { readonly isSwapped: boolean; readonly isRepeated: boolean } | null;
   /** Copies the store's values. Call it before the store changes again. */

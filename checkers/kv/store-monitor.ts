@@ -14,7 +14,7 @@ import type { Listeners, Monitor, Violation } from "../monitor.ts";
 import type { KvAppliedRecord, KvRecords, KvWriteRecord } from "./record.ts";
 
 type Result = KvAppliedRecord["result"];
-/** The last write of a session that took effect. `floor` is the highest number of the session's writes before it. */
+/** A session's most recently executed write. `floor` is the highest sequence number among its earlier writes. */
 type Session = { readonly sequence: number; readonly isSwapped: boolean; readonly floor: number };
 
 /** Maximum number of violations to record. Later violations in the same run add no information. */

@@ -9,7 +9,10 @@ export type RaftRecords = {
   readonly "raft.ack": RaftAckRecord;
   readonly "raft.step": RaftStepRecord;
   readonly "raft.turn": RaftTurnRecord;
-  /** The messages of a node that a test hides from the monitors, because it has tampered with the node's folder. */
+  /**
+   * The messages that a node has sent while a test hides its "raft.turn" records from the monitors. A test does that
+   * after it has tampered with the node's files.
+   */
   readonly "raft.sent-unwatched": Pick<RaftTurnRecord, "node" | "sent">;
   /**
    * A booting node has found its log or snapshot damaged. It then stays out of the group, requests a repair, or becomes

@@ -1,4 +1,4 @@
-/** The backends that one value of the replicated map lists for a service. They are parsed once for each value. */
+/** Parses the backends of a service from its value in the replicated map, and caches the resulting list. */
 import type { Address } from "../../sim/host.ts";
 import { addressText } from "../kit/single-port.ts";
 import { parseBackend } from "./vip.ts";
@@ -13,7 +13,7 @@ export type PublishedBackend = Address & {
   readonly isReachable: boolean;
 };
 
-/** How this node sees a node that has published backends. Those of a node that is gone are not listed. */
+/** The status of a node that has published backends, as this node sees it. A "gone" node's backends are omitted. */
 export type Standing = "reachable" | "unreachable" | "gone";
 
 export class Listing {
@@ -29,7 +29,7 @@ export class Listing {
     this.#standings = new Map(this.#published.map(({ node }) => [node, null]));
   }
 
-  /** Returns a new array with each address once. Its entries are built again only if a node's standing has changed. */
+  /** Returns the backends in a new array, one for each address. They are cached until a publisher's status changes. */
   backends(standingOf: (node: string) => Standing): PublishedBackend[] {
     let hasChanged = false;
     this.#standings.forEach((known, node) => {
@@ -56,7 +56,7 @@ export class Listing {
   }
 }
 
-/** Returns the name of the node that publishes under this escaped name. */
+/** Decodes the URL-encoded name of the node that published a backend. Returns a malformed name unchanged. */
 export function nodeOf(agent: string): string {
   try {
     return decodeURIComponent(agent);

@@ -74,7 +74,7 @@ export class Pool {
 
   /**
    * Chooses a backend that has a positive weight and is not in `tried`, and counts a connection to it. Returns null if
-   * there is none. The list is prepared again only if it is another array than in the last call.
+   * there is none. The candidates are cached for as long as `backends` is the same array.
    */
   lease(backends: readonly ProxyBackend[], tried: readonly Address[]): Lease | null {
     this.#forgetAllBut(backends);
@@ -123,7 +123,7 @@ export class Pool {
     next.stats.credit -= 1;
     const cost = this.#costOf(next.stats, nowUs);
     const isBusy = next.stats.connections >= (open * next.weight) / weights + EXCESS_MAX;
-    // No backend costs less than the minimum, so this one cannot be slow.
+    // A backend is slow if it costs `SLOWNESS_MAX` times as much as the best, which costs at least `COST_Q8_MIN`.
     if (!isBusy && cost <= SLOWNESS_MAX * COST_Q8_MIN) return next;
     const loads = all.map((each) => this.#scoreOf(each, nowUs) / each.weight);
     const best = all[loads.reduce((least, load, i) => (load < loads[least]! ? i : least), 0)]!;
@@ -140,7 +140,7 @@ export class Pool {
   }
 
   #costOf({ ewma }: BackendStats, nowUs: number): number {
-    // A cost only decays, so the decay need not be computed for one that is already at the minimum.
+    // A latency cost only falls as it decays, so skip the computation if it is already at the minimum.
     if (ewma.costQ8 <= COST_Q8_MIN) return COST_Q8_MIN;
     return Math.max(COST_Q8_MIN, costQ8At(ewma, nowUs, this.#options.decayUs));
   }
@@ -177,7 +177,7 @@ export class Pool {
     };
   }
 
-  /** Keeps a backend's statistics beyond the current list. */
+  /** Stores a backend's statistics by its address, so that they survive a change of the list of backends. */
   #track(candidate: Candidate): void {
     if (!candidate.stats.isTracked) this.#statsByBackend.set(addressText(candidate), candidate.stats);
     candidate.stats.isTracked = true;

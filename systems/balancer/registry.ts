@@ -22,12 +22,15 @@ export function keyOf(registration: Omit<Registration, "weight">): string {
   return `${registration.service}=${addressText(registration)}`;
 }
 
-/** Rejects with DataLossError if `openRegistry` would. */
+/** Checks the registry's files without changing them. Rejects with DataLossError if `openRegistry` would. */
 export function verifyRegistry(host: DiskHost, skipsDamage: boolean): Promise<void> {
   return verifyJournal(host, FOLDER, { hasPeers: false, skipsDamage });
 }
 
-/** Loads the registry. It has no copy on other nodes, so it rejects with DataLossError unless `skipsDamage` is set. */
+/**
+ * Loads the registry. No other node has a copy of it, so if its files are damaged or have vanished, this rejects with
+ * DataLossError unless `skipsDamage` is set.
+ */
 export async function openRegistry(host: Host, skipsDamage = false): Promise<Registry> {
   const entries = new Map<string, Registration>();
   const apply = (change: Change): true => {

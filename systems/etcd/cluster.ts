@@ -32,7 +32,7 @@ export const CHANGE_ERRORS: { readonly [refusal in ChangeRefusal]: ErrorName } =
   "no-quorum": "no-quorum",
 };
 
-/** The membership operations that depend on how members are located. open/roster.ts uses their stored records. */
+/** Maps members to their URLs, for the membership API. open/roster.ts implements it on stored member records. */
 export type Roster = {
   /** Throws EtcdError if the peer URLs are not valid for a member. */
   check(peerURLs: readonly string[]): void;

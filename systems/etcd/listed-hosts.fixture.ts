@@ -1,4 +1,4 @@
-/** The members of a `LocalGroup`, for tests of a handler whose store has no records of founders. */
+/** A `Roster` for a fixed list of hosts. Tests use it with a `LocalGroup`, whose store has no member records. */
 import { membersOf } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/message.ts";
 import type { Roster } from "./cluster.ts";

@@ -20,7 +20,7 @@ export type PortInit = {
   readonly host: Host;
   readonly handler: RequestHandler;
   readonly streams: WatchStreams;
-  /** The numbers of connections and calls so far, which name them in observations. A member's ports share them. */
+  /** Counters that number the connections and calls in observations. All ports of a member use the same counters. */
   readonly counts: { connections: number; calls: number };
 };
 

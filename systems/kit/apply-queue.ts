@@ -1,14 +1,14 @@
 /**
  * Runs a journal's `apply` calls in order. If one returns a promise, the next call waits for it, however long that
- * takes. The promise may never settle, for example if it waits for a later record, so the callers are notified of a
- * long wait.
+ * takes. The promise may never settle, for example if it waits for a later record. After `WAIT_SECONDS`, the queue
+ * therefore counts as stuck, and notifies its callers.
  */
 import type { Host } from "../../sim/host.ts";
 
 /** The wait is counted in polls instead of in time, so that a pause of the whole process does not count. */
 const POLL_US = 50_000;
 const WAIT_SECONDS = 5;
-/** The limit at boot is higher, because a program whose `apply` always exceeds it cannot start. */
+/** The limit on a pending `apply` during boot. It is higher, because exceeding it keeps the program from starting. */
 const BOOT_WAIT_SECONDS = 60;
 
 export class ApplyQueue {
@@ -27,12 +27,12 @@ export class ApplyQueue {
     this.#folder = folder;
   }
 
-  /** The error for callers while a promise is pending beyond the limit, and otherwise null. */
+  /** The error to report while a promise of `apply` has been pending for too long. Otherwise null. */
   get stuck(): Error | null {
     return this.#stuck;
   }
 
-  /** Calls `listener` as soon as the queue is stuck. Returns a function that cancels the call. */
+  /** Calls `listener` once a promise of `apply` has been pending for too long. Returns a function to unsubscribe. */
   whenStuck(listener: (error: Error) => void): () => void {
     if (this.#stuck === null) this.#onStuck.add(listener);
     else listener(this.#stuck);
@@ -100,7 +100,7 @@ export class ApplyQueue {
     if (!this.#isPolling) this.#host.spawn("apply", () => this.#poll());
   }
 
-  /** Watches pending promises. It sleeps, because unlike a timer, a sleep keeps an embedding process alive. */
+  /** Measures how long a promise stays pending. It uses `sleep`, which unlike a timer keeps a Node process alive. */
   async #poll(): Promise<void> {
     if (this.#isPolling) return;
     this.#isPolling = true;

@@ -1,6 +1,6 @@
 /**
- * Identifies the boots of a host, and divides the 48-bit ids of requests among them, so that a late reply matches no
- * newer request.
+ * Identifies the boots of a host, and gives each boot its own range of the 48-bit request ids. A late reply to an
+ * earlier boot then matches no request of the current boot.
  */
 import type { Host } from "../../sim/host.ts";
 

@@ -61,8 +61,9 @@ export function crc32OfRange(bytes: Uint8Array, start: number, end: number, befo
 }
 
 /**
- * Returns the CRC-32 of two byte sequences in a row, from their checksums and the length of the second. Appending a
- * byte multiplies the first checksum by x^8 modulo the polynomial, so that factor is raised to the length by squaring.
+ * Returns the CRC-32 of the concatenation of two byte sequences, from their checksums and the length of the second.
+ * Appending a byte multiplies the first checksum by x^8 modulo the CRC polynomial. That factor is raised to the power
+ * of the length by repeated squaring.
  */
 export function combineCrc32(first: number, second: { readonly checksum: number; readonly length: number }): number {
   let crc = first;
@@ -74,7 +75,7 @@ export function combineCrc32(first: number, second: { readonly checksum: number;
   return (crc ^ second.checksum) >>> 0;
 }
 
-/** Multiplies two polynomials in reflected form, modulo that of CRC-32. */
+/** Multiplies two polynomials in bit-reflected form, modulo the CRC-32 polynomial. */
 function multiply(a: number, b: number): number {
   let product = 0;
   let shifted = b;

@@ -56,7 +56,7 @@ export function streamFrame(payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Returns the same bytes as `streamFrame` of the result of `seal` (sealed.ts), but writes them only once. */
+/** Encodes a value with its length and checksum. It equals `streamFrame` of `seal` (sealed.ts), but saves a copy. */
 export function sealedFrame<T>(shape: Shape<T>, value: T): Uint8Array {
   const start = LENGTH_BYTES + CHECKSUM_BYTES;
   const writer = new ByteWriter(start + shape.size(value));
@@ -71,7 +71,7 @@ export function sealedFrame<T>(shape: Shape<T>, value: T): Uint8Array {
 /** Splits the bytes received on a connection into the payloads of their frames. It copies each byte once. */
 export class StreamFrames {
   readonly #bytesMax: number;
-  /** The length of the current frame, as far as its first `#lengthBytes` bytes give it. */
+  /** The current frame's length prefix, of which only `#lengthBytes` bytes may have arrived so far. */
   #length = 0;
   #lengthBytes = 0;
   /** The received part of the current frame's payload, or null if none has arrived. */
@@ -97,7 +97,7 @@ export class StreamFrames {
         throw new DecodeError(Math.max(0, at - LENGTH_BYTES), `a frame of ${length} bytes is too long.`);
       const end = at + length - (this.#partial?.length ?? 0);
       if (end > bytes.length) {
-        // The length may be corrupt, so a longer payload gets its memory only as it arrives.
+        // The length prefix may be corrupt, so limit the first allocation. The buffer grows as more bytes arrive.
         this.#partial ??= new ByteWriter(Math.min(length, STREAM_FRAME_BYTES_MAX));
         this.#partial.raw(bytes.subarray(at));
         return payloads;

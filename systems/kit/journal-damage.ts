@@ -1,6 +1,6 @@
 /**
- * What a boot does with a journal that is damaged or has vanished. It never erases a damaged file. If the journal has
- * the only copy of its records, the boot is refused until an operator accepts the loss.
+ * Handles a journal whose files are damaged or have vanished at boot. A damaged file is never erased. If the journal
+ * has the only copy of its records, the boot is refused until an operator accepts the loss.
  */
 import type { Host } from "../../sim/host.ts";
 import { DecodeError } from "./decode-error.ts";
@@ -16,13 +16,13 @@ import {
   type StoredPair,
 } from "./journal-files.ts";
 
-/** The protection of a journal against damage and loss. */
+/** The options that decide whether a journal may be opened although its files are damaged or have vanished. */
 export type Protection = {
   /** True if other nodes have copies of the records, so that this one can recover what it has lost. */
   readonly hasPeers: boolean;
   /** True if the operator accepts a loss of records. */
   readonly skipsDamage: boolean;
-  /** True for the journals of `openJournal`, whose snapshots were not empty files in any release. */
+  /** True for the journals of `openJournal`. No release wrote an empty snapshot for them, so an empty one is damage. */
   readonly isJson?: boolean;
 };
 
@@ -48,8 +48,9 @@ export async function verifyJournal(host: DiskHost, folder: string, protection: 
 }
 
 /**
- * Passes the intact records of a journal to `absorb`, and returns their number. Copies each file of which a part is not
- * loaded to `NAME.damaged`, unless that part is an unfinished write. Rejects with DataLossError.
+ * Passes the intact records of a journal to `absorb`, and returns their number. If part of a file cannot be loaded, the
+ * file is copied to `NAME.damaged`, unless that part is only an unfinished write. Rejects with DataLossError if
+ * `protection` does not allow the loss.
  */
 export async function loadProtected(
   host: Host,
@@ -66,18 +67,19 @@ export async function loadProtected(
     return 0;
   }
   if (pair.isTorn || damaged.length > 0) host.mark(`${journal.name}.torn-file`);
-  // The last seal is never synced, so a power loss often tears it. That loses no record, and is not worth a log line.
+  // The seal (sync marker) at the end of a journal is not synced itself, so a power loss often tears it. That loses no
+  // record, so it is not logged.
   const sealBytes = sealOf(numbersOf(names).at(-1)!).length;
   let count = 0;
   for (const file of [pair.snapshot, pair.journal]) {
     const isDamaged = damaged.includes(file);
-    // The records after the last seal of a journal count only up to the first broken one, which may be unfinished.
+    // After a journal's last sync marker, load records only up to the first broken one, which may be a torn write.
     const hasTail = file === pair.journal && pair.isSealed;
     const loaded = recordsBefore(file, hasTail ? Math.max(file.intactBytes, file.sealedBytes) : Infinity);
     const skipped = loaded.filter((record) => !absorbs(journal, record, isDamaged)).length;
     count += loaded.length;
     if (skipped > 0) host.mark(`${journal.name}.journal-gap`);
-    // Without seals, the end of a journal may have been broken by a crash or by damage.
+    // Format 1 has no sync markers, so a broken end of its journal may be either a torn write or disk damage.
     const isInDoubt = file === pair.journal && pair.isTorn && !pair.isSealed;
     if (isDamaged || isInDoubt || skipped > 0) {
       const copy =
@@ -86,7 +88,7 @@ export async function loadProtected(
     } else if (file === pair.journal && (file.bytes?.length ?? 0) - file.intactBytes > sealBytes)
       host.log(`${folder}/${file.name} ends with an unfinished write, which is discarded.`);
   }
-  // An older pair whose removal a crash has interrupted may have the only intact copy of the damaged records.
+  // If a crash left an older snapshot and journal behind, keep them too. They may have the damaged records intact.
   for (const name of damaged.length === 0 ? [] : numbersOf(names).slice(0, -1).flatMap(namesOf)) {
     const bytes = await readFile(host, `${folder}/${name}`);
     if (bytes !== null && bytes.length > 0) await setAside(host, folder, name, bytes);
@@ -109,18 +111,21 @@ async function inspect(
   return { pair, damaged };
 }
 
-/** Returns the files whose state no crash can have left. */
+/** Returns the files that are damaged in a way that a crash cannot explain. */
 function damagedOf(pair: StoredPair, names: readonly string[], { isJson = false }: Protection): JournalFile[] {
   const { snapshot, journal, isSealed } = pair;
   const wholeBytes = isSealed ? Math.min(snapshot.intactBytes, snapshot.sealedBytes) : snapshot.intactBytes;
   const isSnapshotWhole = wholeBytes === snapshot.bytes?.length && (wholeBytes > 0 || !(isSealed || isJson));
-  // Without seals, a record after a broken one is the best available sign that the broken one had been synced.
+  // Format 1 has no sync markers. There, an intact record after a broken one suggests that the broken one was synced.
   const syncedBytes = isSealed ? journal.sealedBytes : (journal.records.at(-1)?.offset ?? 0);
   const isJournalWhole = journal.intactBytes >= syncedBytes && (hasJournal(names) || !isSealed);
   return [...(isSnapshotWhole ? [] : [snapshot]), ...(isJournalWhole ? [] : [journal])];
 }
 
-/** Calls `absorb`. A damaged file may contain intact frames of another file, which a misdirected write has put there. */
+/**
+ * Calls `absorb`, and returns false for a record of a damaged file that cannot be decoded. A misdirected write may have
+ * put intact frames of another file there.
+ */
 function absorbs(journal: { absorb(record: Uint8Array): boolean }, record: Uint8Array, isDamaged: boolean): boolean {
   try {
     return journal.absorb(record);
@@ -130,7 +135,7 @@ function absorbs(journal: { absorb(record: Uint8Array): boolean }, record: Uint8
   }
 }
 
-/** Copies a file under a name that no other copy has, and returns that name. */
+/** Copies a file to `NAME.damaged`, or `NAME.damaged-2` and so on if that name is taken. Returns the name. */
 async function setAside(host: DiskHost, folder: string, original: string, bytes: Uint8Array): Promise<string> {
   for (let number = 1; ; number++) {
     const name = `${original}.damaged${number === 1 ? "" : `-${number}`}`;

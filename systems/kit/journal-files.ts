@@ -12,14 +12,14 @@ import { getU32 } from "./bytes.ts";
 import { type DiskHost, readFile } from "./files.ts";
 import { FRAME_HEADER, frame, payloadAt } from "./frame.ts";
 
-/** The first record of a sealed snapshot, which names the format. No other record may begin with "#" and be as short. */
+/** The first record of a snapshot, which names its format. Payloads this short that begin with "#" are reserved. */
 export const FORMAT = "#format 2";
 
 const NUMBER_SIGN = 0x23;
 const LABEL_BYTES_MAX = 20;
 /**
- * The search for intact frames after damaged bytes computes checksums over at most this multiple of the file's size.
- * After that, it looks only for frames as short as a seal, and for the frames that follow those.
+ * Limits the search for intact frames after damaged bytes: it checksums at most this multiple of the file's size.
+ * Beyond that, it looks only for very short frames, such as sync markers, and for the frames that follow those.
  */
 const SEARCH_FACTOR = 256;
 
@@ -34,11 +34,11 @@ export type JournalFile = {
   readonly format: string | null;
   /** The length of the file's intact prefix: the offset of the first damaged frame, or the file's length. */
   readonly intactBytes: number;
-  /** The offset at which the file's last seal ends, or 0 if it has none. All bytes before it were synced. */
+  /** The offset at which the file's last seal (sync marker) ends, or 0. All bytes before that offset were synced. */
   readonly sealedBytes: number;
 };
 
-/** The newest pair of files. It has all records, because its snapshot was durable before it got its name. */
+/** The newest snapshot and its journal. They have all records, because a snapshot is synced before it is renamed. */
 export type StoredPair = {
   readonly snapshot: JournalFile;
   readonly journal: JournalFile;
@@ -70,15 +70,15 @@ export function sealOf(number: number): Uint8Array {
   return frame(new TextEncoder().encode(`#${number}`));
 }
 
-/** Returns the text of a seal or of the format's name. Returns null for the payload of a record. */
+/** Returns the text of a control frame: a seal (sync marker) or the format's name. Returns null for a data record. */
 export function labelOf(payload: Uint8Array): string | null {
   if (payload[0] !== NUMBER_SIGN || payload.length > LABEL_BYTES_MAX) return null;
   return String.fromCharCode(...payload);
 }
 
 /**
- * Reads the newest pair among `names`, the files of `folder`. Returns null if there is none, and throws if it has a
- * newer format.
+ * Reads the newest snapshot and journal among `names`, the files of `folder`. Returns null if there are none, and
+ * throws if their format is newer than this release knows.
  */
 export async function readPair(host: DiskHost, folder: string, names: readonly string[]): Promise<StoredPair | null> {
   const number = numbersOf(names).at(-1) ?? 0;

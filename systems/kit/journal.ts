@@ -42,8 +42,8 @@ export type JournalOptions = {
    */
   beforeSnapshot?(): boolean | Promise<boolean>;
   /**
-   * Seals the files, and decides what happens if they are damaged. Without it, a file is loaded up to its first broken
-   * record, which suits only the models that exist in simulation alone.
+   * If set, the files get sync markers, and these options decide whether damaged files may be opened. Otherwise a file
+   * is loaded up to its first broken record, which suits only systems that run in simulation alone.
    */
   readonly protection?: Protection;
 };
@@ -57,7 +57,7 @@ export class Journal {
   /** The records that wait to be written, in the order of their `append` calls. */
   #waiting: Waiting[] = [];
   #isWriting = false;
-  /** True until the host has been told that the folder has records, whose loss a later boot must notice. */
+  /** True until the folder is added to `disk.markers`, from which a later boot can tell that files have vanished. */
   #needsMarker: boolean;
 
   private constructor(host: Host, options: JournalOptions, pair: Pair) {
@@ -179,7 +179,8 @@ async function beginPair(host: Host, { folder, snapshot, protection }: JournalOp
   await replaceFile(host, { folder, name: namesOf(number)[0] }, bytes);
   const file = await createJournal(host, folder, number);
   await host.disk.syncDir(folder);
-  // In format 1, an empty file can be a whole snapshot. A seal in the journal shows that this one must not be empty.
+  // An empty snapshot file is valid in format 1. Starting the journal with a seal (sync marker) identifies format 2, so
+  // a boot detects a snapshot that has been truncated to nothing.
   const beginsWithSeal = protection !== undefined && protection.isJson !== true;
   if (beginsWithSeal) await writeAt(host, file, 0, seal);
   return { number, file, seal, snapshotBytes: bytes.length, bytes: beginsWithSeal ? seal.length : 0 };

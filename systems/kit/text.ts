@@ -13,7 +13,7 @@ const DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Minimum length from which TextEncoder is faster than a loop. */
 const LONG_TEXT = 200;
 const ENCODER = new TextEncoder();
-/** TextEncoder would replace these. With the flag `u`, a surrogate pair is one code point outside this range. */
+/** Matches lone surrogates, which TextEncoder would replace. With the flag `u`, a surrogate pair does not match. */
 const LONE_SURROGATE = /[\ud800-\udfff]/u;
 const SURROGATE = /[\ud800-\udfff]/;
 

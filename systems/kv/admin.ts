@@ -1,4 +1,4 @@
-/** The operator's client of the KV store. Its calls are those of a server's replica, which it makes over TCP. */
+/** The operator's client of the KV store. It calls the administrative methods of a server's replica over TCP. */
 import type { Host } from "../../sim/host.ts";
 import { concatenate } from "../kit/bytes.ts";
 import { untilHostEnds } from "../kit/host-end.ts";
@@ -26,15 +26,15 @@ export type GroupView = {
  * rejects with RangeError if that is not in `members`. Other failures are a ReplicaError of `seedbed/raft`.
  */
 export type KvAdmin = {
-  /** Returns a server's role, leader and problem, or null if it does not reply within `timeoutUs`. */
+  /** Returns a server's role, its leader and any reason why it cannot serve. Null without a reply in `timeoutUs`. */
   status(server: string): Promise<ReplicaStatus | null>;
-  /** Returns a server's figures, or null if it does not reply. Only the leader has the lag of every member. */
+  /** Returns a server's health metrics, or null if it does not reply. Only the leader reports each member's lag. */
   health(server: string): Promise<ReplicaHealth | null>;
   /** Returns a server's member id and its Raft configuration, or null if it does not reply. */
   group(server: string): Promise<GroupView | null>;
   /**
-   * Adds a server that waits with an empty folder. Resolves when it has caught up and is a voter. `removeMember` and
-   * `replaceMember` have the same errors.
+   * Adds a server that was started with an empty folder. Resolves when it has caught up and is a voter. `removeMember`
+   * and `replaceMember` have the same errors.
    *
    * @throws {ReplicaError} With the code "indeterminate" if the change may still complete. Otherwise the group has not
    * changed: "unavailable" means that a retry may succeed, and "refused" that it will not.
@@ -42,7 +42,7 @@ export type KvAdmin = {
   addMember(server: string): Promise<void>;
   /** Removes a server, which may be down or the leader. */
   removeMember(server: string): Promise<void>;
-  /** Replaces a server that waits because its disk is lost, damaged or out of date. It then erases its folder. */
+  /** Replaces a server whose disk is lost, damaged or out of date. The server erases its folder and joins again. */
   replaceMember(server: string): Promise<void>;
   /** Asks the leader to hand over to a server. Returns false if that server leads already, or the leader refuses. */
   transferLeadership(server: string): Promise<boolean>;
@@ -60,7 +60,7 @@ type Answer<T> = {
   readonly bytes: Uint8Array;
 };
 
-/** The pause after a server that neither leads nor knows a leader. */
+/** The pause before the next server is tried, if the last one neither leads nor knows a leader. */
 const PAUSE_US = 20_000;
 const CHANGE_IS_GONE =
   "admin.change no longer exists. Call addMember, removeMember or replaceMember with the name of a server.";

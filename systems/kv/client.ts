@@ -1,4 +1,7 @@
-/** The client of `seedbed/kv`. It validates each operation, and gives it to an idle requester (requester.ts). */
+/**
+ * The client of `seedbed/kv`. It validates each operation, and passes it to a pool of requesters (requester.ts), each
+ * of which performs one operation at a time.
+ */
 import type { Host } from "../../sim/host.ts";
 import { demand, demandLike } from "../kit/demands.ts";
 import { untilHostEnds } from "../kit/host-end.ts";

@@ -16,11 +16,11 @@ export type Write =
   | { readonly f: "delete"; readonly key: string }
   | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: string | null, to: string] };
 
-/** The first byte of a command, which is also the version of its format. Entries of release 0.11.0 have lower ones. */
+/** The first byte of a command, and the version of its format. Entries of release 0.11.0 begin with lower values. */
 const FORMAT = 5;
 /** The size of a command without its key and values. */
 export const HEADER_BYTES = 22;
-/** The number of bytes at the start of a command from which its fingerprint is computed. */
+/** Only this many leading bytes of a command are hashed to check that a retry equals the first attempt. */
 const FINGERPRINT_BYTES = 128;
 /** The byte that identifies each kind of write in the log. These values are stored, so they must never change. */
 const CODES: { readonly [f in Write["f"]]: number } = { put: 2, delete: 3, cas: 4 };
@@ -51,7 +51,7 @@ export const COMMANDS: Omit<CommandFormat<unknown, Write>, "earlier" | "onApplie
     return { from, number, client, sequence, command };
   },
   fingerprintOf: (_, data) => crc32OfRange(data, HEADER_BYTES - 1, Math.min(data.length, FINGERPRINT_BYTES)),
-  // A session makes one write at a time.
+  // A session has only one write in flight, so only its last result must be kept.
   recordsPerClient: 1,
 };
 

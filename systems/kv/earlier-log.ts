@@ -1,6 +1,6 @@
 /**
- * Reads the log of a store of release 0.11.0, which kept its own table of client sessions. An entry is its kind (1 byte)
- * and a time that is not used (8). A write continues with its session (6), its sequence number (6) and its arguments.
+ * Reads the log of a store of release 0.11.0, which kept its own table of client sessions. An entry begins with its
+ * kind (1 byte) and an unused timestamp (8). A write then has its session (6), sequence number (6) and arguments.
  */
 import { ByteReader } from "../kit/bytes.ts";
 import type { Entry } from "../raft/message.ts";
@@ -10,7 +10,7 @@ import { applyWrite, type Store } from "./store.ts";
 
 /** The kind of the entry that opens a session. The session's id is the entry's index. */
 const REGISTER = 1;
-/** The number of sessions that were kept. It decides which writes of the log have taken effect. */
+/** The session limit of release 0.11.0. Replay must evict the same sessions, whose later writes were ignored. */
 const SESSIONS_MAX = 10_000;
 
 export const EARLIER_LOG: EarlierLog<Store> = {

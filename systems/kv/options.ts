@@ -13,8 +13,8 @@ export type KvOptions = {
   /** The port on which the servers accept clients. */
   readonly clientPort: number;
   /**
-   * The number of `members`, from the start of the list, that found the store. The others wait until `addMember` adds
-   * them. The number must never change. Default: all of them.
+   * The number of initial members, which are the first names in `members`. The other servers wait until `addMember`
+   * adds them. The number must never change. Default: all of them.
    */
   readonly founders?: number;
   /**
@@ -43,8 +43,8 @@ export type KvSettings = Required<Omit<KvOptions, "founders" | "restore" | "raft
 };
 
 /**
- * Changes the cluster id in Raft's messages, so that the servers ignore those of release 0.11.0 and are ignored by them.
- * That release cannot read today's log.
+ * Is mixed into the cluster id of Raft's messages, so that these servers and those of release 0.11.0 ignore each other.
+ * That release cannot read the current log format.
  */
 const CLUSTER_MASK = 0x4b56_0000;
 

@@ -53,7 +53,7 @@ export type KvReply = {
   readonly status: KvStatus;
   /** Identifies the command that the reply is for. */
   readonly subject: KvSubject | null;
-  /** The result of a get, or null for an absent key. For a new session, the sequence number before its first. */
+  /** The result of a get, or null for an absent key. For a new session, its sequence numbers start above this value. */
   readonly value: string | null;
   /** For a cas, true if it wrote its value. */
   readonly isSwapped: boolean;

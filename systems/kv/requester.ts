@@ -22,7 +22,7 @@ type Waiting = { readonly request: number; readonly answer: (answer: Answer) => 
 
 /** Maximum of the random pause before a retry when no leader is known. */
 const BACKOFF_US_MAX = 50_000;
-/** The factor that spreads the first request numbers of requesters over 47 bits. */
+/** A requester's first request number is a random 32-bit number times this factor, so it has up to 47 bits. */
 const REQUEST_STRIDE = 0x8000;
 
 export class Requester {
@@ -37,7 +37,7 @@ export class Requester {
   #nextRequest: number;
   #waiting: Waiting | null = null;
   #deadlineUs = 0;
-  /** The time from which a server's refusal closes this requester's connections. */
+  /** Before this time, an ordinary "not-leader" reply does not make the requester reconnect. */
   #reconnectUs = 0;
   #isClosed = false;
   /** The id of the session, or 0 if there is none yet or the session has expired. */
@@ -112,9 +112,9 @@ export class Requester {
   }
 
   /**
-   * Sends one attempt to the presumed leader, and resolves with the reply or null. The next attempt goes to the leader
-   * that the reply names. Otherwise it goes to the next server, unless the same server has taken the request. The
-   * requester backs off after a refusal that names no other leader.
+   * Sends one attempt to the presumed leader, and resolves with the reply or null. If the reply names another leader,
+   * the next attempt goes there. After any other failure it goes to the next server, or to the same server if the reply
+   * is "retry". The requester then backs off, unless the attempt has timed out.
    */
   async #attempt(request: KvRequest): Promise<KvReply | null> {
     const target = this.#target;
@@ -143,14 +143,15 @@ export class Requester {
   }
 
   /**
-   * Closes the connections if new ones may do better. A silent connection may be broken. A proxy chooses its backend
-   * once per connection, so only a new connection reaches a new leader behind it. Only a proxy can explain a refusal
-   * that names the addressed server as the leader. Other refusals close the connections once per attempt timeout.
+   * Closes the connections if reconnecting may help. That is so after a timeout, because the connection may be broken.
+   * It is also so after "not-leader", because a proxy chooses its backend once per connection. If that reply names the
+   * addressed server as the leader, there must be a proxy, and the requester reconnects at once. Otherwise it
+   * reconnects at most once per attempt timeout.
    */
   #reviewConnections(answer: Answer, position: number): void {
     const { members, attemptTimeoutUs } = this.#settings;
     if (answer === "disconnected") return;
-    // The next attempt at a sole server waits for the same connection, which may be slow with a large request.
+    // With only one server, keep the connection after a timeout. It may still be sending a large request.
     if (answer === "silence" ? members.length === 1 : answer.status !== "not-leader") return;
     const nowUs = this.#host.clock.monotonicUs();
     if (answer !== "silence" && answer.leader !== position + 1 && nowUs < this.#reconnectUs) return;

@@ -77,7 +77,7 @@ function memberSettingsOf(host: Host, settings: KvSettings): Settings {
   const group = founders.includes(host.name) ? { members: founders, ...(restore && { restore }) } : { join: members };
   return {
     ...replicaSettingsOf(host, { ...MACHINE, ...group, canChange, port, folder, raft, timeoutUs }),
-    // A founder that waits to be replaced must be able to join after all other founders have left.
+    // Contact all servers, so that a founder that lost its disk can rejoin even if all other founders have left.
     contacts: members,
     ...(settings.founders !== undefined && { earlierHosts: members }),
   };

@@ -43,7 +43,8 @@ export class Service {
     else if (request.kind === "get" && (request.isStaleOk || node.leader !== 0)) this.#read({ request, from, reply });
     else if (!node.isLeader) this.#reply(attempt, "not-leader");
     else if (request.kind === "write") this.#submit({ request, from, reply });
-    // A session needs no log entry. Its first write creates it, with a number above those of all expired sessions.
+    // Registering a session needs no log entry, because its first write creates it. The client numbers its writes above
+    // `highest`, so that they are not mistaken for retries from an expired session.
     else this.#reply(attempt, "ok", { session: drawNonce(this.#host.random), value: String(machine.sessions.highest) });
   }
 
@@ -64,8 +65,8 @@ export class Service {
     const pending = this.#waiting.get(session)?.request.sequence ?? -1;
     if (sequence < pending) return;
     this.#waiting.set(session, attempt);
-    // A retry waits for its first attempt. Clients that retry faster than the log commits would otherwise fill it with
-    // duplicates, and the overload would sustain itself.
+    // A retry waits for the result of its first attempt. Clients that retry faster than the log commits would otherwise
+    // fill it with duplicates, and the overload would sustain itself.
     if (sequence === pending) this.#host.mark("kv.retry-joined");
     else
       this.member!.machine.submit(write, { client: String(session), sequence }).catch(() =>

@@ -11,11 +11,11 @@ export type EarlierSession = { readonly sequence: number; readonly isSwapped: bo
 
 export type Store = {
   readonly values: Map<string, string>;
-  /** The sessions of release 0.11.0 by id, least recently used first. It is empty once the replica has taken them. */
+  /** The sessions of release 0.11.0 by id, least recently used first. An upgrade moves them to the replica's table. */
   readonly earlierSessions: Map<number, EarlierSession>;
 };
 
-/** The size of a stored session: its id, its sequence number, its result, and a time that is not used. */
+/** The size of a stored session: its id, its sequence number, its result, and an unused timestamp. */
 const SESSION_BYTES = 21;
 
 export function emptyStore(): Store {
@@ -42,7 +42,7 @@ export function applyWrite({ values }: Store, write: Write): boolean {
   }
 }
 
-/** A snapshot has a time that is not used (8 bytes), the sessions, and the pairs of keys and values. */
+/** A snapshot has an unused timestamp (8 bytes), the sessions, and the pairs of keys and values. */
 export const STORE_PIECES: PieceCodec<Store> = {
   isIsolated: true,
   // Strings never change, so copies of the references isolate the snapshot from later writes.

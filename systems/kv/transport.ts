@@ -12,7 +12,7 @@ import { unseal } from "../kit/sealed.ts";
 import { struct } from "../kit/shape.ts";
 import { KV_MESSAGE, type KvMessage, kvCodec } from "./protocol.ts";
 
-/** Sends messages to the sender of a request. It sends all of them or none. */
+/** Sends messages back to the client that made a request. Either all of them are sent, or none. */
 export type Reply = (...messages: readonly KvMessage[]) => void;
 export type RequestHandler = (message: KvMessage, from: Address, reply: Reply) => void;
 

@@ -30,7 +30,7 @@ export type Forgetting = { onForget(listener: (name: string) => void): void };
 
 type MemberListCalls = Pick<Membership, "members" | "onMembers" | "setTags" | "leave" | "forget"> &
   Forgetting & {
-    /** Refuses further changes, and resolves when the leaves in progress have ended. */
+    /** Refuses further changes, and resolves when all pending calls of `leave` have ended. */
     close(): Promise<unknown>;
   };
 

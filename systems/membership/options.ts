@@ -31,7 +31,8 @@ export type MembershipOptions = {
   readonly tags?: Tags;
   /**
    * Lets a node that knows no other node start although the files of its map are damaged or have vanished. It then has
-   * only the intact values, and keeps each damaged file as `NAME.damaged`. Other nodes always do so. Default: false.
+   * only the intact values, and keeps each damaged file as `NAME.damaged`. A node that knows other nodes always starts
+   * in that way, because they have copies. Default: false.
    */
   readonly skipsDamage?: boolean;
 };

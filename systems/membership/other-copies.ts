@@ -2,8 +2,8 @@
  * Decides whether other nodes have a copy of this node's map. If they do, the node may start with damaged or lost
  * files, and fetches what it lacks.
  *
- * The first node of a cluster may have no contact but itself, and loses its views with its disk. So it also remembers
- * in a marker, outside of its disk, that it has other members.
+ * The first node of a cluster may have no contact but itself, and a lost disk takes its list of neighbours with it. So
+ * the node also records that it has peers in `disk.markers`, which survive the loss of the disk.
  */
 import type { Host } from "../../sim/host.ts";
 import type { DiskHost } from "../kit/files.ts";
@@ -13,7 +13,10 @@ import type { GlobalMembership } from "./membership.ts";
 import type { MembershipOptions } from "./options.ts";
 import { loadViews } from "./overlay/storage.ts";
 
-/** Returns the protection of the map's journal. `known` are the nodes in this node's views. */
+/**
+ * Returns the options that decide whether the map may be opened with damaged files. It may if other nodes have a copy,
+ * or with `skipsDamage`. `known` are the nodes in this node's stored overlay views.
+ */
 export function protectionOf(
   { name, disk }: Pick<Host, "name" | "disk">,
   options: MembershipOptions,
@@ -24,7 +27,7 @@ export function protectionOf(
   return { hasPeers, skipsDamage: options.skipsDamage === true };
 }
 
-/** Keeps the marker set while the cluster has another member that has not left. */
+/** Records in `disk.markers` whether the cluster has another member that has not left, and keeps that current. */
 export function followMembers({ disk }: Pick<Host, "disk">, options: MembershipOptions, gm: GlobalMembership): void {
   let isSet: boolean | null = null;
   const update = (): void => {
@@ -38,7 +41,7 @@ export function followMembers({ disk }: Pick<Host, "disk">, options: MembershipO
   });
 }
 
-/** Rejects with DataLossError if `startMembership` would. It changes no file. */
+/** Checks the map's files without changing them. Rejects with DataLossError if `startMembership` would. */
 export async function verifyMap(
   host: DiskHost & Pick<Host, "name" | "observe">,
   options: MembershipOptions,

@@ -13,7 +13,7 @@ import { decodeImage, encodeImage, HEAD_BYTES_MAX, type Image } from "./snapshot
 import type { MemoryMachine, PiecewiseMachine } from "./state-machine.ts";
 import { isDurable, markerOf } from "./stored-state.ts";
 
-/** The state of a machine in memory at one log index. `appliedBytes` is the value of `Applier.bytes` at that index. */
+/** A snapshot of an in-memory state machine that is being encoded. `appliedBytes` is `Applier.bytes` at its index. */
 export type Capture = {
   readonly index: number;
   readonly term: number;
@@ -33,7 +33,7 @@ export class Applier {
   readonly #host: Pick<Host, "timers" | "mark">;
   readonly #stateMachine: MemoryMachine | DurableMachine;
   #inFlight: Promise<void> | null = null;
-  /** No entry is applied while a snapshot is taken from the live state, or is being restored. */
+  /** True while a snapshot is being encoded from the live state. No entry is applied then, nor during a restore. */
   #isCapturing = false;
   #isRestoring = false;
   #isInCall = false;
@@ -58,7 +58,7 @@ export class Applier {
   get isBusy(): boolean {
     return this.#inFlight !== null;
   }
-  /** True while the state machine is encoding or restoring on the call stack, so that its state may be partial. */
+  /** True during a synchronous call that encodes or restores the state machine. Its state may then be incomplete. */
   get isInCall(): boolean {
     return this.#isInCall;
   }
@@ -105,8 +105,9 @@ export class Applier {
   }
 
   /**
-   * Begins a snapshot of a machine in memory, after any `apply` in progress. If the pieces are encoded from the live
-   * state, no entry is applied until `endCapture`. Call that also if this rejects.
+   * Begins a snapshot of an in-memory state machine, after any `apply` in progress. Unless the machine has
+   * `appliesDuringSnapshot`, no entry is applied until `endCapture`. The caller must call `endCapture` even if this
+   * rejects.
    */
   async capture(core: Pick<RaftCore, "configurationAt">, pieceBytes: number): Promise<Capture> {
     const machine = this.#stateMachine as MemoryMachine;
@@ -159,7 +160,9 @@ export class Applier {
     return image.configuration;
   }
 
-  /** Passes the blocks to the machine's decoder. If they come from a file, other events run in between. */
+  /**
+   * Passes a snapshot's blocks to the state machine's decoder. If they come from a file, it yields after each block.
+   */
   async #restorePieces(
     machine: PiecewiseMachine,
     { data }: Snapshot,
@@ -186,7 +189,7 @@ export class Applier {
       await pause();
     }
     while (!feed(null)) await pause();
-    return image!; // The last block at the latest completes the head.
+    return image!; // The last block, if no earlier one, has set `image`.
   }
 
   #call<T>(method: () => T): T {

@@ -1,11 +1,11 @@
 /**
  * Transports Raft messages over TCP. Each member opens a connection to every peer and sends on it, and receives on the
- * connections that its peers open. Only an urgent reply travels in the other direction (`SendBack`). A frame is a length
- * followed by a message with its checksum.
+ * connections that its peers open. Only an urgent reply travels in the other direction (`SendBack`). A frame is a
+ * length followed by a message with its checksum.
  *
  * A broken connection is reopened with exponential backoff, up to `RECONNECT_US_MAX`. Messages for a peer that is not
- * connected are dropped. If the send buffer is full, they wait in a queue, unless that is long or does not move. Raft
- * resends what matters, and stale messages should not accumulate.
+ * connected are dropped. If the send buffer is full, messages wait in a queue, and are dropped once that queue is too
+ * large or has stalled. Raft resends what matters, and stale messages should not accumulate.
  *
  * On a slow link, one large message can take longer than an election timeout, and heartbeats wait behind it. While its
  * bytes keep arriving, the receiver therefore repeats an earlier message of the same leader at the heartbeat interval.
@@ -21,7 +21,7 @@ import { envelopeOf, receive, type SendBack, type Transport, type TransportInit 
 const CONNECT_TIMEOUT_US = 200_000;
 const RECONNECT_US_MIN = 10_000;
 const RECONNECT_US_MAX = 320_000;
-/** A queue takes no more messages once it has this size, or its first message has waited for this many heartbeats. */
+/** A peer's send queue drops new messages once it has this size, or has stalled for `QUEUE_HEARTBEATS_MAX`. */
 const QUEUE_BYTES_MAX = STREAM_FRAME_BYTES_MAX;
 const QUEUE_HEARTBEATS_MAX = 20;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
@@ -131,7 +131,7 @@ class Peer {
   readonly #address: Address;
   #connection: Connection | null = null;
   #isWritable = false;
-  /** The frames that wait until the connection is writable, with the times at which they were sent. */
+  /** The frames that wait until the connection is writable, with the times at which they were queued. */
   #queue: { readonly frame: Uint8Array; readonly sentUs: number }[] = [];
   #queueBytes = 0;
   #isClosed = false;

@@ -75,7 +75,7 @@ export type CoreInit = {
    * not change it.
    */
   readonly onStep?: StepListener;
-  /** Returns the place for the data of a snapshot that begins to arrive. By default, the data stays in memory. */
+  /** Returns the sink that collects the chunks of an incoming snapshot. By default, they are collected in memory. */
   readonly sinkFor?: ((first: SnapshotPart) => SnapshotSink) | undefined;
 };
 

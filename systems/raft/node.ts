@@ -153,7 +153,7 @@ export class RaftNode {
   #snapshotBytes = 0;
   /** No snapshot is taken before this time. It is 0 until a snapshot has to be postponed. */
   #snapshotFromUs = 0;
-  /** A snapshot whose file could not be read. If it is the latest, another is due. */
+  /** A snapshot whose file could not be read. If it is still the latest snapshot, the node must take a new one. */
   #unreadable: Snapshot | undefined;
   /** The received snapshot that is being written and installed, or null. */
   #install: Snapshot | null = null;
@@ -291,7 +291,7 @@ export class RaftNode {
     return { taker, sender, receiver: new SnapshotReceiver(common) };
   }
 
-  /** Ends a transfer whose file is replaced or damaged. The state in memory is intact, so a new snapshot can be sent. */
+  /** Ends a snapshot transfer whose file is gone or damaged. A new snapshot can be taken from the state in memory. */
   readonly #onUnreadable = (to: NodeId, snapshot: Snapshot, error: DiskError): void => {
     this.#host.mark("raft.snapshot-unreadable");
     if (this.#core.snapshotSentTo(to) === snapshot) this.#core.abandonSnapshot(to);
@@ -561,8 +561,9 @@ export class RaftNode {
   }
 
   /**
-   * Passes a command or a read to the core. A request is batched if an earlier one is pending: the outputs are then
-   * processed in a later event, so that all requests of one turn of the event loop share an append and a write.
+   * Passes a command or a read to the core. With `isBatched`, which is set if an earlier request is pending, the core's
+   * outputs are processed in a later event. All requests of one turn of the event loop then share one append message
+   * and one disk write.
    */
   #runRequest(isBatched: boolean, input: () => RaftInput): void {
     if (!isBatched) this.#runInput(input);
@@ -664,7 +665,7 @@ export class RaftNode {
   #sendChunk(chunk: SnapshotChunk): void {
     this.#durable?.sender.offer(chunk);
     const snapshot = this.#core.snapshotSentTo(chunk.to);
-    // A later input may have ended the transfer before the core's outputs were processed.
+    // Skip the chunk if its transfer has ended since the core produced it.
     if (snapshot?.index === chunk.snapshotIndex && snapshot.checksum === chunk.snapshotChecksum)
       this.#inMemory?.sender.send(chunk, snapshot);
   }
@@ -855,7 +856,7 @@ export class RaftNode {
         snapshot: this.#applier.marker(this.#core),
         appliedBytes: this.#applier.bytes,
       });
-    // Waiting for space would block the log's writes, and use up the space that the log still has.
+    // Postpone the snapshot. Waiting for disk space would block the log's writes, and take the space that they need.
     this.#postponeSnapshot();
     this.#resume();
   }
@@ -875,7 +876,8 @@ export class RaftNode {
     this.#takenIndex = index;
     this.#snapshotBytes = appliedBytes;
     if (durable !== null) await this.#save(durable, snapshot, compactTo);
-    // A snapshot that rewrites an unreadable one keeps its flags, since an installed one replaces entries on the disk.
+    // If this snapshot replaces an unreadable one at the same index, keep that one's `isInstalled` flag. Recovery needs
+    // the flag to discard the log entries that the installed snapshot has replaced.
     const latest = this.#core.snapshot;
     const stored = latest?.index === index ? { ...latest, ...snapshot } : snapshot;
     await this.#storage.saveSnapshot(stored, draft);

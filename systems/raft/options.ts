@@ -97,7 +97,7 @@ export type RaftOptions = {
   /**
    * If set, members whose in-memory state has about this size or more take their snapshots one at a time. Each tells
    * its peers that it will block, so that its silence causes no election. A leader first transfers its leadership if it
-   * can. The KV store keeps applying commands during a snapshot, so it takes no turns.
+   * can. This does not apply to the KV store, which keeps applying commands during a snapshot.
    */
   readonly largeSnapshotBytes?: number;
   /**

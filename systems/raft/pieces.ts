@@ -15,17 +15,17 @@ export type StateCodec<State> = { encode(state: State): Uint8Array; decode(bytes
 export type Decoding<T> = Generator<undefined, T, Uint8Array | null>;
 
 export type PieceCodec<State> = {
-  /** True if changes after the call of `encode` do not affect its pieces. Otherwise the state must not change. */
+  /** True if the state may change while the pieces of `encode` are being read, without affecting those pieces. */
   readonly isIsolated: boolean;
-  /** Returns the encoding in pieces of about `pieceBytes`. An empty piece stands for as much work without output. */
+  /** Returns the encoding in pieces of about `pieceBytes`. It may yield an empty piece to let the caller pause. */
   encode(state: State, pieceBytes: number): Iterable<Uint8Array>;
   decode(input: PieceReader): Decoding<State>;
 };
 
-/** The default size of a piece, and the largest. */
+/** The default and maximum size of one piece of an encoded state. */
 export const PIECE_BYTES: number = 262_144;
 
-/** Returns a codec with the same bytes that does all its work in one call. */
+/** Converts a piecewise codec to one that encodes or decodes the whole state in one call, in the same format. */
 export function wholeCodec<State>(codec: PieceCodec<State>): StateCodec<State> {
   return {
     encode: (state) => concatenate([...codec.encode(state, PIECE_BYTES)]),

@@ -15,9 +15,9 @@ const FIRST_CHUNK_BYTES = 4_096;
 const FAST_CHUNK_US = 400_000;
 
 /**
- * Number of round trips of heartbeats after which an unacknowledged append on a connection counts as lost. The first
- * heartbeat may be older than the append. The second shows that the append has arrived, and the third that its
- * acknowledgement is not on the way.
+ * An unacknowledged append on a TCP connection counts as lost after this many heartbeat round trips. The first
+ * heartbeat may have been sent before the append. The second shows that the append has arrived, and the third that no
+ * acknowledgement is on its way.
  */
 const SILENT_TRIPS_MAX = 3;
 
@@ -64,7 +64,10 @@ export class Progress {
   #isProbeOut = false;
   /** The time of the last progress. Messages that are still unacknowledged long after it are considered lost. */
   #progressUs: number;
-  /** The round trips of heartbeats since the last progress, and the leader's round when the latest of them ended. */
+  /**
+   * The number of heartbeat round trips since replication to the follower last advanced. The next round trip is
+   * complete when the follower acknowledges a heartbeat round above `#tripRound`.
+   */
   #silentTrips = 0;
   #tripRound = 0;
   /** The time at which the current snapshot chunk was first sent. */
@@ -195,8 +198,8 @@ export class Progress {
   }
 
   /**
-   * True if an unacknowledged append or its reply may still wait in the queue of a connection. Time alone cannot show
-   * that, because a loaded link may queue for any time.
+   * True if an unacknowledged append or its reply may still be queued in a connection. A timeout cannot decide that,
+   * because a loaded link may delay messages for any time, so this counts heartbeat round trips.
    */
   get mayBeQueued(): boolean {
     return this.state !== "snapshot" && this.#silentTrips < SILENT_TRIPS_MAX;

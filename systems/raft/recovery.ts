@@ -73,9 +73,9 @@ type Scan = {
 };
 
 export type RecoveryOptions = {
-  /** The metadata of the state that a DurableMachine holds: null if it has none, and undefined without such a machine. */
+  /** The snapshot metadata that a DurableMachine has stored, or null if it has none. Undefined for other machines. */
   readonly stored?: Snapshot | null | undefined;
-  /** The size of the blocks in which the snapshot is read. The data of a longer one is left in its file. */
+  /** The size of the blocks in which the snapshot is read. A snapshot of several blocks is not kept in memory. */
   readonly blockBytes?: number;
 };
 

@@ -73,7 +73,7 @@ export class RepairSource {
    */
   readonly #sending: Map<NodeId, Snapshot> = new Map();
 
-  /** Gives up the transfer to a peer. Its next request gets the latest snapshot. */
+  /** Gives up the snapshot transfer to a peer. The peer's next repair request gets the latest snapshot. */
   abandon(to: NodeId): void {
     this.#sending.delete(to);
   }

@@ -4,7 +4,7 @@ import type { Snapshot, SnapshotPart } from "./message.ts";
 import { SNAPSHOT_BYTES_MAX } from "./options.ts";
 import type { SnapshotData } from "./snapshot-data.ts";
 
-/** Collects the data of one transfer. */
+/** Collects the chunks of one incoming snapshot. */
 export type SnapshotSink = { add(bytes: Uint8Array): void; finish(): SnapshotData };
 
 type Transfer = { readonly first: SnapshotPart; readonly sink: SnapshotSink; received: number };

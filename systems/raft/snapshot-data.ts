@@ -50,13 +50,13 @@ export class FiledData {
   }
 }
 
-/** Returns the data of a snapshot that is known to be in memory, such as a marker. */
+/** Returns the data of a snapshot, and throws if that data is only in a file. */
 export function chunksOf({ index, data }: Snapshot): Chunks {
   if (data instanceof Chunks) return data;
   throw new Error(`The data of snapshot ${index} is not in memory.`);
 }
 
-/** Returns a snapshot whose file has been written, without its data if that is longer than a block. */
+/** Replaces the data of a stored snapshot by its block checksums, to free memory. Data of one block is kept. */
 export function withoutLongData(snapshot: Snapshot, blockBytes: number): Snapshot {
   if (!(snapshot.data instanceof Chunks) || snapshot.data.length <= blockBytes) return snapshot;
   const data = new FiledData(blockBytes);

@@ -10,25 +10,25 @@ import type { Snapshot } from "./message.ts";
 import { FiledData, type SnapshotData } from "./snapshot-data.ts";
 import { encodeHeader, HEADER_BYTES, snapshotName } from "./snapshot-file.ts";
 
-/** Where a node keeps its snapshots, and the size of their blocks. */
+/** The folder in which a node keeps its snapshots, and the size of the blocks in which it writes them. */
 export type SnapshotFolder = { readonly host: DiskHost; readonly directory: string; readonly blockBytes: number };
 
 type Write = { readonly offset: number; readonly bytes: Uint8Array };
 
-/** The number of blocks that may wait in memory. It also bounds how long one sync can delay the log's writes. */
+/** Maximum number of unsynced blocks of a snapshot. It bounds memory, and how long a sync delays the log's writes. */
 export const BACKLOG_BLOCKS_MAX: number = 16;
 
 export class SnapshotDraft {
   readonly #folder: SnapshotFolder;
   readonly #path: string;
   readonly #data: FiledData;
-  /** The bytes after the last block. */
+  /** The added bytes that do not fill a block yet. */
   #rest: Chunks = new Chunks([]);
   /** The blocks whose write has not begun. */
   readonly #writes: Write[] = [];
   #syncedBytes = 0;
   #hasFile = false;
-  /** The latest disk operation. Each waits for the one before, and fails if that has failed. */
+  /** The latest disk operation. Operations run in order, and all fail once one has failed. */
   #work: Promise<void> = Promise.resolve();
   #discarded: Promise<void> | null = null;
 
@@ -97,14 +97,14 @@ export class SnapshotDraft {
 
   async #writeTo(file: File, writes: readonly Write[]): Promise<void> {
     const { host } = this.#folder;
-    // Submit the writes together. Each could otherwise wait for another sync of the log.
+    // Submit the writes together. If they were sequential, each could wait behind another sync of the log.
     await Promise.all(writes.map(({ offset, bytes }) => writeAt(host, file, offset, bytes)));
     host.mark("raft.snapshot-block-written");
     await file.sync();
     for (const { bytes } of writes) this.#syncedBytes += bytes.length;
   }
 
-  /** Durably makes the temporary file that of `snapshot`, whose data must be the FiledData that `finish` returned. */
+  /** Durably renames the temporary file to the file of `snapshot`, whose data must be the result of `finish`. */
   async commit(snapshot: Snapshot): Promise<void> {
     const { host, directory } = this.#folder;
     if (snapshot.data !== this.#data || this.#discarded !== null)

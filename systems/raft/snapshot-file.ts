@@ -43,7 +43,7 @@ export function encodeHeader({ index, term, data, checksum, isInstalled, isMarke
   return header;
 }
 
-/** Returns the CRC-32 of a file after its first field, without reading the data again. */
+/** Returns the CRC-32 of a snapshot file after its checksum field, from the header and the data's known checksum. */
 function sealOf(header: Uint8Array, data: { readonly checksum: number; readonly length: number }): number {
   return combineCrc32(crc32OfRange(header, CHECKSUM_BYTES, header.length), data);
 }

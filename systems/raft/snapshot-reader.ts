@@ -7,10 +7,10 @@ import type { Snapshot } from "./message.ts";
 import type { FiledData } from "./snapshot-data.ts";
 import { HEADER_BYTES, snapshotName } from "./snapshot-file.ts";
 
-/** The number of reads of a block that does not match its checksum. A bus can damage a read of intact data. */
+/** How often a block is read if its checksum does not match. A read can be corrupted although the disk is intact. */
 const ATTEMPTS_MAX = 3;
 
-/** It keeps the file open until `close`, so it can go on reading after a newer snapshot has replaced the file. */
+/** Reads one snapshot's data. The file stays open until `close`, so reads work after a newer snapshot replaces it. */
 export class SnapshotReader {
   readonly #host: DiskHost;
   readonly #path: string;

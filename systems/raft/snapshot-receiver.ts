@@ -1,6 +1,6 @@
 /**
- * Writes the snapshot that the core is receiving to a draft. The leader sends the next chunk only after a reply, so
- * holding that reply back keeps it from outrunning the disk.
+ * Writes an incoming snapshot to a temporary file (`SnapshotDraft`). The leader sends the next chunk only after a
+ * reply, so the receiver delays its reply while the disk is behind.
  */
 import type { Host } from "../../sim/host.ts";
 import type { Message, SnapshotPart, SnapshotReply } from "./message.ts";
@@ -43,7 +43,7 @@ export class SnapshotReceiver {
     host.timers.after(0, () => draft.flush().then(() => (isHeld ? send(message) : undefined), onFailed));
   }
 
-  /** Abandons the transfer if the log is committed up to its snapshot. Call it after each input of the core. */
+  /** Abandons the transfer if the commit index has reached the snapshot's index. Call it after each Raft input. */
   review(commit: number): void {
     if (this.#current !== null && this.#current.index <= commit) this.#abandon();
   }

@@ -38,7 +38,7 @@ export class SnapshotSender {
   readonly #transfers: Map<NodeId, Transfer> = new Map();
   /** The transfers that have ended, and whose files have yet to be closed. */
   readonly #ended: Transfer[] = [];
-  /** The latest call of `#serve`. Each waits for the one before. */
+  /** The promise of the latest call of `#serve`. The calls run one after another. */
   #work: Promise<void> = Promise.resolve();
 
   constructor(init: SnapshotSenderInit) {

@@ -1,6 +1,6 @@
 /**
- * Takes the snapshots of a state machine in memory. It encodes the state into a draft, in slices, and lets the
- * node handle other events in between. The node's write loop then makes the draft its snapshot.
+ * Takes the snapshots of an in-memory state machine. It encodes the state into a temporary file (`SnapshotDraft`), in
+ * slices, and lets the node handle other events in between. The node's write loop then commits that file.
  */
 import type { Host } from "../../sim/host.ts";
 import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
@@ -31,16 +31,16 @@ export type SnapshotTakerInit = {
 export type Taken = { readonly snapshot: Snapshot; readonly appliedBytes: number; readonly draft?: SnapshotDraft };
 
 /**
- * A slice has the work of one block at first, and then this share of all the work before it, up to the backlog of a
- * draft. A busy node gets only one slice in each turn of its event loop, so with small slices throughout, a large
- * snapshot would take many times as long.
+ * A snapshot is encoded in slices, between which other events run. Each slice is this fraction of what has been encoded
+ * so far, from one block up to `BACKLOG_BLOCKS_MAX`. Slices grow because a busy node runs only one in each turn of its
+ * event loop, so small slices would make a large snapshot very slow.
  */
 const SLICE_SHARE = 1 / 16;
 
 export class SnapshotTaker {
   /** True from `start` until the attempt has failed, or `finish` is called. */
   isBusy: boolean = false;
-  /** The snapshot that waits for the write loop, or null. */
+  /** The encoded snapshot that the node's write loop has yet to commit, or null. */
   taken: Taken | null = null;
   readonly #init: SnapshotTakerInit;
   #attempt: Promise<void> | null = null;
@@ -79,7 +79,7 @@ export class SnapshotTaker {
     try {
       if (isWanted()) this.taken = await this.#fill(draft);
     } catch (error) {
-      // Throwing would crash every member, again at every boot.
+      // Log and postpone instead of throwing. Every member has the same state, so all would crash at every boot.
       if (!(error instanceof UnstorableStateError)) throw error;
       host.mark("raft.state-unstorable");
       const message = `The snapshot is postponed, and the log grows until the state can be stored. ${error.message}`;
@@ -103,7 +103,7 @@ export class SnapshotTaker {
     let work = 0;
     let sliceEnd = blockBytes;
     for (let piece = timed(nextPiece); piece !== null; piece = timed(nextPiece)) {
-      // An empty piece stands for the work of a block, and a long one is added in blocks.
+      // Add a long piece block by block. An empty piece marks work without output, and counts as one block.
       for (let at = 0; at === 0 || at < piece.length; at += blockBytes) {
         const part = piece.length <= blockBytes ? piece : piece.subarray(at, at + blockBytes);
         draft.add(part);
@@ -126,7 +126,7 @@ export class SnapshotTaker {
     const { host } = this.#init;
     if (!this.#mayContinue(draft)) return false;
     host.mark("raft.snapshot-slice");
-    // A later `flush` reports the failure of this one.
+    // Ignore an error here, because every later `flush` rejects with it too.
     const flushed = draft.flush();
     flushed.catch(() => undefined);
     if (draft.isBacklogged) await flushed;
@@ -134,7 +134,7 @@ export class SnapshotTaker {
     return this.#init.isWanted();
   }
 
-  /** Postpones a snapshot that does not fit on the disk, because it would use up the space that the log still has. */
+  /** Returns false if the snapshot is no longer wanted, or is postponed to leave disk space for the log. */
   #mayContinue(draft: SnapshotDraft): boolean {
     const { host, isWanted, postpone } = this.#init;
     if (hasRoom(host.disk, draft.unsyncedBytes + RESERVE_BYTES / 4)) return isWanted();

@@ -110,7 +110,7 @@ export class SnapshotTurns {
     const sliceUs = this.#nowUs - startUs;
     this.#encodeUs += sliceUs;
     this.blockedUs += sliceUs;
-    // The peers have heard nothing for a while, so announce a pause even if the state had seemed small.
+    // This slice blocked the thread for long, so announce a pause to the peers even if the state had seemed small.
     if (this.#isLong(sliceUs)) this.#announce();
     return result;
   }

@@ -37,9 +37,9 @@ export type StateMachine = {
 
 /** A state machine that encodes and restores its state in pieces (pieces.ts). Its `apply` must be synchronous. */
 export type PiecewiseMachine = Omit<StateMachine, "snapshot" | "restore"> & {
-  /** True if entries may be applied while the pieces of a snapshot are read. They then do not affect those pieces. */
+  /** True if entries may be applied while a snapshot is being encoded, because they do not affect its pieces. */
   readonly appliesDuringSnapshot: boolean;
-  /** Serializes the whole state, as `PieceCodec.encode` does. It or its result may throw UnstorableStateError. */
+  /** Encodes the state in pieces. Both the call and the iteration may throw UnstorableStateError. */
   snapshotPieces(pieceBytes: number): Iterable<Uint8Array>;
   /** Decodes a snapshot. The state must stay unchanged until the last step, which replaces it. */
   restorePieces(): Decoding<void>;

@@ -171,7 +171,7 @@ export type RouterSettings = { readonly offsetUsMax: number; readonly timeoutUs:
 
 /** Validates a router's options and fills in the defaults. Throws RangeError for the first invalid option. */
 export function routerSettingsOf(host: Pick<Host, "clock">, options: RouterOptions): RouterSettings {
-  // A client may be given the same object as the nodes.
+  // Accept the nodes' options too, so that a program can pass one object to both nodes and clients.
   refuseUnknown("The range store", options as RangeNodeOptions, { names: OPTION_NAMES });
   const { nodes, port = PORT_DEFAULT, timeoutUs = 5_000_000, attemptUs = 250_000 } = options;
   const { offsetUsMax = host.clock.offsetUsMax ?? 250_000 } = options;

@@ -280,7 +280,7 @@ export class RangeRouter implements Router {
     if (reply.kind === "redirect" && reply.to !== pending.asked) return;
     this.#replies += 1;
     if (reply.kind !== "refusal") this.#follow(reply, pending.request.key);
-    // The node read its clock before this moment, so a delay can hide an offset, but never feign one.
+    // The node read its clock before it replied. A network delay can thus hide a clock offset, but not cause an error.
     if (reply.kind === "response" && !this.clock.update(reply.now))
       pending.clockError = new ClockOffsetError(reply.to, reply.now - this.clock.physicalUs(), this.clock.offsetUsMax);
     pending.reply = reply;

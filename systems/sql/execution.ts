@@ -21,7 +21,7 @@ export type Found = {
   valueAt?(position: number): Value;
 };
 
-/** Returns the value of one column of a row, which it decodes no further than it must. */
+/** Returns the value of one column of a row, without decoding the other columns if possible. */
 export function columnOf(found: Found, position: number): Value {
   return found.valueAt === undefined ? (found.row[position] ?? null) : found.valueAt(position);
 }

@@ -115,7 +115,7 @@ function levelIn(operators: Operators, node: Node, within: LevelScope): number {
   }
 }
 
-/** Adds bound variables, which are constants. One may have the name of a state variable that is declared later. */
+/** Adds bound variables to a scope, at constant level. They may shadow a state variable that is declared later. */
 function withBound(names: readonly string[], within: LevelScope): LevelScope {
   if (names.length === 0) return within;
   return { scope: within.scope, locals: new Map([...within.locals, ...names.map((name) => [name, 0] as const)]) };

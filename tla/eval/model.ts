@@ -136,9 +136,9 @@ function isReplaced({ override, value }: DefinitionEntity): boolean {
 }
 
 /**
- * Makes the instances of a module use the replacement of one of its definitions, as in TLC. So `Send <- MCSend` also
- * applies inside `I!Next`, while `MCSend` can call `I!Send`. An instance that substitutes anything keeps its own
- * definition, because the replacement refers to the constants and variables of the specification.
+ * Applies a configuration's override, such as `Send <- MCSend`, to the instances of the module too, as TLC does. It
+ * then holds inside `I!Next`, while `MCSend` can still call the original as `I!Send`. An instance that substitutes a
+ * constant or variable keeps its own definition, because the override refers to those of the specification.
  */
 function replaceInInstances(library: Library, replaced: DefinitionEntity): void {
   const declared = [...replaced.scope.names].filter(([, { kind }]) => kind === "constant" || kind === "variable");

@@ -221,7 +221,7 @@ function isFromCommunity(entity: Entity): boolean {
   return "module" in entity && builtinModules.has(entity.module) && !standardModules.has(entity.module);
 }
 
-/** Adds an imported name to a scope, unless it is from the Community Modules and the specification has its own. */
+/** Adds an imported name to a scope. A name from the Community Modules does not replace one defined elsewhere. */
 function importName(target: Scope, name: string, entity: Entity): void {
   const known = target.names.get(name);
   if (known === undefined || isFromCommunity(known) || !isFromCommunity(entity)) target.names.set(name, entity);

@@ -13,7 +13,7 @@ import type { Action, Evaluate } from "./machine.ts";
 export type Layout = { readonly up: Layout | undefined; size: number };
 
 export type Scope = {
-  /** In an instance, the definitions that the configuration has replaced. `I!Name` still refers to them. */
+  /** In a module instance, the original definitions that the configuration has overridden. `I!Name` refers to these. */
   originals?: Map<string, Entity>;
   readonly names: Map<string, Entity>;
   readonly parent: Scope | undefined;

@@ -108,8 +108,9 @@ function foldRight(m: Machine, combine: Value, sequence: Value, base: Value): Va
 }
 
 /**
- * Defines an operator that searches a part of a sequence, and returns 0 if no item passes the test. As in TLC's Java
- * implementation, the result is an index into the whole sequence. The community's TLA+ definition counts from the part.
+ * Defines an operator that searches a subsequence, and returns 0 if no item passes the test. As in TLC's Java
+ * implementation, the result is an index into the whole sequence. The TLA+ definition in the Community Modules returns
+ * an index into the subsequence instead.
  */
 function selection(operator: string, search: "findIndex" | "findLastIndex"): Native {
   return pure(4, (m, args) => {

@@ -4,8 +4,8 @@
  */
 
 /**
- * The BagsExt module. Not a bug: as in the community's version, `MapThenFoldBag` starts each element at `base`, and
- * ignores `choose`.
+ * The BagsExt module. As in the Community Modules, `MapThenFoldBag` folds the copies of each element starting from
+ * `base`, and ignores `choose`.
  */
 const bagsExt = String.raw`
 LOCAL INSTANCE Bags

@@ -7,7 +7,7 @@ const OPERATOR = "SVGElemToString";
 
 /**
  * Formats an element as `<name key='value'>text<child></child></name>`. Attributes are in the order of their keys, with
- * "_" replaced by "-". As in TLC, only the brackets of tuples are escaped in the text.
+ * "_" replaced by "-". As in TLC, only "<<" and ">>" are escaped in the text.
  */
 export function svgText(m: Machine, element: Value): string {
   const fields = asFunction(m, element, OPERATOR);

@@ -252,7 +252,7 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
       ToJson: pure(1, (m, args) => m.u.string(JSON.stringify(toJson(m, args[0]!)))),
       ToJsonArray: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonArray(m, args[0]!)))),
       ToJsonObject: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonObject(m, args[0]!)))),
-      // Files and the environment are constants, as in TLC, so a definition that loads a trace is evaluated once.
+      // As in TLC, reading a file or the environment is constant-level, so a definition that loads a trace runs once.
       JsonDeserialize: pure(1, (m, args) => readJson(m, args[0]!, false)),
       ndJsonDeserialize: pure(1, (m, args) => readJson(m, args[0]!, true)),
       JsonSerialize: refuseWriting,

@@ -18,7 +18,7 @@ export type BalancerSetup = {
   /** The backends from the command line. They are published in addition to those registered over HTTP. */
   readonly backends: readonly Registration[];
   readonly options: Partial<ProxyOptions>;
-  /** Whether the node starts although backends that were registered over HTTP are lost. */
+  /** If true, the node starts even if its registry is damaged, and loses backends that were registered over HTTP. */
   readonly skipsDamage?: boolean;
 };
 
@@ -38,7 +38,7 @@ export function balancerSystem({ contacts, listens, backends, options, skipsDama
     verify: (host) => verifyRegistry(host, skipsDamage),
     start: async (host) => {
       const registry = await openRegistry(host, skipsDamage);
-      // The map has only backends, which each node publishes again from its flags and its registry.
+      // Accept a damaged map: it holds only backends, which each node publishes again from its flags and registry.
       const membership = await joinCluster(host, contacts, true);
       const own = (): Registration[] => [...new Map([...fixed, ...registry.entries]).values()];
       const directory = startDirectory(host, { membership, own });

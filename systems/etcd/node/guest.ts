@@ -22,7 +22,7 @@ function onEnd({ kind, error }: Ending, exitCode: number): void {
  */
 const applied = channel("etcd.applied");
 const onObserve = (kind: string, record: unknown): void => void (kind === applied.name && applied.publish(record));
-// Only the hosts of the scenario are on a simulated network, so the ports need no protection.
+// Only the scenario's hosts can reach a simulated network, so the ports need no authentication.
 const overrides = { onEnd, acceptsOpenAccess: true, ...(applied.hasSubscribers && { onObserve }) };
 
 const options = Object.fromEntries(Object.keys(ETCD_FLAGS).map((flag) => [flag, { type: "string" } as const]));

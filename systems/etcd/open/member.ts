@@ -128,8 +128,8 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
     dismiss = resolve;
   });
   const dismissalOf = ({ id, boot }: Identity): Dismissal | null => {
-    // Do not decide during a repair, or while a snapshot is being installed, because the store's member records are
-    // then ahead of Raft's configuration.
+    // Do not decide whether the member was removed before the Raft node runs, as during a repair. Nor do so while a
+    // snapshot is being installed, because the store's member records are then ahead of Raft's configuration.
     if (node === null || (server.disk !== null && node.isInstalling)) return null;
     // An id is claimed only after its member was added. So a claimed id that is not in the configuration was removed.
     const claimed = recordOf(id)?.boot ?? 0;
@@ -137,7 +137,7 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
     if (claimed !== boot) return "replaced";
     return membersOf(server.replica.configuration()).includes(id) ? null : "removed";
   };
-  // A member that repairs its disk has no records yet, so it asks the other founders at their first URLs.
+  // A member that repairs its disk has no member records yet, so it uses the founders' URLs in `initialCluster`.
   const mayRepair = settings.raft.hasRepair && identity.hasLog && options.isJoining !== true;
   const sources = mayRepair ? foundersOf(options.initialCluster) : [];
   const urlsOf = (id: number): readonly string[] => (recordOf(id) ?? sources[id - 1])?.peerURLs ?? [];

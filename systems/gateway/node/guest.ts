@@ -8,5 +8,5 @@ import { GATEWAY_FLAGS } from "./flags.ts";
 import { serveGateway, settingsOfFlags } from "./process.ts";
 
 const options = Object.fromEntries(Object.keys(GATEWAY_FLAGS).map((flag) => [flag, { type: "string" } as const]));
-// Only the hosts of the scenario are on a simulated network, so the ports need no protection.
+// Only the scenario's hosts can reach a simulated network, so the ports need no authentication.
 void serveGateway({ CloudEvent, Etcd3 }, settingsOfFlags(parseArgs({ options }).values, { acceptsOpenAccess: true }));

@@ -25,7 +25,7 @@ const OPTIONS: { readonly [flag in keyof GatewayFlags]-?: readonly [keyof Settin
   "max-body-bytes": ["maxBodyBytes", INTEGER],
 };
 
-/** The flags that all servers share, by the option that they set. */
+/** Maps the name of an option to its command-line flag, for the flags that every server has. */
 const SHARED_FLAGS: Readonly<Record<string, string>> = {
   "tls.ca": "trusted-ca-file",
   acceptsOpenAccess: "accept-open-access",

@@ -25,7 +25,7 @@ export type NodeArguments = TlsArguments & {
 
 export type DataLossArguments = { readonly acceptDataLoss?: boolean };
 
-/** Reads the flags of `nodeFlags`. `others` are the system's listeners apart from the HTTP port and the peer port. */
+/** Converts the flags of `nodeFlags` to server options. `others` are any ports besides the HTTP and peer ports. */
 export function serverOptions(
   { system, httpPort, peerPort }: NodeDefaults,
   args: NodeArguments,

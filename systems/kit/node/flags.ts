@@ -15,7 +15,7 @@ export const ACCEPT_DATA_LOSS: { readonly "accept-data-loss": Flag<boolean> } = 
   "accept-data-loss": toggle("start with what is left, although the only copy of some data is lost"),
 };
 
-/** The flag that lifts the check of `refuseOpenAccess` in open-access.ts. */
+/** The flag that lets a server listen beyond loopback without authentication (open-access.ts). */
 export const ACCEPT_OPEN_ACCESS: { readonly "accept-open-access": Flag<boolean> } = {
   "accept-open-access": toggle("listen beyond loopback even on ports that do not authenticate their clients"),
 };

@@ -11,15 +11,15 @@ export type PlannedListener = {
   readonly host: string;
   /** True if only clients with a key, a password or a certificate can use the port. */
   readonly isProtected: boolean;
-  /** The flags or options that would protect the port, or null if there are none. */
+  /** The flags or options that would enable authentication on the port, or null if there are none. */
   readonly protection: string | null;
 };
 
 export const CLIENT_CERTIFICATES = "--cert-file, --key-file and --trusted-ca-file";
 
 /**
- * Throws StartError if a listener is beyond loopback and unprotected, unless the operator has accepted that with the
- * flag or option `acceptance`. The message lists every such listener, because one acceptance covers them all.
+ * Throws StartError if a port would listen beyond loopback without authentication, unless `isAccepted`. The message
+ * lists all such ports, and names `acceptance`, the flag or option with which an operator allows them.
  */
 export function refuseOpenAccess(
   listeners: readonly PlannedListener[],

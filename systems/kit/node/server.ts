@@ -129,7 +129,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
   }
 }
 
-/** Refuses a directory whose only copy of some data is damaged, before anything in it changes. */
+/** Refuses to start if data in the directory is damaged and no other node has a copy. It changes no file. */
 async function verify(system: System, disk: Disk, directory: string): Promise<void> {
   try {
     // Only writes use timers, and `verify` only reads.

@@ -26,7 +26,7 @@ import { burstOf, takePage } from "./pages.ts";
 import { Comparison } from "./range-hashes.ts";
 import type { EntryTable } from "./table.ts";
 
-/** Maximum number of keys in a page until ranges have been compared. A walk that fits one such page compares none. */
+/** Maximum number of keys in a page until range hashes have been compared. If all keys fit, no hashes are compared. */
 const FIRST_PAGE_KEYS_MAX = 16;
 
 type Walk = {
@@ -44,7 +44,7 @@ type Walk = {
    */
   boot: number | null;
   page: number;
-  /** The fewest values that the neighbour has requested from the current page. */
+  /** The smallest number of values that the neighbour has requested in any response to the current page. */
   wantedMin: number;
   /** How often the current page was sent since `wantedMin` last fell. */
   tries: number;
@@ -202,7 +202,7 @@ export class Entropy {
       number: this.#walks,
       through: table.lastChange,
       remaining,
-      // The first page of a long walk is empty, so that equal maps exchange no keys.
+      // With many keys to offer, start with an empty page and compare hashes, so that equal maps exchange no keys.
       keys: isLong ? [] : null,
       comparison: isLong ? new Comparison(table.hashes) : null,
       boot,
@@ -300,9 +300,13 @@ export class Entropy {
     }
   }
 
-  /** Sends requested values. If the neighbour makes progress and more is to come, it gets the page again soon. */
+  /**
+   * Sends the values that a neighbour has requested. If it requested fewer than last time, and more values or pages
+   * remain, the page is resent early to ask what it still lacks.
+   */
   #serve(peer: string, neighbour: Neighbour, walk: Walk, wanted: readonly string[]): void {
-    // A neighbour that has responded to "ranges" also knows "entries".
+    // Pack several values into an "entries" message only if the neighbour has answered "ranges". Release 0.11.0 knows
+    // neither message.
     const sent = this.#sendEntries(peer, wanted, (walk.comparison?.step ?? 0) > 0);
     if (wanted.length >= walk.wantedMin) return;
     if (walk.wantedMin !== Number.POSITIVE_INFINITY) walk.tries = 0;
@@ -337,7 +341,7 @@ export class Entropy {
     });
   }
 
-  /** Sends the current values of as many of the keys as one burst allows, and returns their number. */
+  /** Sends the current values of the keys, up to about `BURST_BYTES`, and returns how many it has sent. */
   #sendEntries(peer: string, keys: readonly string[], isPacked: boolean): number {
     const requested = keys.flatMap((key) => this.#parts.table.get(key) ?? []);
     const boot = this.#boot;

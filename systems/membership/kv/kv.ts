@@ -43,19 +43,19 @@ export type KvParts = {
   readonly overlay: Overlay;
   readonly routes: Routes;
   readonly multicast: Multicast;
-  /** What happens if the map's files are damaged. By default, the node relies on its peers. */
+  /** Decides whether the map opens with damaged files. By default it does, and fetches lost values from its peers. */
   readonly protection?: Protection;
 };
 
-/** The end of the map, when its membership stops. It is not part of the public API. */
+/** The internal interface through which a stopping membership closes its replicated map. */
 export type Closable = {
-  /** True once `requestOp` rejects. */
+  /** True once `close` has been called. `requestOp` then rejects. */
   readonly isClosed: boolean;
   /** Refuses further operations, and resolves once the earlier ones are durable. */
   close(): Promise<void>;
 };
 
-/** True if the map's membership has stopped. A user's own implementation of the map never has. */
+/** True if the map was closed because its membership has stopped. Always false for a user's own implementation. */
 export function isClosed(kv: object): boolean {
   return (kv as Partial<Closable>).isClosed === true;
 }
@@ -130,7 +130,7 @@ class KvStore implements MembershipKv, OwnedWrites, Receipts, Closable {
       read: (key) => this.read(key),
     });
     const take = (bytes: Uint8Array, from: string): void => this.#takeLater(bytes, from);
-    // Repairs leave room for the operations of this node's own callers.
+    // Anti-entropy may fill only half of the pending updates, so that local callers can still write.
     const isBusy = (): boolean => this.#pendingRepairs >= options.pendingMax / 2;
     this.#entropy = new Entropy({ host, options, overlay, routes, table, take, isBusy });
     multicast.subscribe(options.topic, ({ payload }) => this.#takeLater(payload, null));

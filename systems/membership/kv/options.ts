@@ -32,8 +32,8 @@ export type KvOptions = {
   /** A page of anti-entropy is resent after this long if it got no reply, or if the peer requested values from it. */
   readonly pageAgainUs: number;
   /**
-   * The delay between sending requested values and resending their page for confirmation, if more values or pages follow.
-   * Default: `pageAgainUs` applies.
+   * The delay between sending requested values and resending their page of keys, to ask what the peer still lacks. It
+   * applies only if more values or pages follow. Default: the page is resent after `pageAgainUs`.
    */
   readonly pageConfirmUs?: number;
   /** Maximum number of times that a page is sent without progress, before anti-entropy abandons the exchange. */

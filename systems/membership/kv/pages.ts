@@ -6,9 +6,12 @@ import type { KeyClock } from "./message.ts";
 
 /** Maximum size of a page of keys, and of a datagram with several values. A single key or value may exceed it. */
 export const DATAGRAM_BYTES_MAX = 16_384;
-/** A response to one request for values ends with the value that reaches this size. */
+/** The size of a burst: one response to a request for values stops once it has reached this many bytes. */
 export const BURST_BYTES = 65_536;
-/** A value that travels in acknowledged pieces cannot overflow a buffer, but the socket queues only 16 such values. */
+/**
+ * What a large value counts towards `BURST_BYTES`. Such a value is sent in acknowledged fragments, so it cannot
+ * overflow the receiver's buffer, but the socket queues only 16 of them.
+ */
 const PIECED_VALUE_BYTES = BURST_BYTES / 16;
 /** The longest encoding of a counter. */
 const COUNTER_BYTES_MAX = 8;
@@ -29,7 +32,7 @@ export function takePage(entries: KvEntry[], keysMax: number): KeyClock[] {
   return page;
 }
 
-/** Returns the encodings of the first entries that make up a burst, in one list for each datagram. */
+/** Takes encoded entries up to about `BURST_BYTES`, and groups them by datagram: one each, unless `isPacked`. */
 export function burstOf(entries: readonly KvEntry[], isPacked: boolean): Uint8Array[][] {
   const datagrams: Uint8Array[][] = [];
   let [burstBytes, freeBytes] = [0, 0];

@@ -38,19 +38,19 @@ export class RangeHashes {
     return (this.#words[2 * range + 1]! >>> 11) * 0x1_0000_0000 + (this.#words[2 * range]! >>> 0);
   }
 
-  /** Returns the ranges of another node's question in which this node differs. */
+  /** Compares the range hashes that a peer has sent with this node's, and returns the ranges that differ. */
   differing(question: readonly RangeHash[]): number[] {
     return question.filter(({ range, hash }) => this.of(range) !== hash).map(({ range }) => range);
   }
 }
 
-/** One node's descent from the root of its tree to the leaves in which it has keys and a peer differs. */
+/** Compares this node's hash tree with a peer's, from the root down, to find the non-empty leaves that differ. */
 export class Comparison {
   readonly #hashes: RangeHashes;
-  /** The ranges that remain to be compared. The current question has the first of them. */
+  /** The ranges that remain to be compared. `question()` returns the hashes of the first `QUESTION_RANGES_MAX`. */
   readonly #open: number[] = [0];
   readonly #leaves: Set<number> = new Set();
-  /** The number of questions that the peer has answered. */
+  /** The number of completed round trips of the comparison. */
   step = 0;
 
   constructor(hashes: RangeHashes) {
@@ -65,7 +65,7 @@ export class Comparison {
     return this.#open.slice(0, QUESTION_RANGES_MAX).map((range) => ({ range, hash: this.#hashes.of(range) }));
   }
 
-  /** Takes the peer's response to the current question. */
+  /** Processes the peer's response to `question()`, which lists the ranges whose hashes differ. */
   advance(differing: readonly number[]): void {
     const reported = new Set(differing);
     this.step += 1;

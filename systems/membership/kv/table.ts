@@ -24,7 +24,7 @@ export class EntryTable {
     return this.#newest?.change ?? 0;
   }
 
-  /** The hashes of the entries' ranges. They are built on first use, which a small map never reaches. */
+  /** The hash tree of the entries, for anti-entropy. It is built on first use, so a small map never has one. */
   get hashes(): RangeHashes {
     if (this.#hashes === null) {
       this.#hashes = new RangeHashes();

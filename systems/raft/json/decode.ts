@@ -1,6 +1,7 @@
 /**
- * Decodes a state in the formats of replica-json.ts, in pieces. A scan finds the commas and brackets of each piece. The
- * members that are complete go to `JSON.parse`, and the objects that continue in the next piece are built here.
+ * Decodes a JSON snapshot (replica-json.ts) incrementally. A scan finds the commas and brackets in each piece of input.
+ * Complete array elements and properties go to `JSON.parse`. Arrays and objects that continue in the next piece are
+ * built here.
  */
 import type { Decoding, PieceReader } from "../pieces.ts";
 import { frameOf, type Holder, nextKey, type Repair } from "./frame.ts";
@@ -17,7 +18,7 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const LEADING_COMMA = /^\s*,/;
 const TRAILING_COLON = /:\s*$/;
-/** The number of values that are checked for corrections between two pauses. */
+/** The number of values that `repaired` visits before it yields to other events. */
 const SLICE_VALUES = 16_384;
 const DECODER = new TextDecoder();
 
@@ -35,8 +36,8 @@ export function* decodeJson(input: PieceReader): Decoding<unknown> {
 }
 
 /**
- * Consumes the input up to its last complete member. `open` has the list of the input's lines, and then the containers
- * that have begun and not ended, outermost first.
+ * Parses the input up to its last complete array element or property. `open` is the stack of unfinished arrays and
+ * objects, outermost first. Its bottom is an array that collects the value of each line of the input.
  */
 function consume(input: PieceReader, open: Container[]): void {
   const { bytes } = input;
@@ -46,8 +47,8 @@ function consume(input: PieceReader, open: Container[]): void {
     input.offset = end + skipped;
     return text.replace(LEADING_COMMA, "");
   };
-  // The offsets of the unclosed brackets that are not in `open`. `ends[i]` is the end of the last complete member in
-  // the container around `brackets[i]`.
+  // `brackets` has the offsets of the opening brackets that this call has found and not yet closed. `ends[i]` is the
+  // end of the last complete element or property in the container around `brackets[i]`.
   const brackets: number[] = [];
   const ends = [input.offset];
   for (let at = input.offset; at < bytes.length; at++) {
@@ -103,7 +104,7 @@ function define(holder: Holder, key: string, value: unknown): void {
   else Object.defineProperty(holder, key, { value, writable: true, enumerable: true, configurable: true });
 }
 
-/** Applies the corrections, which are sorted by their position, and returns the state. */
+/** Restores what JSON has lost of a parsed state, such as shared references and -0. `repairs` is sorted by `at`. */
 function* repaired(state: unknown, repairs: readonly Repair[]): Decoding<unknown> {
   const shared = new Map<number, unknown>();
   for (const [i, [, repair]] of repairs.entries()) {

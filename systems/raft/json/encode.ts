@@ -1,31 +1,32 @@
 /**
- * Encodes a state in the formats of replica-json.ts, in pieces. The corrections precede the JSON, so there are two
- * passes. The first validates the state, collects the corrections, and finds the objects that must be written member
- * by member. The second writes the text, and leaves all other objects to `JSON.stringify`.
+ * Encodes a state as a JSON snapshot (replica-json.ts), in pieces. The snapshot begins with a list of what JSON loses,
+ * such as shared references (`Repair`), so there are two passes. The first validates the state, collects that list, and
+ * finds the objects that must be written property by property. The second writes the text, and leaves all other objects
+ * to `JSON.stringify`.
  */
 import { nonJsonError, nonJsonName } from "../../kit/strict-json.ts";
 import { type Frame, frameOf, nextKey, type Repair } from "./frame.ts";
 
 export const WHAT = "Commands and states";
 
-/** The result of the first pass. */
+/** What the first pass over the state has found out, for the second pass, which writes the text. */
 type Layout = {
   readonly repairs: Repair[];
   /** The objects that are too large or too deep for one `JSON.stringify`, or contain a value that it would get wrong. */
   readonly splits: Set<object>;
-  /** The keys of the objects that have many, because listing them is slow and cannot be interrupted. */
+  /** The cached keys of objects with at least `MANY_KEYS` keys. Listing them is slow and cannot be interrupted. */
   readonly keys: Map<object, readonly string[]>;
-  /** For an object, the positions of its members that refer to an earlier object. */
+  /** For each object or array, the positions of its values that are references to an object seen earlier. */
   readonly repeats: Map<object, Set<number>>;
 };
 
-/** The work for visiting one value, as the number of bytes of text that take as long. */
+/** The cost of visiting one value. Costs are measured in bytes of text that take equally long to process. */
 const VALUE_WORK = 16;
 /** The depth from which objects are written member by member, because `JSON.stringify` is recursive. */
 const DEPTH_MAX = 100;
 const MANY_KEYS = 1_000;
 
-/** Throws TypeError before the first piece that is not empty, if the state is not JSON data. */
+/** Yields a state as JSON in pieces. Throws TypeError before it yields any bytes if the state is not JSON data. */
 export function* encodeJson(state: unknown, pieceBytes: number): Generator<Uint8Array> {
   const encoder = new TextEncoder();
   const layout = yield* survey(state, pieceBytes);
@@ -38,7 +39,7 @@ function* survey(state: unknown, pieceBytes: number): Generator<Uint8Array, Layo
   return pass.layout;
 }
 
-/** `startWork` is the work that was done before the object was reached. */
+/** An object that is being traversed. `startWork` is the value of `Survey.#work` when it was entered. */
 type Visit = { readonly frame: Frame; readonly startWork: number; isSplit: boolean };
 
 class Survey {
@@ -46,7 +47,7 @@ class Survey {
   readonly #pieceBytes: number;
   /** The path to the current value. It starts with an array that holds only the state. */
   readonly #stack: Visit[];
-  /** The number of each object that has been reached, in the order of the JSON text. */
+  /** For each object seen so far, its position among all values, in the order of the JSON text. */
   readonly #places: Map<object, number> = new Map();
   #count = 0;
   #work = 0;
@@ -56,7 +57,7 @@ class Survey {
     this.#stack = [{ frame: frameOf([state]), startWork: 0, isSplit: false }];
   }
 
-  /** Does the work of one piece. Returns true if the pass is complete. */
+  /** Traverses about `pieceBytes` more of the state. Returns true once all of it has been traversed. */
   advance(): boolean {
     const stack = this.#stack;
     for (const end = this.#work + this.#pieceBytes; this.#work < end; ) {
@@ -124,7 +125,7 @@ function isWhole(value: object): boolean {
   const prototype: object | null = Object.getPrototypeOf(value);
   const isUsual = prototype === Object.prototype || prototype === Array.prototype || prototype === null;
   if (!isUsual && Object.keys(prototype).length > 0) return false;
-  // Count the values, because the keys of a long array would be as many new strings.
+  // Count values instead of keys, because `Object.keys` would allocate a string for each index of the array.
   return !Array.isArray(value) || Object.values(value).length <= value.length;
 }
 

@@ -1,4 +1,4 @@
-/** What the encoder and the decoder of a JSON state share. Both walk the state with a stack, so that they can pause. */
+/** Types and helpers of the JSON encoder and decoder. Both walk the state with an explicit stack, so they can pause. */
 
 /**
  * A correction to apply after parsing JSON. `at` numbers a value in the order of the JSON text. That value either gets
@@ -15,7 +15,7 @@ export type Frame = {
   readonly holder: Holder;
   readonly keys: readonly string[] | null;
   readonly length: number;
-  /** The number of members that have been reached. */
+  /** The number of elements or properties visited so far. */
   position: number;
 };
 

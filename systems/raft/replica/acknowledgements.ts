@@ -1,10 +1,10 @@
 /**
- * Detects that a member has less than it has acknowledged, as after its folder was replaced by an older copy. Such a
- * member could elect a leader that lacks committed entries, so it must leave the group.
+ * Detects that a member has lost log entries that it has acknowledged, as when its folder is replaced by an older copy.
+ * Such a member could elect a leader that lacks committed entries, so it must leave the group.
  *
- * Each member remembers, in memory, up to which index its peers have stored committed entries. No correct log ever
- * ends below that index. A leader knows the index of each follower, and repeats it in every heartbeat. It also reports
- * its own to the followers. A member that starts asks its peers what they remember of it.
+ * Each member remembers, in memory, up to which index its peers have stored committed entries. No correct log ever ends
+ * below that index. A leader knows the index of each follower, and repeats it in every heartbeat. It also reports its
+ * own index to the followers. A member that starts asks its peers which index they remember for it.
  */
 import type { Host, Timer } from "../../../sim/host.ts";
 import type { Message, NodeId } from "../message.ts";
@@ -29,9 +29,9 @@ export class Acknowledgements {
   /** For each peer, the highest committed index that it is known to have stored. */
   readonly #indexes: Map<NodeId, number> = new Map();
   /**
-   * The peers that have reported what they remember of this member, and the end of the time in which it waits for the
-   * others. That time begins with the first question, because reading the log may take longer than the wait. Null once
-   * the member has caught up with a leader, and for a new disk.
+   * The startup check for lost entries: the peers that have reported which index they remember for this member, and the
+   * deadline for the other peers. The wait starts with the first request, because reading the log may take longer than
+   * the wait. Null once the member has caught up with a leader, and for a new disk.
    */
   #inquiry: { readonly replies: Set<NodeId>; untilUs: number } | null = null;
   #repetition: Timer | null = null;
@@ -44,7 +44,7 @@ export class Acknowledgements {
     this.#owner = owner;
   }
 
-  /** Begins to ask the peers what they remember of this member. Call it when a used folder has been opened. */
+  /** Starts asking the peers which index this member has acknowledged. Call it after opening an existing folder. */
   inquire(): void {
     this.#inquiry = { replies: new Set(), untilUs: Infinity };
   }
@@ -59,7 +59,8 @@ export class Acknowledgements {
     if (node === null || message.to !== node.id) return true;
     if (message.kind === "vote" || message.kind === "pre-vote") return !this.#isAwaitingReplies(node);
     if (message.kind !== "heartbeat" || message.commit === 0) return true;
-    // A heartbeat has a commit index only if this member has acknowledged an append, and so stored the leader's term.
+    // A leader sends a commit index only up to what this member has acknowledged in the leader's term. So an intact
+    // disk has both that term and that index.
     const isWhole = message.term <= node.term && message.commit <= node.lastEntry.index;
     if (!isWhole) this.#reportLoss(message.from, message.commit);
     return isWhole;
@@ -75,7 +76,7 @@ export class Acknowledgements {
     if (toIndex > node.lastEntry.index) this.#reportLoss(id, toIndex);
   }
 
-  /** Sends the notes that are due. Call it after each input of the Raft node. */
+  /** Sends any due reports of, or requests for, stored indexes. Call it after each input of the Raft node. */
   follow(node: RaftNode): void {
     if (node.leader !== 0 && node.appliedTerm === node.term) this.#inquiry = null;
     const inquiry = this.#inquiry;
@@ -88,8 +89,8 @@ export class Acknowledgements {
     else inquiry.untilUs = Math.min(inquiry.untilUs, nowUs + electionTimeoutUsMin);
     for (const seat of this.#owner.machine.roster.seats)
       if (!seat.isLeaving && inquiry?.replies.has(seat.id) !== true) this.#send(node, seat, inquiry !== null);
-    // A node without a leader has no input before its election timeout, and a question is dropped until its connection
-    // is open.
+    // Repeat the request on a timer. It is dropped while the connection is not open yet, and a node without a leader
+    // has no other input until its election timeout.
     this.#repetition?.cancel();
     if (this.#isAwaitingReplies(node))
       this.#repetition = this.#host.timers.after(heartbeatUs, () => this.#askAgain(node));
@@ -101,7 +102,7 @@ export class Acknowledgements {
     this.follow(node);
   }
 
-  /** Returns true while a peer may be about to report a loss. The member grants no vote during that time. */
+  /** True while this member waits for its peers to confirm that it has lost no entries. It grants no vote meanwhile. */
   #isAwaitingReplies(node: RaftNode): boolean {
     const inquiry = this.#inquiry;
     if (inquiry === null || this.#host.clock.monotonicUs() >= inquiry.untilUs) return false;

@@ -65,7 +65,7 @@ export type MemberView = {
   readonly problem: string | null;
   /** False until the member has the initial state that its group has agreed on. Commands and reads wait for that. */
   readonly isReady: boolean;
-  /** True if the group was stored by release 0.10.0 or earlier, and has not yet got its identity. */
+  /** True if the group's data is from release 0.10.0 or earlier, and no leader has assigned it a group id yet. */
   readonly isLegacy: boolean;
 };
 
@@ -79,7 +79,7 @@ type Call = {
   /** The encoded command, or null for a read. */
   readonly data: Uint8Array | null;
   readonly query: (() => unknown) | null;
-  /** True if the command has a client id. It waits until the group has an identity, and can store sessions. */
+  /** True if the command has a client id. Such a command waits while `isLegacy`, as the group has no sessions yet. */
   readonly hasClient: boolean;
   readonly timeoutUs: number;
   readonly deadlineUs: number;
@@ -179,7 +179,7 @@ export class Calls {
     }
   }
 
-  /** Calls that end together share one timer, which costs more than the rest of a small call. */
+  /** Settles a call's promise in a later event. Calls that end together share a timer, because timers are expensive. */
   #settleSoon(settle: () => void): void {
     if (this.#settlements.push(settle) > 1) return;
     this.#host.timers.after(0, () => {
@@ -188,8 +188,8 @@ export class Calls {
   }
 
   /**
-   * Called for each applied command of any member, with its size. `number` is that of its call if it is a command of
-   * this member, and otherwise null.
+   * Called for each applied command, from any member. `number` identifies the pending call if this member submitted the
+   * command, and is null otherwise.
    */
   onApplied(from: NodeId, bytes: number, number: number | null): void {
     this.#window.countApplied(from, bytes, number);
@@ -314,7 +314,7 @@ export class Calls {
       node.forward(data, number);
   }
 
-  /** Proposes or forwards a command that is not in flight, unless it has to wait or has waited too long. */
+  /** Proposes or forwards a command. If the send window is full, the command waits, and fails near its deadline. */
   #send(node: RaftNode, number: number, call: Call, data: Uint8Array): void {
     const window = this.#window;
     const { term } = node;
@@ -322,7 +322,7 @@ export class Calls {
     const command = { bytes: data.length, term, isForwarded };
     this.#isHolding ||= !window.hasRoom(command, call.timeoutUs);
     call.wasHeld ||= this.#isHolding;
-    // A command that is sent too late would use the group's capacity, and its call would still fail.
+    // Fail a delayed command that can no longer commit before its deadline. Sending it would only add load.
     if (call.wasHeld && call.deadlineUs - this.#activeUs(node) < Math.min(window.roundTripUs, call.timeoutUs / 2)) {
       this.#host.mark("raft.overloaded");
       this.#giveUp(number, call, OVERLOADED);

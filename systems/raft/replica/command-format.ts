@@ -13,7 +13,7 @@ export type Submission<Command> = {
 };
 
 export type CommandFormat<State, Command> = {
-  /** The first byte of every encoded command. The values 1 and 2 belong to the library's own entries. */
+  /** The first byte of every encoded command. The values 1 and 2 are reserved for the replica's internal entries. */
   readonly firstByte: number;
   encode(submission: Submission<Command>): Uint8Array;
   decode(data: Uint8Array): Submission<Command>;
@@ -21,9 +21,9 @@ export type CommandFormat<State, Command> = {
   fingerprintOf(command: Command, data: Uint8Array): number;
   /** The number of commands for which a client's session keeps the outcome. All members must use the same number. */
   readonly recordsPerClient: number;
-  /** Called for each command in the log, including those that a session has kept from being applied. */
+  /** Called for each command in the log, including a duplicate that is not executed again. */
   onApplied?(applied: AppliedCommand<State, Command>): void;
-  /** Reads the log that the state machine has written before it ran on a replica. */
+  /** Reads entries in an older log format, such as those that the KV store wrote in release 0.11.0. */
   readonly earlier?: EarlierLog<State>;
 };
 
@@ -31,7 +31,7 @@ export type AppliedCommand<State, Command> = {
   readonly index: number;
   readonly submission: Submission<Command>;
   readonly outcome: Outcome;
-  /** True if the outcome comes from the client's session. */
+  /** True if the command is a duplicate, and its outcome is the one stored in the client's session. */
   readonly isRepeated: boolean;
   readonly state: State;
 };
@@ -58,7 +58,9 @@ export function jsonCommands<State, Command>(): CommandFormat<State, Command> {
   };
 }
 
-/** Hashes JSON data. The order of an object's keys does not matter. Sessions store the result, so it must not change. */
+/**
+ * Hashes JSON data, ignoring the order of keys. The hashes are stored in sessions, so the algorithm must not change.
+ */
 function hashOfJson(value: unknown): number {
   if (Array.isArray(value)) return value.reduce((hash: number, item) => mix(hash, hashOfJson(item)), 1);
   if (typeof value === "object" && value !== null)

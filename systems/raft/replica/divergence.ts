@@ -1,11 +1,13 @@
 /**
- * Detects that a command threw on one member and not on another, by exchanging the digests of throws.ts.
+ * Detects that a command threw on one member and not on another. Members exchange a digest (throws.ts): the number of
+ * commands that they have applied, and a hash of which of those threw.
  *
  * Two hashes are compared only for the same number of commands, so lag, restarts and snapshots cause no false alarm. A
  * member sends its digest only if a command has thrown in its state's history, or if it knows of a difference. A group
  * in which nothing throws therefore sends nothing.
  *
- * A member that knows of a difference serves only once a quorum is known to agree with it. It halts if a quorum differs.
+ * A member that knows of a difference serves only once a quorum is known to agree with it. It halts if a quorum
+ * differs.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { LimitedLog } from "../../kit/limited-log.ts";
@@ -40,11 +42,13 @@ const OUTVOTED =
 export class Divergence {
   /** The text of `status().divergence`, or null while no difference is known. */
   message: string | null = null;
-  /** The number of commands at which a difference is known, while no quorum is known to agree. Otherwise 0. */
+  /**
+   * The command count at which a peer's hash differed from this member's, until a quorum agrees with it. Otherwise 0.
+   */
   doubtedAt = 0;
   /** The time at which `doubtedAt` was set. */
   #doubtedUs = 0;
-  /** The doubt that the member had before its restart. The peers that differed may be down now. */
+  /** The value of `doubtedAt` that was stored before the restart. The peers that disagreed may be down now. */
   #earlierDoubtAt = 0;
   readonly #host: Host;
   readonly #settings: Settings;
@@ -71,14 +75,14 @@ export class Divergence {
     this.#owner = owner;
   }
 
-  /** The reason to refuse calls, or null. A doubt that a round trip resolves only delays calls. */
+  /** The reason to refuse calls, once a mismatch with a peer has lasted an election timeout. Otherwise null. */
   get objection(): string | null {
     if (this.doubtedAt === 0) return null;
     const isLasting = this.#host.clock.monotonicUs() - this.#doubtedUs >= this.#settings.raft.electionTimeoutUsMax;
     return isLasting ? NO_AGREEMENT : null;
   }
 
-  /** Forgets all comparisons, and continues with the doubt that the folder has stored. */
+  /** Forgets all comparisons with peers, and restores `doubtedAt` to the value that was stored on disk. */
   reset(doubtedAt: number): void {
     for (const map of [this.#pending, this.#differences, this.#agreements]) map.clear();
     this.message = null;

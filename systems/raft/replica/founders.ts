@@ -67,7 +67,7 @@ export type Start = {
 export class MismatchError extends Error {}
 
 const FILE_NAME = "founders";
-/** The file that marks a folder which lacks entries that its member has acknowledged. It holds the evidence as text. */
+/** The name of the file that marks a folder as having lost acknowledged entries. It contains the reason as text. */
 const OLDER_COPY_NAME = "older-copy";
 export const OLDER_COPY = "Its folder is an older copy, or has lost writes that it had acknowledged.";
 const OLD_FOUNDERS = withVersion(1, listOf(TEXT));
@@ -116,7 +116,7 @@ export async function identify(host: DiskHost, start: Start): Promise<Identity> 
   return identity;
 }
 
-/** Identifies the folder of a KV store of release 0.11.0 whose membership may have changed. */
+/** Returns the member identity for a folder of the KV store of release 0.11.0, whose membership may have changed. */
 async function identifyEarlier(host: DiskHost, start: Start, id: NodeId): Promise<Identity> {
   const { name, folder, members } = start;
   const owner = hostOf(start.earlierHosts!, id);
@@ -129,7 +129,7 @@ async function identifyEarlier(host: DiskHost, start: Start, id: NodeId): Promis
   return { id, founders, group: null, ballot: null, isRecorded: true };
 }
 
-/** Marks a folder, so that no later start takes part in the group with it. */
+/** Marks a folder as having lost acknowledged entries, so that no later start rejoins the group with it. */
 export function markOlderCopy(host: DiskHost, folder: string, evidence: string): Promise<void> {
   return replaceFile(host, { folder, name: OLDER_COPY_NAME }, new TextEncoder().encode(`${OLDER_COPY} ${evidence}\n`));
 }

@@ -63,7 +63,7 @@ export function recordEntry(change: RecordChange): Uint8Array {
   return partEntry(NAME, encode(CHANGE, change));
 }
 
-/** Returns true if `recordEntry` has made this entry. */
+/** Returns true if the log entry is an update of the group record, as `recordEntry` encodes it. */
 export function isRecordEntry(data: Uint8Array): boolean {
   return ENTRY_PREFIX.every((byte, i) => data[i] === byte);
 }

@@ -8,11 +8,11 @@ import { THREE } from "./hosts.fixture.ts";
 export type Load = {
   readonly linkBytesPerSecond: number;
   readonly commandBytes: number;
-  /** The offered load, as a multiple of what a link carries. */
+  /** The offered load, as a multiple of a link's bandwidth. */
   readonly share: number;
   readonly at: "leader" | "follower" | "all";
   readonly seconds: number;
-  /** Happens three seconds after the load has begun. */
+  /** A fault to inject three seconds after the load has begun. */
   readonly fault?: (control: Control, leader: string) => Promise<void>;
   readonly latencyUs?: number;
   /** The size of each buffer of a connection. The default resembles the production host. */
@@ -23,14 +23,14 @@ export type Load = {
 };
 
 export type LoadResult = {
-  /** The successful commands of each sender in the last four seconds, as a fraction of what a link carries. */
+  /** Each sender's throughput of successful commands in the last four seconds, as a fraction of a link's bandwidth. */
   readonly shares: readonly number[];
   readonly total: number;
   /** The number of failed commands by their code, and of failed reads as "read". */
   readonly errors: Readonly<Record<string, number>>;
   /** The time from the end of the load until a new command has succeeded. */
   readonly recoveryUs: number;
-  /** The most uncommitted entries that the first leader had, as the time that a link needs for them. */
+  /** The first leader's largest backlog of uncommitted entries, as the time to send it over one link. */
   readonly backlogSeconds: number;
 };
 

@@ -51,7 +51,7 @@ const UNSET_VARIABLE = /before initialization|Cannot destructure|Cannot read pro
 const ROSTER_ENTRY = withVersion(1, struct<RosterEntry>({ from: U16, number: U48, roster: ROSTER }));
 const STORED_ROSTER = withVersion(1, ROSTER);
 
-/** Encodes a log entry with the next version of the roster, for which no call waits. */
+/** Encodes a log entry with a new version of the roster (the intended members). No call waits for its result. */
 export function rosterEntry(roster: Roster): Uint8Array {
   return encode(ROSTER_ENTRY, { from: 0, number: 0, roster });
 }
@@ -68,9 +68,9 @@ export class Machine<State, Command> implements PiecewiseMachine {
   readonly versions: Versions;
   readonly throws: Throws = new Throws();
   readonly sessions: Sessions;
-  /** The outcomes of the commands before this start, or null if they are unknown. */
+  /** Which commands threw before this restart, according to the file `outcomes`. Null if that is unknown. */
   earlierOutcomes: StoredOutcomes | null = null;
-  /** True until the program has its replica. */
+  /** True during the replay of the log at a restart. `startReplica` has not resolved, so `apply` has no replica. */
   isStarting = false;
   /** The reason why this member can apply no further entries, with the remedy, or null if it has not halted. */
   problem: string | null = null;
@@ -125,8 +125,9 @@ export class Machine<State, Command> implements PiecewiseMachine {
   }
 
   /**
-   * Returns true for a command that must wait until the program has its replica. Its earlier outcome is unknown, so
-   * the replay could not tell whether it throws only because `apply` uses that replica.
+   * Returns true for a command that must not be applied until `startReplica` has resolved, because the file `outcomes`
+   * does not cover it. If it threw during the replay, the cause could be that `apply` uses the replica, which does not
+   * exist yet, and no stored outcome would reveal that.
    */
   defers({ data }: Entry): boolean {
     if (!this.isStarting || this.earlierOutcomes === null) return false;
@@ -200,7 +201,7 @@ export class Machine<State, Command> implements PiecewiseMachine {
     return 0;
   }
 
-  /** Applies an entry from before the group got its initial state, or its upgrade to a group of replicas. */
+  /** Applies an entry in an older log format (`EarlierLog`), or the entry that upgrades the group from that format. */
   #applyEarlier(earlier: EarlierLog<State>, entry: Entry): number {
     if (isRecordEntry(entry.data)) applyPartEntry(this.#allParts(), entry);
     else earlier.apply(this.state, entry);
@@ -240,9 +241,9 @@ export class Machine<State, Command> implements PiecewiseMachine {
   }
 
   /**
-   * Logs a warning if `apply` seems to have used its replica during the replay of the log, when the program does not
-   * have it yet. The error may have cut short a command that had succeeded before, and no caller receives that error.
-   * It covers the commands whose earlier outcomes are unknown.
+   * Logs a warning if `apply` seems to have used the replica while the log was replayed, before `startReplica`
+   * resolved. The resulting error may have aborted a command that had succeeded before, and no caller receives it. This
+   * check is for commands that the file `outcomes` does not cover.
    */
   checkReplay(host: Pick<Host, "log">): void {
     if (this.#unsetUse === null) return;
@@ -289,7 +290,7 @@ export class Machine<State, Command> implements PiecewiseMachine {
 
   snapshotPieces(pieceBytes: number): Iterable<Uint8Array> {
     try {
-      // Capture the library's parts and the user's state in the same call, so that they belong to the same entry.
+      // Capture the replica's own replicated state and the user's state together, so that both have the same index.
       const codec = this.isHalted ? null : this.#pieceCodec;
       const state = codec === null ? [this.encodeState()] : codec.encode(this.state, pieceBytes);
       return joined(headOf(this.#allParts()), state);
@@ -356,7 +357,10 @@ export class Machine<State, Command> implements PiecewiseMachine {
     this.watchers.skip();
   }
 
-  /** Consumes the user's state. Only the function that it returns calls the user's codec, or throws for invalid bytes. */
+  /**
+   * Reads the user's state from a snapshot, and returns a function that yields it. Decoding errors and any call of the
+   * user's codec are deferred to that function.
+   */
   *#decodeState(input: PieceReader): Decoding<() => State> {
     if (this.#pieceCodec === null) {
       const bytes = yield* input.readRest();

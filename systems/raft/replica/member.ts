@@ -71,8 +71,8 @@ export class Member<State, Command> implements GroupMember, Requester {
    */
   #background: Promise<void> = Promise.resolve();
   /**
-   * What the file `outcomes` has or is about to get, and the time before which it is not written again. Null for a
-   * built-in state machine, which never throws.
+   * The latest values written, or being written, to the file `outcomes` (outcome-file.ts), and the earliest time of the
+   * next write. Null for a built-in state machine, which never throws.
    */
   #outcomes: { count: number; doubtedAt: number; nextUs: number } | null;
   #events: EventLog | null = null;
@@ -83,7 +83,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   #cancelFinalNotice: (() => void) | undefined;
   /** The host names of the group's initial members, as the folder records them. */
   #founders: readonly string[] = [];
-  /** The group's identity with its text, which is kept because listeners need the status after each input. */
+  /** Caches the group's identity as text, because the status is computed for listeners after each Raft input. */
   #shownGroup: { readonly group: GroupId | null; readonly text: string | null } = { group: null, text: null };
   #stopped: Promise<void> | null = null;
   /** Resolves when the Raft node is closed. Null until a halt or the shutdown begins to close the node. */
@@ -347,7 +347,9 @@ export class Member<State, Command> implements GroupMember, Requester {
     if (!this.isRecorded) this.#inBackground(() => this.#recordOnceProven());
   }
 
-  /** Arms the checks of a folder that has been in use: those of the log's replay, and those of its acknowledgements. */
+  /**
+   * Prepares two checks for a restart: that no acknowledged entry is lost, and that no replayed command newly throws.
+   */
   async #prepareReplay(): Promise<void> {
     this.acknowledgements.inquire();
     const outcomes = this.#outcomes && (await readOutcomes(this.#host, this.#settings.folder));
@@ -475,8 +477,9 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   /**
-   * Erases the folder of a new initial member whose id another disk has already used, and stays out or waits to be
-   * added. Nothing is lost, because the node has exchanged no Raft message and applied no command.
+   * Erases the folder of an initial member that started with an empty disk, although its id was used before. The member
+   * then stays out, or waits to be added. Nothing is lost, because the node has exchanged no Raft message and applied
+   * no command.
    */
   async #withdraw(): Promise<void> {
     const reason = "Its disk is new, although isClusterFirst is set and the group has known an earlier one.";

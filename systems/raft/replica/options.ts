@@ -131,7 +131,7 @@ export type MachineOptions<State, Command, Result> = Pick<
 /** A state machine. Only a built-in one has its own format of commands, or a codec that works in pieces. */
 export type MachineDefinition<State, Command> = MachineOptions<State, Command, unknown> & {
   readonly format?: CommandFormat<State, Command>;
-  /** It must have the same bytes as `stateCodec`. */
+  /** A piecewise form of `stateCodec`. Both must use the same encoding. */
   readonly pieceCodec?: PieceCodec<State>;
 };
 
@@ -203,8 +203,8 @@ export type Settings = {
   /** The contents of `options.restore`, or null without that option. */
   readonly restore: Restore | null;
   /**
-   * All hosts of a KV store whose membership release 0.11.0 may have changed. Such a folder has no roster, and each
-   * member id names its host by its remainder (../identities.ts).
+   * All hosts of a KV store whose membership may have changed under release 0.11.0. That release stored no host names:
+   * the member `id` ran on `earlierHosts[(id - 1) % earlierHosts.length]`.
    */
   readonly earlierHosts?: readonly string[];
 };

@@ -1,6 +1,6 @@
 /**
- * The file `outcomes` records which commands threw when this member applied them. A replay that makes another command
- * throw has not rebuilt the state that the member has served, so the member halts (machine.ts).
+ * The file `outcomes` records which commands threw when this member applied them. If any other command throws when the
+ * log is replayed, the rebuilt state differs from the one that the member has served, so it halts (machine.ts).
  *
  * The file is written a moment after the commands, and states only what was observed. A file that is missing, damaged
  * or out of date therefore weakens the check, but never stops a correct member.
@@ -11,14 +11,14 @@ import { type DiskHost, readFile, replaceFile } from "../../kit/files.ts";
 import { seal, unseal, withVersion } from "../../kit/sealed.ts";
 import { listOf, struct, UINT } from "../../kit/shape.ts";
 
-/** Commands are identified by their position among the group's commands, counted from 1 (throws.ts). */
+/** The contents of the file `outcomes`. A command's position is its number among all commands, counted from 1. */
 export type StoredOutcomes = {
   /** The record covers the commands after `from`, up to `count`. */
   readonly from: number;
   readonly count: number;
   /** The positions of the commands that threw. */
   readonly thrown: readonly number[];
-  /** The position at which no quorum is known to agree with this member (divergence.ts), or 0. */
+  /** The position at which a peer disagreed about which commands threw, if that is unresolved (divergence.ts), or 0. */
   readonly doubtedAt: number;
 };
 
@@ -44,16 +44,16 @@ export function writeOutcomes(host: DiskHost, folder: string, outcomes: StoredOu
 }
 
 /**
- * Returns the pause after a write of the file that took `writeUs`. On a slow disk its syncs delay those of the log, so
- * they get only a small share of that disk's time.
+ * Returns the pause before the file is written again, if the last write took `writeUs`. On a slow disk the pause is
+ * longer, so that the file's syncs do not delay those of the log.
  */
 export function outcomesPauseUs(writeUs: number, raft: { readonly electionTimeoutUsMax: number }): number {
   return writeUs < raft.electionTimeoutUsMax / 2 ? raft.electionTimeoutUsMax : PAUSE_PER_SLOW_WRITE * writeUs;
 }
 
 /**
- * Returns true if the command at `position` is known to have succeeded. The outcomes of a member that may be wrong do
- * not count, so that corrected code can replay its log.
+ * Returns true if the command at `position` is known to have succeeded. Always false if the member had an unresolved
+ * mismatch with a peer, so that a corrected `apply` can replay the log.
  */
 export function hasSucceeded({ from, count, thrown, doubtedAt }: StoredOutcomes, position: number): boolean {
   return doubtedAt === 0 && position > from && position <= count && !thrown.includes(position);

@@ -45,8 +45,8 @@ export function firstRoster(founders: readonly string[]): Roster {
 }
 
 /**
- * Returns the first roster of a group that has changed without one. `nameOf` returns the host of a member id. If a host
- * has several ids, the highest replaces the others.
+ * Derives a roster from the Raft configuration, for a group whose membership changed before it had a roster. `nameOf`
+ * returns the host of a member id. If a host has several ids, all but the highest are marked as leaving.
  */
 export function adoptedRoster(configuration: Configuration, nameOf: (id: NodeId) => string): Roster {
   const ids = membersOf(configuration);

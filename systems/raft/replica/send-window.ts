@@ -15,21 +15,21 @@ import type { Settings } from "./options.ts";
 /** The size of a command, and how it is sent. A leader proposes a command, and another member forwards it. */
 type Command = { readonly bytes: number; readonly term: number; readonly isForwarded: boolean };
 
-/** A command that was sent and has not been applied. It stays in the window if its call ends earlier. */
+/** A command that was sent and has not been applied. It occupies the window even after its call has timed out. */
 type Flight = Command & {
   readonly firstSentUs: number;
-  /** The value of `#appliedBytes` at that time. */
+  /** The value of `#appliedBytes` at `firstSentUs`. */
   readonly appliedBytes: number;
-  /** The time over which the commands that were then in flight had been sent. */
+  /** The time from `#spanStartUs` to `firstSentUs`. It is the minimum interval for this command's rate sample. */
   readonly spanUs: number;
   lastSentUs: number;
   /** The factor for the wait before the command is forwarded again. Each repeat doubles it. */
   backoff: number;
 };
 
-/** The window of a member that knows nothing about the throughput. A larger command is sent alone. */
+/** The minimum size of the window, which applies until the throughput is measured. A larger command is sent alone. */
 const WINDOW_BYTES_MIN = 2_048;
-/** The target delay as a fraction of a call's timeout, unless a command takes longer even without a queue. */
+/** The target delay of a command, as a fraction of its call's timeout. It is raised if the base delay is longer. */
 const DELAY_PER_TIMEOUT = 1 / 8;
 /**
  * The factor by which a follower's target delay is longer. Its commands may pass the leader's outgoing queue twice: as an
@@ -37,11 +37,11 @@ const DELAY_PER_TIMEOUT = 1 / 8;
  */
 const FOLLOWER_FACTOR = 1.5;
 /**
- * Commands are forwarded at up to this multiple of the window per round trip. A whole window at once would hold up the
- * follower's acknowledgements, which share the link, and the leader may need them for its quorum.
+ * Pacing: a follower forwards at most this many windows of commands per round trip. A whole window at once would delay
+ * the follower's acknowledgements, which share the link, and the leader may need them for its quorum.
  */
 const PACE_FACTOR = 1.25;
-/** With more bytes in flight, commands are not repeated within an election timeout, because a copy is expensive. */
+/** With more than this many bytes in flight, a command waits at least an election timeout before it is resent. */
 const CHEAP_REPEAT_BYTES = 65_536;
 
 export class SendWindow {
@@ -53,14 +53,14 @@ export class SendWindow {
   #bytes = 0;
   /** The total size of the commands that the group has applied. */
   #appliedBytes = 0;
-  /** The bytes that the group applied while the latest applied command of this member was in flight, and their rate. */
+  /** The latest throughput sample: the bytes that the group applied while a command was in flight, and their rate. */
   #deliveredBytes = 0;
   #bytesPerUs = 0;
-  /** The time since which the commands in flight have been sent. */
+  /** When the latest applied command of this member was first sent, or when sending resumed after an idle period. */
   #spanStartUs = 0;
   /** The time that a command takes if it meets no queue, or 0 while that is unknown. */
   #baseDelayUs = 0;
-  /** The time that the latest such command took, and when it was applied. */
+  /** The delay of the latest command that met no queue, and the time at which it was applied. */
   #unqueued = { delayUs: 0, atUs: 0 };
   /** The size of the window when it was last computed. */
   #windowBytes = WINDOW_BYTES_MIN;
@@ -82,10 +82,10 @@ export class SendWindow {
     return 2 * (this.#latestAppliedUs - this.#latestSentUs);
   }
 
-  /** Returns true if a command may be sent now. A call with a short timeout needs short queues, and gets less room. */
+  /** Returns true if a command may be sent now. A shorter `timeoutUs` lowers the target delay, and so the window. */
   hasRoom({ bytes, isForwarded }: Command, timeoutUs: number): boolean {
     if (this.#bytes === 0 || this.#bytes + bytes <= WINDOW_BYTES_MIN) return true;
-    // Heartbeats and reads wait in the same queues, so a long timeout does not allow a longer delay.
+    // Cap the target delay at an election timeout, because heartbeats and reads wait in the same queues.
     const queueUs = Math.min(timeoutUs * DELAY_PER_TIMEOUT, this.#settings.raft.electionTimeoutUsMax);
     const delayUs = Math.max(queueUs * (isForwarded ? FOLLOWER_FACTOR : 1), 2 * this.#baseDelayUs);
     const share = (this.#bytesPerUs * Math.min(delayUs, timeoutUs / 2)) / Math.max(1, this.#senders.size);
@@ -110,7 +110,7 @@ export class SendWindow {
     });
     this.#bytes += bytes;
     if (!isForwarded) return;
-    // Held commands are sent at least once per heartbeat interval, so allow a burst for that much time.
+    // Waiting commands may be released only once per heartbeat interval, so allow a burst of that length.
     const fromUs = Math.max(this.#pacedUs, nowUs - this.#settings.raft.heartbeatUs);
     const delayUs = this.#latestAppliedUs - this.#latestSentUs;
     this.#pacedUs = fromUs + (delayUs * Math.min(1, bytes / this.#windowBytes)) / PACE_FACTOR;
@@ -127,8 +127,8 @@ export class SendWindow {
   }
 
   /**
-   * Removes the commands that will not be applied: those of a term before `appliedTerm`, and probably those that were
-   * forwarded a timeout ago, and that no pending call repeats.
+   * Removes the commands that are lost: those sent in a term before `appliedTerm`, and those that were forwarded more
+   * than a timeout ago and whose call is no longer `pending`.
    */
   removeLost(appliedTerm: number, pending: ReadonlyMap<number, unknown>): void {
     const expiredUs = this.#clock.monotonicUs() - this.#settings.timeoutUs;
@@ -136,7 +136,7 @@ export class SendWindow {
       if (term < appliedTerm || (isForwarded && firstSentUs <= expiredUs && !pending.has(number))) this.remove(number);
   }
 
-  /** Counts an applied command of any member. `number` is that of its call on this member, or null. */
+  /** Counts an applied command of any member. `number` identifies the call if this member sent it, and is else null. */
   countApplied(from: NodeId, bytes: number, number: number | null): void {
     if (this.#bytes === 0) return;
     const nowUs = this.#clock.monotonicUs();
@@ -161,8 +161,7 @@ export class SendWindow {
     }
     this.#baseDelayUs = Math.min(this.#baseDelayUs, delayUs);
     this.#deliveredBytes = deliveredBytes;
-    // One late acknowledgement can commit many commands at once. They were still not delivered faster than they were
-    // sent.
+    // One late acknowledgement can commit many commands at once, so cap the measured rate at the sending rate.
     this.#bytesPerUs = deliveredBytes / Math.max(delayUs, spanUs);
     this.#spanStartUs = firstSentUs;
     this.#pacedUs = Math.min(this.#pacedUs, nowUs + delayUs);

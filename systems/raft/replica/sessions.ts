@@ -37,12 +37,12 @@ const LENGTH_KEPT = 8_388_608;
 /** Factor by which a limit is exceeded before an expiry. Expiring in batches avoids a scan for each command. */
 const SLACK = 1.125;
 const BUCKETS = 65_536;
-/** The JSON text of `Stored`. */
+/** The stored form of the sessions: a format version, and `Stored` as JSON text. */
 const STORED = withVersion(1, TEXT);
 
 export class Sessions implements Part {
   readonly name: string = "sessions";
-  /** The highest sequence number that was recorded. A new client that starts above it is never refused. */
+  /** The highest sequence number of any client so far. A new client that starts above it is never refused. */
   highest = 0;
   readonly #recordsPerClient: number;
   /** The sessions by client id. The client whose latest command is the oldest comes first. */
@@ -94,7 +94,7 @@ export class Sessions implements Part {
     if (this.#length > SLACK * LENGTH_KEPT) this.#dropOutcomes();
   }
 
-  /** Takes over a session whose commands up to `sequence` must not be applied again. `outcome` is that of the last. */
+  /** Imports a session from an older log format. `sequence` and `outcome` are those of the client's last command. */
   adopt(client: string, sequence: number, outcome: Outcome): void {
     this.record(client, sequence, outcome);
     this.#sessionOf(client)[0] = sequence;

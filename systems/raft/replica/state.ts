@@ -31,7 +31,7 @@ const NEXT: { readonly [phase in Phase]: readonly Phase[] } = {
 
 export class MemberState {
   /**
-   * A reason to serve no calls that may disappear again, such as peers of another group, or null. The replica stays in
+   * A temporary reason to refuse calls, such as that the peers belong to another group, or null. The replica stays in
    * its phase meanwhile, and keeps its Raft node.
    */
   objection: string | null = null;
@@ -56,7 +56,7 @@ export class MemberState {
     return phase === "founding" || phase === "serving" ? null : phase;
   }
 
-  /** Moves to a phase, unless it cannot follow the current one. A replica that is stopping thus stays stopped. */
+  /** Moves to a phase, unless that transition is not allowed. For example, a stopped replica stays stopped. */
   enter(phase: ActivePhase): void;
   enter(phase: Exclude<Phase, ActivePhase>, problem: string): void;
   enter(phase: Phase, problem: string | null = null): void {

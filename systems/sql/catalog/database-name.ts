@@ -7,7 +7,7 @@ import { AmbiguousCommitError, type TransactionClient, TransactionRetryError } f
 import { SqlError } from "../errors.ts";
 import { DATABASE_NAME } from "../storage/keys.ts";
 
-/** The database name that one session has asked for. Its methods reject with 3D000 if the store has another. */
+/** The database name that one session has requested. Its methods reject with SQLSTATE 3D000 if the store's differs. */
 export class DatabaseName {
   readonly #db: TransactionClient;
   readonly #name: string;
@@ -18,7 +18,7 @@ export class DatabaseName {
     this.#name = name;
   }
 
-  /** Compares the name with the store's, and leaves a store without a name as it is. */
+  /** Rejects if the store has another database name. Does nothing if the store has no name yet. */
   async check(): Promise<void> {
     if (!this.#isConfirmed) this.#compare(await this.#db.run((txn) => txn.get(DATABASE_NAME)));
   }
@@ -30,7 +30,7 @@ export class DatabaseName {
     const stored = await this.#db
       .run((txn) => txn.update(DATABASE_NAME, (name) => name ?? own))
       .catch((error: unknown) => {
-        // The outcome of the session's own transaction is not in doubt, so the client can retry it.
+        // Only this internal write is ambiguous, and not the client's transaction. So report a retryable error.
         throw error instanceof AmbiguousCommitError ? new TransactionRetryError("unavailable") : error;
       });
     this.#compare(stored);

@@ -77,7 +77,7 @@ function targetsOf(statement: Node): RangeVar[] {
 
 export class OpenTables {
   readonly database: Database;
-  /** The name that the session must prove before it uses a relation, or null if any name is accepted. */
+  /** The session's database name, which is checked against the store's before a relation is used. Null skips that. */
   readonly databaseName: DatabaseName | null;
   readonly #transaction: LockingTransaction;
   readonly #held = new Map<Bytes, Held>();

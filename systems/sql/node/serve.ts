@@ -94,7 +94,7 @@ export async function runFrontEnd(
   };
   const tcp = listenTls === undefined ? [{ port: listen.port, address: listen.host }] : [];
   const isPlainPort = (port: number, protocol: string): boolean => protocol === "TCP" && port === listen.port;
-  // Clients authenticate with a password or a certificate, which start.ts demands. The only other port receives replies.
+  // start.ts has already checked the authentication of SQL clients. The only other port just receives replies.
   const base = { ...hooks, acceptsOpenAccess: true };
   const common = { ...base, ports: { tcp }, isPlainPort };
   // The socket that receives the cluster's replies binds to loopback only if all cluster nodes are on loopback. It does
@@ -108,7 +108,7 @@ export async function runFrontEnd(
           directory: store.directory,
           format: { name: "sql", version: store.engine === undefined ? 1 : 3 },
           hasFreeBytes: hasUpkeep,
-          // The command has already refused vanished data, unless its flag accepts the loss.
+          // The command has already checked for lost data, and honoured its `--accept-data-loss` flag.
           acceptsDataLoss: true,
         })
       : runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });

@@ -7,8 +7,9 @@ import { comparisonsOf, type Path } from "./access.ts";
 import { batchesOf, filtered, type HashKey, hashKeyOf, type Memory, passes, sizeOfKey, sizeOfRow } from "./batches.ts";
 
 /**
- * Joins a frame with the matching rows of further relations. `atOnce` is a synchronous fast path with the same result,
- * and returns null when it cannot be used. `ahead` is the number of frames that are known to follow this one.
+ * Joins a frame (one combination of rows from the outer relations) with the matching rows of further relations.
+ * `atOnce` is a synchronous fast path with the same result, and returns null when it cannot be used. `ahead` is the
+ * number of outer frames that are known to follow this one.
  */
 type Extend = ((frame: Frame, ahead?: number) => Batches<Frame>) & {
   readonly atOnce?: (frame: Frame) => Frame[] | null;
@@ -25,15 +26,15 @@ const BATCH_SIZE = 256;
 /** An index lookup, and each row that it fetches, cost about as much as scanning this many rows into a hash table. */
 const ROWS_PER_FETCH = 12;
 /**
- * Beyond this many lookups and fetched rows, a lookup join also scans the table to build a hash table. It spends as much
- * on the scan as on its lookups, including those for the frames in sight, so it costs at most about twice the better of
- * the two plans.
+ * Beyond this many lookups and fetched rows, a lookup join also scans the table to build a hash table. It spends as
+ * much on the scan as on its past lookups and those expected for outer rows already read. So it costs at most about
+ * twice as much as the better of the two plans.
  */
 const FETCHES_BEFORE_HASH = 512;
 /** The number of lookups from which the cost of later ones is estimated. */
 const SAMPLE_LOOKUPS = 16;
 /**
- * Maximum size of the hash table that a lookup join builds on the side, which is half of a statement's default memory
+ * Maximum size of the hash table that a lookup join builds alongside its lookups: half of a statement's default memory
  * limit. Beyond it, the table is discarded and the join continues with index lookups.
  */
 const OPTIONAL_HASH_BYTES_MAX = 128 << 20;
@@ -162,7 +163,7 @@ export function lookupJoin(
       let added = 0;
       for (const found of rows) {
         const values = inner.map(({ column }) => columnOf(found, column!.index));
-        // The row stays encoded until it is read, and then needs about as much again.
+        // Charge twice the stored size, because decoding the row later needs about as much memory again.
         added += add(buckets, found, values, sizeOfRow([]) + 2 * found.stored.length);
       }
       if (bytes + added > OPTIONAL_HASH_BYTES_MAX || !memory.tryCharge(added)) {
@@ -189,7 +190,7 @@ export function lookupJoin(
       }
     }
     const isScanDue = (ahead: number): boolean => {
-      // A query with a limit may never reach the frames in sight.
+      // Include the expected lookups for the `ahead` outer rows, unless the query has a limit and may stop before them.
       const share = wanted === Infinity && done.lookups >= SAMPLE_LOOKUPS ? ahead / done.lookups : 0;
       return (done.fetches * (1 + share) - FETCHES_BEFORE_HASH) * ROWS_PER_FETCH > done.scanned;
     };
