@@ -10,15 +10,15 @@ import { recognizeCopies } from "../../sim/copies.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { NameTable } from "../kit/name-table.ts";
 
-/** A reader that accepts the markers of documents. */
+/** A reader that accepts the extension markers described above, which only documents may contain. */
 export class ExtendedReader extends ByteReader {
   static {
     recognizeCopies(ExtendedReader, "ExtendedReader");
   }
 
   /**
-   * One lasting instance of each class that encoding uses only briefly. Without any instance, a full garbage collection
-   * drops the class's layout, and V8 must compile all code that edits a document again.
+   * Keeps one instance of each short-lived encoding class alive. Without any instance, a full garbage collection drops
+   * V8's hidden class for it, which deoptimizes all code that edits a document.
    */
   static readonly residents: readonly object[] = [
     new ExtendedReader(new Uint8Array()),

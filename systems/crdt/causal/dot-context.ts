@@ -96,7 +96,7 @@ export class DotContext {
   /** Adds the dots from `low` to `high`, inclusive. Returns true if the actor's gapless prefix grew. */
   addRange(actor: Actor, low: number, high: number): boolean {
     if (this.#actors.length === 0) {
-      // Most contexts have one actor, and adding it to the empty arrays would reserve room for 17.
+      // Most contexts have one actor. Use array literals, because V8 would grow an empty array to 17 elements.
       this.#actors = [actor];
       this.#ranges = [[low, high]];
       return low === 1;

@@ -227,7 +227,7 @@ export class DotOwners<K> {
   }
 }
 
-/** A collection is scanned, instead of indexed, unless it has more than this many entries for each dot to look up. */
+/** The index of dots is used only if a collection has more than this many entries for each dot to look up. */
 const ENTRIES_PER_LOOKUP = 64;
 
 /**
@@ -267,8 +267,9 @@ export class OwnerCache<E> {
   }
 
   /**
-   * Returns entries among which are all that hold one of the dots in both `dots` and `seen`. The index has only the
-   * entries' own dots, so pass `forEachNested` if their values have dots too. If a dot is not found, it returns all.
+   * Returns a superset of the entries that hold a dot which is in both `dots` and `seen`. The index covers only the
+   * entries' own dots, so pass `forEachNested` if their values have dots too. If a dot cannot be located, or a scan is
+   * cheaper, it returns all entries.
    */
   holdersOf(
     entries: Map<ValueKey, E>,

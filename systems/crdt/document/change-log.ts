@@ -1,6 +1,7 @@
 /**
- * A size-limited log of a document's recent updates. A peer that is slightly behind receives them, which is cheaper than
- * merging a state. The log is never saved, and the document checks its updates for deleted content before it sends them.
+ * A size-limited log of a document's recent updates. A peer that is slightly behind receives these updates, which is
+ * cheaper than merging a state. The log is never saved. Updates whose content has since been deleted are not sent
+ * (deleted-content.ts).
  */
 import type { Clock } from "../causal/clock.ts";
 import type { Encoded } from "./format.ts";

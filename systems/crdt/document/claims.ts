@@ -1,9 +1,10 @@
 /**
- * Protects a user's edits of a key or an item from an undo of its creation by another user.
+ * Keeps one user's undo of creating a key or item from hiding the edits that another user has made in it.
  *
- * With its first edit of another user's key or item, a document also writes "present" to its presence flag. This claim
- * supersedes nothing of others, so it counts like a concurrent creation: an undo loses to it, even one that has not seen
- * it, and a delete still wins. Every release that reads the flag resolves it in the same way.
+ * When a document first edits a key or item that another user has created, it also writes "present" to that item's
+ * presence flag. This write is called a claim. It supersedes no other user's write, so it acts like a concurrent
+ * creation: it wins over an undo, even a concurrent one, but loses to a delete. Every release that reads the flag
+ * resolves it in the same way.
  */
 import { type Actor, Clock } from "../causal/clock.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
@@ -14,8 +15,8 @@ import { entryEditedBy } from "./container.ts";
 import type { Shape } from "./shape.ts";
 
 /**
- * A flag with this many ordinary writes gets no further claims, because every session would otherwise add one for good.
- * All these writers would have to undo their edits to hide the item.
+ * A presence flag with this many writes, not counting undos, gets no further claims. Otherwise every editing session
+ * would add a permanent one. All these writers would have to undo their edits to hide the item.
  */
 const CLAIMS_MAX = 8;
 
@@ -23,8 +24,9 @@ const CLAIMS_MAX = 8;
 type Claimant = { readonly actor: Actor; readonly canUndo: boolean };
 
 /**
- * Returns the claims that must follow `op`, which `state` already contains. A new item of a movable list needs no write
- * of its flag to be present. It gets one only if it can be undone, so that other items are never claimed.
+ * Returns the claims (see above) to apply after `op`, which `state` already contains. A new item of a movable list is
+ * present without a write to its presence flag. It gets such a write only if its creation can be undone, so that other
+ * users never need to claim the remaining items.
  */
 export function claimsOf(shape: Shape, state: unknown, op: unknown, claimant: Claimant): unknown[] {
   if (shape.kind === "record") {

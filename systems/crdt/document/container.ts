@@ -28,7 +28,10 @@ export function tableOf(state: unknown): AnyTable {
   return state instanceof Map ? state : (state as MovableList<unknown>).table;
 }
 
-/** Returns the entry that an operation edits, or undefined if it is unknown or of another generation than the operation. */
+/**
+ * Returns the entry that an operation edits. Returns undefined if the key is unknown, or if the operation belongs to
+ * another generation of the key. Erasing a key starts a new generation.
+ */
 export function entryEditedBy(
   shape: TableShape | MovableShape,
   state: unknown,

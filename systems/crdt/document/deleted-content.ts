@@ -1,7 +1,7 @@
 /**
- * Decides whether updates may be sent as they are. An operation has the content that it writes, and a removal names its
- * key or member. Once that content is deleted, overwritten or erased, peers get a partial state instead, because a state
- * holds nothing that is gone.
+ * Keeps deleted content from being sent to peers. An operation contains what it wrote, and a removal contains the key
+ * or member that it removed. Once that content is deleted, overwritten or erased, peers get a partial state instead of
+ * the operations, because a state has no deleted content.
  */
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
@@ -14,7 +14,7 @@ import type { RecordOp, RecordState } from "../types/record.ts";
 import { entryEditedBy } from "./container.ts";
 import type { AnyMap, ListOp, ListShape, ListState, Shape } from "./shape.ts";
 
-/** True if one of the operations has content that is no longer in `state`, which must contain them all. */
+/** True if one of `ops` contains content that `state` no longer has. All of `ops` must have been applied to `state`. */
 export function hasDeletedContent(shape: Shape, state: RecordState, ops: readonly RecordOp[]): boolean {
   return ops.some((op) => !isKept(shape, state, op, ops.length === 1));
 }
@@ -48,7 +48,7 @@ function isKept(shape: Shape, state: unknown, op: unknown, isAlone: boolean): bo
       return members.every((member) => shape.type.has(state as OrSetStore<unknown>, member));
     }
     case "list":
-      // The operations of a user-defined list are opaque, so any other operation may have deleted their content.
+      // A user-defined list's operations cannot be inspected, so assume that any other operation deleted this content.
       return shape.family === "opaque" ? isAlone : isInsertKept(shape, state as ListState, op as ListOp);
     case "counter":
       return !shape.hasEntries || isWriteKept(state, op);

@@ -88,9 +88,9 @@ type Call = {
   readonly origin: unknown;
   readonly isLocal: boolean;
   readonly applied: Change[];
-  /** What a local update has changed, if subscribers must get it as a partial state. Otherwise null. */
+  /** The dots that a local update has changed, if it deleted content and must be sent as a partial state. Else null. */
   footprint: Footprint | null;
-  /** The received partial state, if it is the only merged one and the document had exactly its base. Otherwise null. */
+  /** The bytes of a received partial state, if they can be passed to subscribers unchanged. Otherwise null. */
   relayed: Uint8Array | null;
   /** The document's version before the call, if the call merged a snapshot. Otherwise null. */
   before: Clock | null;
@@ -106,7 +106,10 @@ type Call = {
  * state delta would be smaller.
  */
 const FEW_BYTES = 256;
-/** While a document's own updates are all that it has, and fit this size, copying it is cheaper than keeping a draft. */
+/**
+ * A document that has only its own updates, of at most this total size, frees its draft state after each update.
+ * Copying so small a state for the next update is cheaper than keeping two copies.
+ */
 const TINY_BYTES = 512;
 const NO_RECORD = crdtRecord({});
 const ONLY_FORMAT_2 =
@@ -145,7 +148,9 @@ export class CrdtDocument<F extends RecordFields> {
   readonly #states: States;
   readonly #log: ChangeLog;
   readonly #history: History = new History();
-  /** Null until something has to wait, which saves memory in the many documents where nothing ever does. */
+  /**
+   * Received changes that wait for their dependencies. It is created on first use, because most documents have none.
+   */
   #waiting: Waiting | null = null;
   readonly #listeners: Listeners = new Listeners();
   readonly #recorders: Set<Recorder> = new Set();
@@ -315,7 +320,7 @@ export class CrdtDocument<F extends RecordFields> {
     return updates !== null && updates.length <= state.length ? updates : state;
   }
 
-  /** Returns the whole document with the changes that still wait, for `load` or `receive`. */
+  /** Returns the whole document, for `load` or `receive`. It includes received changes that wait for earlier ones. */
   save(): Uint8Array {
     const { committed } = this.#states;
     return encodeDelta(this.#schema, this.#history.whole(committed), this.#waiting?.encode(this.#schema));
@@ -390,7 +395,7 @@ export class CrdtDocument<F extends RecordFields> {
     this.#states.stage(validateAndDecode(this.#type, this.#states.draft, given, true, ExtendedReader));
   }
 
-  /** Stages the claims of the keys and items that a local operation has edited. */
+  /** Marks the keys and items that a local operation has edited as present, so that their creator's undo keeps them. */
   #claim(op: RecordOp): void {
     const claimant = { actor: this.#actor, canUndo: this.#recorders.size > 0 };
     for (const claim of claimsOf(this.#shape, this.#states.draft, op, claimant)) this.#states.stage(claim as RecordOp);
@@ -463,7 +468,7 @@ export class CrdtDocument<F extends RecordFields> {
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });
   }
 
-  /** Encodes what a call has changed. Subscribers store and forward this, so it must have no deleted content. */
+  /** Encodes the changes of one `update` or `receive` for subscribers. They forward it, so it omits deleted content. */
   #changesOf({ isLocal, applied, before, footprint, relayed }: Call): Uint8Array {
     const { committed, draft } = this.#states;
     const schema = this.#schema;
@@ -474,7 +479,7 @@ export class CrdtDocument<F extends RecordFields> {
     if (isClean) return encodeChanges(schema, applied);
     const start = withoutChanges(committed.version, applied);
     if (footprint === null) return this.#changesSince(start);
-    // The footprint refers to the draft's objects.
+    // Use the draft state, because the footprint is keyed by the draft's objects.
     const ours = { ...committed, state: draft };
     return encodeDelta(schema, this.#history.ofLastUpdate(schema.shape, ours, start, applied[0]!, footprint));
   }

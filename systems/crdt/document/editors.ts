@@ -76,9 +76,7 @@ export type MapEditor<K, E> = {
   at(key: K): E;
   /** Deletes the key with the writes that this document has seen. Concurrent writes keep the key. */
   delete(key: K): void;
-  /**
-   * Like `delete`, but no user can undo it. It accepts a deleted key.
-   */
+  /** Like `delete`, but no user can undo it. The key may already be deleted. */
   erase(key: K): void;
   /** Whether the key is present. */
   has(key: K): boolean;
@@ -97,8 +95,8 @@ export type TableEditor<K, E> = {
    */
   delete(key: K): void;
   /**
-   * Drops the value of a present or deleted key for good, with all concurrent edits of it. No user can undo that, and
-   * `add` starts the key empty again.
+   * Permanently removes the value of a key, which may already be deleted, and discards all concurrent edits of it. No
+   * user can undo that. A later `add` creates the key with an empty value.
    */
   erase(key: K): void;
   /** Whether the key is present. */
@@ -128,8 +126,8 @@ export type MovableListEditor<E> = {
   /** Shows a deleted item again, with its value and in its place. */
   restore(id: string): void;
   /**
-   * Drops a present or deleted item for good, with all concurrent edits of it. No user can undo that or restore the
-   * item.
+   * Permanently removes an item, which may already be deleted, and discards all concurrent edits of it. No user can
+   * undo that or restore the item.
    */
   erase(id: string): void;
   /** Whether the item is present. */

@@ -1,7 +1,8 @@
 /**
- * The dots that one local update adds to and removes from sets, maps and registers. An update that deletes a member or a
- * key is sent as a partial state, so that it does not name what it deletes. With the footprint, that state is as small as
- * the update, whereas the change index alone would list every dot that was ever removed from the collection.
+ * Computes the footprint of a local update: the dots that it adds to and removes from sets, maps and registers. An
+ * update that deletes a member or a key is sent as a partial state, so that it does not reveal what it deleted. The
+ * footprint keeps that state as small as the update. Without it, the state would list every dot that was ever removed
+ * from the collection.
  */
 import { Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
@@ -16,7 +17,7 @@ import { entryEditedBy } from "./container.ts";
 import type { Marks } from "./marks.ts";
 import type { AnyMap, Shape } from "./shape.ts";
 
-/** The added and removed dots of each causal value, by that value's state after the update. */
+/** Maps the state of each set, map or register after an update to the dots that the update has added or removed. */
 export type Footprint = Map<unknown, DotContext>;
 
 /** Returns the footprint of the operations that have turned the state `before` into `after`. */
@@ -31,13 +32,16 @@ export function footprintOf(
   return footprint;
 }
 
-/** Returns the delta of a causal value that has exactly the update's dots. `marks` index only that update, and may change. */
+/**
+ * Returns the delta of a set, map or register that has exactly the dots of one update. `marks` must be the change index
+ * (marks.ts) of that update alone, and may be modified.
+ */
 export function cutToFootprint(footprint: Footprint, inner: Shape, state: unknown, marks: Marks): Causal<unknown> {
   const seen = footprint.get(state) ?? new DotContext();
   return { seen, store: restrict(inner, (state as Causal<unknown>).store, marks, seen) };
 }
 
-/** `before` is undefined inside a key or an item that the update has created or erased. */
+/** Adds the dots of `op` to `footprint`. `before` is undefined inside a key or item that was created or erased. */
 function addOperation(footprint: Footprint, shape: Shape, before: unknown, after: unknown, op: unknown): void {
   if (shape.kind === "record") {
     const { field, op: inner } = op as RecordOp;
@@ -79,7 +83,7 @@ function addDots(dots: DotContext, shape: Shape, store: unknown, op: unknown): v
   }
 }
 
-/** Returns the part of a store whose dots are in `dots`. It visits only the keys and members that `marks` list. */
+/** Returns the part of a dot store whose dots are in `dots`. It visits only the keys in the change index `marks`. */
 function restrict(shape: Shape, store: unknown, marks: Marks, dots: DotContext): unknown {
   if (shape.kind !== "set" && shape.kind !== "map") {
     const { entries } = store as MvStore<unknown>;
@@ -96,10 +100,11 @@ function restrict(shape: Shape, store: unknown, marks: Marks, dots: DotContext):
       continue;
     }
     const value = restrict(shape.inner, entry.value, child, dots);
-    // A key's updates must cover the dots in its value. A removed member's dot can still be live in an inner key.
+    // A key's `updates` clock must cover every dot in its value. That includes the dot of a removed member, if the same
+    // dot is still live in a nested key.
     shape.type.store.nested!.forEachLive(value, (actor, counter) => live.raise(actor, counter));
     if (!live.isEmpty) part.set(id, { ...entry, updates: live, value });
-    // The key's own node is not encoded without the key, so its map records the removal inside it.
+    // The change index of an omitted key is not encoded, so record its updates on the enclosing map instead.
     else child.addUpdatesTo(marks.changed);
   }
   return { entries: part, deferred: new Map() };

@@ -1,6 +1,6 @@
 /**
- * Reads format 1, which releases up to 0.11.0 wrote, and converts it. Each update keeps its actor and sequence number, so
- * devices convert the same update alike.
+ * Reads format 1, which releases up to 0.11.0 wrote, and converts it. Each update keeps its actor and sequence number,
+ * so all devices convert an update to the same result.
  *
  * After the format's number, the bytes have a CRC-32 of the record's signature, and a kind byte. The rest is a clock, a
  * list of updates, or a state followed by its most recent updates. A field is identified by its index in the record.
@@ -21,7 +21,9 @@ const UNKNOWN_RECORD =
   "the bytes have format 1, which does not describe its record, and that record is not recognized. List the record " +
   'with which they were written in the option "earlier".';
 
-/** Reads a version. Its record does not matter, because the reply describes its own. */
+/**
+ * Reads the result of `version()`. The peer's record type is not checked, because the reply describes its own fields.
+ */
 export function readVersionOfFormat1(reader: ByteReader): Clock {
   reader.u32("the record's checksum");
   if (reader.byte() !== KIND.version) reader.failBefore("expected the result of version().");
@@ -30,7 +32,7 @@ export function readVersionOfFormat1(reader: ByteReader): Clock {
   return version;
 }
 
-/** Reads updates or a save. `schema` is `current` with the fields of the record that wrote them. */
+/** Reads updates or a save. The returned `schema` is `current` plus the fields of the record type that wrote them. */
 export function readChangesOfFormat1(
   current: Schema,
   reader: ByteReader,
@@ -47,7 +49,7 @@ export function readChangesOfFormat1(
   return { schema, updates };
 }
 
-/** Reads a state. It has no index of what each update changed, so all its updates are unmarked. */
+/** Reads a saved state. Format 1 does not record what each update changed, so all updates are listed in `unmarked`. */
 function readSave(record: RecordType, reader: ByteReader): Delta {
   const version = Clock.read(reader);
   const heads = Clock.read(reader);

@@ -52,19 +52,19 @@ export type Message = {
   readonly changes: readonly Received[];
   readonly snapshot?: Delta | undefined;
   readonly early?: EarlyDelta;
-  /** The messages that were waiting in the document that made this save. */
+  /** The received changes that still waited for their dependencies when the document was saved. */
   readonly waiting?: readonly Message[];
 };
 
 const KIND = { version: 0, changes: 1, snapshot: 2 } as const;
 /** The flag in the header's kind byte that is set if the record's type signature follows. */
 const HAS_SIGNATURE = 4;
-/** The flag in the kind byte of a save that is set if waiting messages follow the state. */
+/** A flag in the kind byte of a save. It is set if the state is followed by changes that wait for dependencies. */
 const HAS_WAITING = 8;
 /**
- * The flags that an encoded state has for each actor in its version vector. They say whether the actor's
- * last update is a causal head, whether a later update that depends on it follows, and whether the delta's `base` has
- * the actor.
+ * The flags that an encoded state has for each actor in its version vector. `isHead`: the actor's last update is a
+ * causal head. `hasSuccessor`: the id of an update that depends on that one follows. `hasBase`: the actor is in the
+ * delta's `base`.
  */
 const ACTOR = { isHead: 1, hasSuccessor: 2, hasBase: 4 } as const;
 
@@ -76,12 +76,12 @@ export function changeOf(schema: Schema, dot: Dot, needs: Clock, ops: readonly R
   return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes: writer.finish() };
 }
 
-/** Returns the operations of an update that the document has applied. */
+/** Decodes the operations of an update that the document has applied. */
 export function operationsOf(schema: Schema, { bytes }: Encoded): readonly RecordOp[] {
   return readChange(schema, bytes, () => true).ops!;
 }
 
-/** Returns a received update with its operations. */
+/** Returns a received update with its operations decoded, if they were not decoded on arrival. */
 export function completed(schema: Schema, update: Received): Change {
   return update.ops === null ? { ...update, ops: operationsOf(schema, update) } : (update as Change);
 }
@@ -109,7 +109,7 @@ export function encodeChanges(schema: Schema, changes: readonly Encoded[]): Uint
   return sealChecksum(writer.finish());
 }
 
-/** Encodes a partial or whole state. Only a save has `waiting` messages. */
+/** Encodes a partial or whole state. A save also passes `waiting`, the changes that wait for their dependencies. */
 export function encodeDelta(schema: Schema, delta: Delta, waiting: readonly Uint8Array[] = []): Uint8Array {
   const { version, base } = delta;
   const kind = waiting.length === 0 ? KIND.snapshot : KIND.snapshot | HAS_WAITING;

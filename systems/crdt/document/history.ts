@@ -72,7 +72,9 @@ export class History {
     return { ...actors, marks, state: cut(shape, ours.state, marks, footprint) as RecordState };
   }
 
-  /** Returns the versions of a partial state for a peer with the version `theirs`, or null if it needs the whole state. */
+  /**
+   * Returns the clocks of a partial state for a peer at version `theirs`, or null if the peer needs the whole state.
+   */
   #actorsSince(ours: Snapshot, theirs: Clock): Omit<Delta, "marks" | "state"> | null {
     if (!theirs.covers(this.#unmarked)) return null;
     const version = ours.version.copy();
@@ -93,7 +95,7 @@ export class History {
   }
 }
 
-/** Records in `marks` a change that `state` contains. */
+/** Records in the change index `marks` what an update has changed. `state` must already contain the update. */
 function mark(marks: Marks, shape: Shape, state: RecordState, { actor, sequence, ops, bytes }: Change): void {
   const size = Math.max(1, Math.floor(bytes.length / ops.length) - UPDATE_OVERHEAD_BYTES);
   const cause = { dot: { actor, counter: sequence }, bytes: size };

@@ -53,7 +53,7 @@ type Delivery = {
 };
 
 export class Listeners {
-  // Each change of a list replaces it, so a delivery can keep the list without copying it.
+  // These arrays are replaced instead of modified, so a notification in progress can iterate without copying them.
   #subscribers: readonly ((event: DocumentEvent) => void)[] = [];
   #observers: readonly Observer[] = [];
   #followers: readonly Follower[] = [];

@@ -41,7 +41,7 @@ const SPAN_SHARE = 0.25;
  * too large to encode.
  */
 const BYTES_MAX = 1e12;
-/** A collection of plain values or records with up to this many changed keys is scanned, and has no `RecentKeys`. */
+/** Up to this many changed keys, a flat collection is scanned for changes instead of being indexed by `RecentKeys`. */
 const SCANNED_MAX = 16;
 
 /**
@@ -62,7 +62,7 @@ export class Marks {
     return this.spans?.get(actor)?.reduce((lowest, { counter }) => Math.min(lowest, counter), Infinity) ?? Infinity;
   }
 
-  /** Raises `clock` to the updates that this node and those below it record. */
+  /** Advances `clock` to cover all updates that this node of the index and its descendants record. */
   addUpdatesTo(clock: Clock): void {
     clock.merge(this.changed);
     for (const [actor, spans] of this.spans ?? []) clock.raise(actor, spans.at(-1)!.sequence);
@@ -127,7 +127,7 @@ export class Marks {
     this.changed.raiseTo(cause.dot);
   }
 
-  /** True if this node is a collection whose scan would be slow. Small collections add up if they are nested. */
+  /** True if this node is a collection that is slow to scan: it has many keys, or several with nested collections. */
   #isLarge(shape: Shape): boolean {
     const size = this.children?.size ?? 0;
     if (shape.kind === "causal") return this.#isLarge(shape.inner);
@@ -140,7 +140,7 @@ export class Marks {
     this.#addRecent(this);
   }
 
-  /** Records in `#recent` the changes of the children of `news`, which must be later than those that it has. */
+  /** Adds the changed keys of `news` to `#recent`. Its changes must be later than those already in `#recent`. */
   #addRecent(news: Marks): void {
     const changes: { readonly dot: Dot; readonly id: ValueKey }[] = [];
     for (const [id, child] of news.children ?? []) {
@@ -167,8 +167,9 @@ export class Marks {
   }
 
   /**
-   * Returns a copy of this change index with only the updates that `version` lacks, or null if there are none. A decoded
-   * index is scanned if `version` lacks some of its updates. With `isRepeated`, that scan prepares for the next call.
+   * Returns a copy of this change index with only the updates that `version` lacks, or null if there are none. If
+   * `#recent` does not reach back to `version`, as after decoding, all children are scanned. Pass `isRepeated` if more
+   * calls will follow, to rebuild `#recent` instead.
    */
   since(version: Clock, isRepeated: boolean = false): Marks | null {
     let news: Marks | null = null;
@@ -203,7 +204,7 @@ export class Marks {
     }
     if (this.#recent !== null) this.#addRecent(news);
     else if (this.#isLarge(shape)) this.#sortChildren();
-    // The nodes of removed keys are never encoded, so they are dropped only once they are the majority.
+    // The nodes of removed keys are never encoded, so they can be dropped lazily, once they are the majority.
     const entries = entriesOf(shape, state);
     if (entries === null || (this.children?.size ?? 0) <= 2 * entries.size) return;
     for (const id of this.children!.keys()) if (!entries.has(id)) this.children!.delete(id);

@@ -1,4 +1,6 @@
-/** Computes the patches for the order of a movable list after a merge. It visits only the items that the merge names. */
+/**
+ * Computes the patches for the order of a movable list after a merge. It visits only the items that may have changed.
+ */
 import type { MovableList } from "../lists/movable-state.ts";
 import { RunTree, type TreeNode } from "../lists/run-tree.ts";
 import type { PatchWriter } from "./patch-list.ts";
@@ -7,10 +9,10 @@ import { type MovableShape, plainOf } from "./shape.ts";
 type AnyMovable = MovableList<unknown>;
 /** One moved item, or consecutive items that have not moved, as a run of a `RunTree`. */
 type Run = { length: number; isLive: boolean; leaf: TreeNode<Run> | null };
-/** An item that left or took its `position`. `gap` is the number of unchanged items before it. */
+/** A changed item at its old or new `position`. `gap` is the number of unchanged items before it. */
 type Placed = { readonly id: string; readonly position: number; readonly gap: number };
 
-/** Writes the patches that remove, move and insert items. `ids` must have every item to which that happened. */
+/** Writes the patches that remove, move and insert items. `ids` must include every removed, moved or new item. */
 export function diffOrders(
   { type, inner }: MovableShape,
   { before, after }: { readonly before: AnyMovable; readonly after: AnyMovable },
@@ -49,7 +51,7 @@ function writeMoves(sources: readonly Placed[], targets: readonly Placed[], out:
     return run;
   };
   const items = new Map<string, Run>();
-  /** For each gap, the run after which the next item that moves there belongs. */
+  /** Maps a number of preceding unchanged items (`gap`) to the run after which the next moved item is inserted. */
   const anchors = new Map<number, Run>();
   let end = 0;
   const isSource = new Set(sources);

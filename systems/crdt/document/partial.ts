@@ -26,7 +26,7 @@ const NO_MARKS = new Marks();
 
 /**
  * Returns a delta with the parts of `state` that the change index `marks` lists as changed. Registers and plain
- * counters are included whole. If `marks` index one update, its `footprint` makes the delta smaller.
+ * counters are included whole. If `marks` covers a single update, pass its `footprint` for a smaller delta.
  */
 export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Footprint): unknown {
   switch (shape.kind) {
@@ -152,8 +152,9 @@ function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock, omit:
 }
 
 /**
- * Returns a causal context without the omitted dots, which are in `gaps`. A merge removes each dot that the context has and the state lacks,
- * so the result conveys all removals, and leaves the omitted values as they are.
+ * Returns the causal context `seen` minus `gaps`, the dots of the values that a delta omits. A merge removes each dot
+ * that is in the context but not in the state. So the result conveys all removals, and leaves the omitted values as
+ * they are.
  */
 function without(seen: DotContext, gaps: DotContext): DotContext {
   const rest = new DotContext();

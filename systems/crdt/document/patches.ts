@@ -23,8 +23,9 @@ import { plainOf } from "./shape.ts";
 type AnyMovable = MovableList<unknown>;
 type AnySet = OrSetStore<unknown>;
 /**
- * A merge into a dot store whose context was `seen`. It changes only what the store `theirs` names, and what has a live
- * dot in `dots`. `theirs` is undefined if the merged state lacks this store.
+ * Describes a merge into a dot store. `seen` is the store's causal context before the merge, and `theirs` is the
+ * incoming store, or undefined if there is none. Only the keys in `theirs` and the values with a live dot in `dots` can
+ * change.
  */
 type StoreMerge = { readonly seen: DotContext; readonly theirs: unknown; readonly dots: DotContext };
 
@@ -147,7 +148,7 @@ function diffMaps({ type, inner }: MapShape, before: AnyMap, after: AnyMap, out:
     const [old, value] = [valueIn(before, id), valueIn(after, id)];
     if (value === undefined) continue;
     if (old === undefined) out.at(id).set(plainOf(inner, value));
-    // A deferred remove of the key acts on the whole value, so every dot counts as named.
+    // A deferred remove of the key can affect any part of its value, so in that case check all dots.
     else
       diffStores(inner, old, value, out.at(id), {
         ...merge,
@@ -157,7 +158,7 @@ function diffMaps({ type, inner }: MapShape, before: AnyMap, after: AnyMap, out:
   }
 }
 
-/** Returns the keys or members that a merged store has, or has a deferred remove for. */
+/** Returns the keys or members of an incoming store, including those for which it has only a deferred remove. */
 function namedIn(store: AnyMap | AnySet | undefined): ValueKey[] {
   return store === undefined ? [] : [...store.entries.keys(), ...store.deferred.keys()];
 }

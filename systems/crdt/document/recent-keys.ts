@@ -9,7 +9,7 @@ import type { ValueKey } from "../value-codec.ts";
 type Log = { sequences: number[]; ids: ValueKey[]; lengthMax: number };
 type Keys = { has(id: ValueKey): boolean };
 
-/** A log is compacted when it has doubled since its last compaction, and has grown by this many entries besides. */
+/** A log is compacted when it has twice as many entries as after its last compaction, plus this many. */
 const SLACK = 32;
 
 export class RecentKeys {
@@ -26,7 +26,7 @@ export class RecentKeys {
     return this.#start === null || version.covers(this.#start);
   }
 
-  /** Records that an update changed a key. `present` has the keys that are still worth remembering. */
+  /** Records that an update changed a key. Compaction drops the keys that are no longer in `present`. */
   add({ actor, counter }: Dot, id: ValueKey, present: Keys): void {
     const log = this.#logs.get(actor);
     if (log === undefined) {
@@ -40,7 +40,7 @@ export class RecentKeys {
     if (at >= log.lengthMax) compact(log, present);
   }
 
-  /** Returns keys among which are all that changed in updates that `version` lacks. */
+  /** Returns a superset of the keys that were changed by updates which `version` lacks. */
   after(version: Clock): Set<ValueKey> {
     const found = new Set<ValueKey>();
     for (const [actor, { sequences, ids }] of this.#logs) {

@@ -42,7 +42,9 @@ export class Schema {
     this.checksum = checksum;
   }
 
-  /** Throws TypeError unless each of the `earlier` records is compatible with `own`. */
+  /**
+   * Returns a document's first schema. Throws TypeError if an `earlier` record type is incompatible with the current.
+   */
   static of(declared: Declared): Schema {
     const { own, earlier, codecs } = declared;
     if (!Array.isArray(earlier) || !earlier.every(isRecord))

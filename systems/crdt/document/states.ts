@@ -75,14 +75,17 @@ export class States {
       this.attempt([], () => ops.forEach(this.stage, this));
       return;
     }
-    // A single valid operation needs no rollback, so the draft need not copy a shared part for it.
+    // A single valid operation needs no rollback. If the draft shares its target with the committed state, `commit`
+    // updates both at once, so no copy is needed.
     const op = ops[0]!;
     const found = this.#type.validateOp(this.draft, op);
     if (found !== null) throw new CrdtError(found);
     if (!isShared(this.#type, this.draft, this.committed.state, op)) this.#type.apply(this.#draftFor(op), op);
   }
 
-  /** Frees the draft's own copies. The next edit copies what it changes again. Must be called outside an update. */
+  /**
+   * Frees memory by making the draft share all fields with the committed state again. Call it only outside an update.
+   */
   dropDraft(): void {
     Object.assign(this.draft, this.committed.state);
   }

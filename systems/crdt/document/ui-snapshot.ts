@@ -20,7 +20,7 @@ type KeyedShape = MapShape | TableShape;
 export type Changes = {
   /** True if a patch has set or removed the whole value. */
   isReplaced: boolean;
-  /** The splices and moves whose path ends at this value, in order. */
+  /** The splices and moves of this list or text itself, as opposed to those of nested values, in order. */
   readonly own: (Splice | Move)[];
   /** The changes of the inner values, by field, key or item id. */
   readonly inner: Map<ValueKey, Changes>;
@@ -64,8 +64,8 @@ export function noChanges(): Changes {
 }
 
 /**
- * Adds a patch to the tree `root`, in which items are filed by their ids. It copies what it keeps, because observers get
- * the same patch and may modify it.
+ * Adds a patch to the tree of pending changes `root`, which keys list items by their ids. The patch's content is
+ * copied, because observers get the same patch and may modify it.
  */
 export function addPatch(rootShape: Shape, root: Changes, patch: Patch): void {
   const { path, ids } = patch;

@@ -13,10 +13,14 @@ import type { ValueKey } from "../value-codec.ts";
 import { type Container, isContainer, tableOf } from "./container.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
-/** Returns a value of the draft, or a copy of it, that shares no part which will change with the committed value. */
+/**
+ * Copies those parts of the draft's `value` that are about to change and are still the same objects as in `committed`.
+ */
 type Unshare = (value: unknown, committed: unknown) => unknown;
 
-/** Returns the draft, or a copy of it, in which no part that `op` changes is shared with `committed`. */
+/**
+ * Prepares the draft for `op`: copies the parts that `op` changes if `committed` shares them. Returns the new draft.
+ */
 export function unshare(type: AnyType, draft: unknown, committed: unknown, op: unknown): unknown {
   if (isRecord(type)) {
     const own = (draft === committed ? { ...(draft as RecordState) } : draft) as RecordState;
@@ -33,7 +37,7 @@ export function unshare(type: AnyType, draft: unknown, committed: unknown, op: u
   return own;
 }
 
-/** True if the draft shares everything that `op` changes with `committed`, so that applying it there changes both. */
+/** True if the part that `op` changes is the same object in the draft and in `committed`. */
 export function isShared(type: AnyType, draft: unknown, committed: unknown, op: unknown): boolean {
   if (draft === committed) return true;
   if (isRecord(type)) {

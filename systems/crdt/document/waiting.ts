@@ -6,12 +6,12 @@ import { type EarlyDelta, encodeChanges, type Received } from "./format.ts";
 import type { Schema } from "./schema.ts";
 
 /**
- * Maximum number of waiting updates, and of waiting partial states. Further ones are dropped. The version excludes them,
- * so a peer's `changesSince` sends them again.
+ * Maximum number of waiting updates, and of waiting partial states. Further ones are dropped. The document's version
+ * does not include those, so a peer's `changesSince` sends them again.
  */
 const COUNT_MAX = 100_000;
 
-/** A partial state, filed under one update of its base that the document lacks: an actor's update `counter`. */
+/** A partial state that waits for an update which the document lacks. `counter` is that update's sequence number. */
 type Filed = { readonly counter: number; readonly delta: EarlyDelta };
 
 export class Waiting {
@@ -52,8 +52,8 @@ export class Waiting {
   }
 
   /**
-   * Returns all that waits, as messages for `decodeChanges`. Each update is a message of its own, because its writer's
-   * record may still be unknown, and a message that has a record must be decoded whole.
+   * Encodes the waiting updates and states as messages for `decodeChanges`. Each update gets its own message, because a
+   * message is decoded as a whole, and the fields that one update uses may still be unknown.
    */
   encode(schema: Schema): Uint8Array[] {
     const states = [...this.#states.values()].flatMap((filed) => filed.map(({ delta }) => delta.bytes));

@@ -26,7 +26,7 @@ export class Copies {
     this.#lengthMax = Math.max(this.#lengthMax, copy.length);
   }
 
-  /** Returns the copies whose source range contains the element, or any of the `count` elements from there on. */
+  /** Returns the copies that were made of any of `count` consecutive elements, starting at the given dot. */
   of({ actor, counter }: Dot, count: number = 1): Copy[] {
     const all = this.#bySource.get(actor) ?? [];
     const start = countWhile(all, ({ source }) => source.counter + this.#lengthMax <= counter);

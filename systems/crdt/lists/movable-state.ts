@@ -41,7 +41,7 @@ type Index = {
   readonly former: Map<string, Dot[]>;
 };
 
-/** If a merge names more than this share of the items, building the index again is faster than updating it. */
+/** If a merge touches more than this fraction of the items, rebuilding the index is faster than updating it. */
 const LARGE_SHARE = 0.5;
 
 export class MovableList<S> {
@@ -119,7 +119,7 @@ export class MovableList<S> {
     this.refresh(insert.content[0]!.id);
   }
 
-  /** Adds a slot to the index. If it outranks its item's slot, the item leaves the visible order until `refresh`. */
+  /** Adds a slot to the index. If it replaces the item's current slot, the item is hidden until `refresh` is called. */
   #addSlot(item: Item): void {
     if (this.#index === null) return;
     const previous = this.#index.items.get(item.id);
@@ -132,7 +132,7 @@ export class MovableList<S> {
     const { slots, table } = this;
     const deleted = this.slotsIn(deletedOnlyIn(other.slots, slots));
     const isLarge = other.table.size + deleted.length > table.size * LARGE_SHARE;
-    // Without erased items, an index is not needed for the merge, and can wait for its first use.
+    // The merge needs the index only if items have been erased. Otherwise it is built on first use.
     if (!isLarge && !(slots.deleted.isEmpty && other.slots.deleted.isEmpty)) this.#indexed();
     const counts = slots.actors().map((actor) => slots.countOf(actor));
     slots.merge(other.slots);

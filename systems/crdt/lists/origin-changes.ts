@@ -3,7 +3,7 @@ import type { Actor } from "../causal/clock.ts";
 import type { OriginList } from "./origin-list.ts";
 import type { DotRange } from "./origin-run.ts";
 
-/** Returns the dots that have arrived in `list` since it had `countBefore` elements of each actor. */
+/** Returns the dots of the elements that `list` has gained. `countBefore` gives each actor's earlier element count. */
 export function arrivedIn<C>(list: OriginList<C>, countBefore: (actor: Actor, number: number) => number): DotRange[] {
   const ranges: DotRange[] = [];
   for (const [number, actor] of list.actors().entries()) {
@@ -14,7 +14,7 @@ export function arrivedIn<C>(list: OriginList<C>, countBefore: (actor: Actor, nu
   return ranges;
 }
 
-/** Returns ranges of dots that `other` has deleted. They include all that are still visible in `list`. */
+/** Returns the ranges of dots that `other` has deleted, except for ranges that `list` has already deleted in full. */
 export function deletedOnlyIn<C>(other: OriginList<C>, list: OriginList<C>): DotRange[] {
   const ranges: DotRange[] = [];
   other.deleted.forEachRange((actor, low, high) => {

@@ -65,7 +65,7 @@ export class KeyedReplica<S, O> {
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #socket: DatagramSocket<KeyedMessage>;
   #waiters: Waiter[] = [];
-  /** The keys whose update is being prepared or described. Another update of such a key waits, as in `Replica`. */
+  /** The keys for which an update's callbacks are running. An update of the same key that they start must wait. */
   readonly #updating: Set<string> = new Set();
   #sortedKeys: readonly string[] = [];
   #refusedCount = 0;

@@ -39,7 +39,8 @@ export type BaseOptions<S, O> = {
   readonly journalBytesMax: number;
   /**
    * Lets a replica without peers start although its files are damaged or have vanished. It then has only the intact
-   * updates, and keeps each damaged file as `NAME.damaged`. A replica with peers always does so. Default: false.
+   * updates, and keeps each damaged file as `NAME.damaged`. A replica with peers always starts in that way, because
+   * they have copies. Default: false.
    */
   readonly skipsDamage?: boolean;
   /**
@@ -80,7 +81,7 @@ export async function startWith<S, O, T, R>(
   return await withFolders(host, [folder], () => start(resolved));
 }
 
-/** Returns the protection of a replica's journal, for options that `startWith` has resolved. */
+/** Returns the options that let a replica open a damaged journal: it must have peers, or `skipsDamage`. */
 export function protectionOf({
   peers,
   skipsDamage,

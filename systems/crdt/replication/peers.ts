@@ -53,7 +53,10 @@ export class Peers {
     return "stale";
   }
 
-  /** Reports that the peer ignores this boot, which needs both an older directory and a clock that is behind. */
+  /**
+   * Logs once that a peer ignores this replica because it has seen a higher boot id from this host. That happens only
+   * if the data directory was restored from an older copy while the clock is behind.
+   */
   #reportLaterBoot(peer: string, later: number): void {
     if (this.#hasReported) return;
     this.#hasReported = true;

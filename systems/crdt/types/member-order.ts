@@ -1,13 +1,13 @@
 /**
- * The sorted keys of a set's members. The patches of a document name a member by its position, so the order of a large
- * set is cached on first use, and is then updated for the members that were added or removed.
+ * Keeps the members of a set in sorted order. A document's patches identify a member by its position, so the order of a
+ * large set is cached on first use, and is then updated for the members that were added or removed.
  */
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { sortedKeys } from "./sorted-keys.ts";
 
 type Members = ReadonlyMap<ValueKey, unknown>;
 
-/** A set of up to this many members is sorted for each use. */
+/** A set of up to this many members is sorted on each use, instead of being cached. */
 const UNCACHED_MAX = 16;
 /** Each changed member shifts the array, so after this many changes the order is sorted again instead. */
 const CHANGED_MAX = 1_000;

@@ -237,7 +237,7 @@ function drop<T>(store: OrSetStore<T>, id: ValueKey): void {
   noteMember(store.entries, id);
 }
 
-/** Returns members among which are all that have a live dot in `dots`. `seen` is the set's causal context. */
+/** Returns a superset of the members that have a live dot in `dots`. `seen` is the set's causal context. */
 export function membersHolding<T>(store: OrSetStore<T>, dots: DotContext, seen: DotContext): Iterable<ValueKey> {
   return OWNERS.holdersOf(store.entries, { dots, seen }).keys();
 }

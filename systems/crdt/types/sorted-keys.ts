@@ -1,7 +1,7 @@
 /** Lists the keys of a table, map or set in order. Every read and save does that, so large collections cache the order. */
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 
-/** A collection of up to this many keys is sorted for each use. */
+/** A collection of up to this many keys is sorted on each use, instead of being cached. */
 const UNCACHED_MAX = 64;
 const SURROGATE = /[\ud800-\udfff]/;
 /** For each collection, its keys at the last use: in the order of their insertion, and sorted. */

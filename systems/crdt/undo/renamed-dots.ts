@@ -1,6 +1,6 @@
 /**
- * The dots that undos have renamed. An undo restores list elements and writes under new dots, while other steps still
- * refer to the old dots. A step looks up its own dots here just before it is used, so an undo visits no other step.
+ * Maps old dots to the new dots under which an undo has restored list elements and writes. Other undo steps still refer
+ * to the old dots. Each step translates its dots just before it is used, so an undo need not update all steps.
  */
 import type { Actor } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
@@ -8,14 +8,14 @@ import { Copies } from "../lists/copies.ts";
 import type { DotRange } from "../lists/origin-run.ts";
 import { Step } from "./step.ts";
 
-/** A mapping from old dots to new ones, in the part of the document that has the key `part` in a step. */
+/** Maps old dots to new ones, for list elements or for writes. `part` is the key of the affected entry in a `Step`. */
 export type Renaming =
   | { readonly part: string; readonly range: DotRange; readonly counter: number }
   | { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
 
-/** A renaming of writes. `number` counts all renamings of the history, from 1. */
+/** Maps the ids of writes to the ids under which an undo restored them. `number` orders all renamings, from 1. */
 type Rewrite = { readonly number: number; readonly from: readonly string[]; readonly to: readonly string[] };
-/** The renamings of one part: of its list elements, and of its writes by each old name. */
+/** The renamings in one value of the document: `copies` for list elements, and `rewrites` by the id of an old write. */
 type Part = { readonly copies: Copies; readonly rewrites: Map<string, Rewrite[]> };
 
 export class RenamedDots {
@@ -89,8 +89,8 @@ function addCopies(inserted: DotContext, copies: Copies): void {
 }
 
 /**
- * Applies the renamings after the number `seen` to the names in `own`, in their order. `match` says whether `own` must
- * have every old name of a renaming, or some.
+ * Adds to the write ids in `own` the new ids from all renamings numbered above `seen`, in order. `match` says whether a
+ * renaming applies only if `own` has all of its old ids, or already if it has one.
  */
 function addRewrites(own: Set<string>, { rewrites }: Part, seen: number, match: "every" | "some"): void {
   // Invariant: the queue is sorted, with the earliest renaming last.

@@ -17,8 +17,8 @@ import { isCreatedBy, isEmptyItem, liveParts, ownAdditions, partOf } from "./ste
 
 /**
  * The result of reverting one entry of an undo step. True means that the undo had an effect: the value changed, or this
- * user's share of an edit that several users made was taken back. An `Obstacle` says why the entry's type cannot be
- * reverted.
+ * user's contribution to an edit that another user also made was withdrawn. An `Obstacle` says why the entry's type
+ * cannot be reverted.
  */
 type Outcome = boolean | Obstacle;
 type Obstacle = { readonly obstacle: string };
@@ -78,8 +78,9 @@ export function revert(
 }
 
 /**
- * Shows the keys and items again whose creation the undo has taken back, if they still hold what others have written.
- * Normally a claim (claims.ts) has kept them, but a device of 0.11.0 makes none, and an undo may have withdrawn it.
+ * If an undo has hidden a key or item by reverting its creation, shows it again if it holds other users' edits.
+ * Normally their write to its presence flag keeps it visible (claims.ts). But release 0.11.0 makes no such write, and
+ * the other user's undo may have withdrawn it.
  */
 function keepOthersWork(step: Step, root: Place, document: Pick<Internals, "isChangedByOthers">): void {
   // Start with the last entry, because an item is recorded before the items in it.
@@ -123,7 +124,7 @@ function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }
   return ranges.length > 0 || deleted.length > 0;
 }
 
-/** Returns only the dots of a span. The lists' compiled code is specialized for ranges without other properties. */
+/** Copies a span without its extra properties, because V8 has optimized the list code for exactly this object shape. */
 function rangeOf({ actor, counter, length }: DotRange): DotRange {
   return { actor, counter, length };
 }
@@ -146,7 +147,7 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
   const after = cellOf(target);
   renamings.push({ part, from: entry.replaced, to: after.writes.filter((name) => !others.includes(name)) });
-  // Withdrawing the last claim of an item hides it, if its creator has undone the creation.
+  // If an item's creator has undone its creation, withdrawing the last other write to its presence flag hides it.
   return outcome || (entry.aspect === "presence" && after.value !== cell.value);
 }
 

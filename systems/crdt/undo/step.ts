@@ -40,7 +40,7 @@ export type CellEntry = CellTarget & {
   readonly own: Set<string>;
   /** True if this entry is for the presence of a key or item that was absent before the step. */
   readonly isCreation: boolean;
-  /** True if that key or item also had no hidden value. */
+  /** True if the step created the key or item from nothing, instead of restoring a deleted one that had a value. */
   readonly isNew: boolean;
 };
 export type CounterEntry = {
@@ -67,7 +67,7 @@ export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
  * the same in all steps.
  */
 export class Step extends Map<string, Entry> {
-  /** The number of the last renaming (renamed-dots.ts) that the step has seen, or that was made before it began. */
+  /** The number of the last renaming of dots (renamed-dots.ts) that this step already takes into account. */
   renamedThrough = 0;
 }
 
@@ -108,7 +108,7 @@ export function isCreatedBy(step: Step, { parent, key }: Place): boolean {
   return (entry?.aspect === "presence" && entry.isCreation) || isCreatedBy(step, parent);
 }
 
-/** True if a key of a table or an item of a movable list, present or hidden, has the value with which it started. */
+/** True if a table's key or a movable list's item, whether visible or deleted, still has its type's initial value. */
 export function isEmptyItem(container: Place, key: unknown): boolean {
   const { type, inner } = container.shape as TableShape | MovableShape;
   const entry = tableOf(container.get()).get(container.nameOf(key));

@@ -70,7 +70,8 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
       },
       rename: (renamings, actor) => {
         for (const renaming of renamings) this.#renamed.add(renaming, actor);
-        // This bounds the memory of the renamings, at a constant cost for each.
+        // Apply and discard the renamings once they outnumber the steps, which bounds memory at a constant amortized
+        // cost.
         if (this.#renamed.size > 2 * (this.#undos.length + this.#redos.length))
           this.#renamed.settle([...this.#undos, ...this.#redos]);
       },
@@ -109,9 +110,9 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
   }
 
   /**
-   * True if undoing or redoing one of the steps would show a deleted key of a table, or item of a movable list, again.
-   * `path` has the fields, keys and item ids that lead to it, as in `["cards", id]`. Once this is false, you can erase
-   * what this user has deleted, without taking an undo away.
+   * True if an undo or a redo could restore the deleted table key or list item at `path`. `path` has the fields, keys
+   * and item ids that lead to it, as in `["cards", id]`. Once this is false, you can erase what this user has deleted,
+   * and every remaining undo still works.
    */
   canRestore(path: readonly (string | number)[]): boolean {
     const wanted = JSON.stringify(path);
