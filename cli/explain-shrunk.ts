@@ -71,7 +71,7 @@ export async function explainShrunk(
   return explained(number || shellPath(shrunk.file), shrunk.file, shrunk.repro.shrunk, options);
 }
 
-/** Returns how far an earlier call has shrunk the failure into `file`, unless the sources have changed since. */
+/** Returns the progress of an earlier shrink that is stored in `file`, unless the sources have changed since. */
 async function storedAt(file: string, { scenarioFile }: CommandOptions): Promise<ShrinkRecord | undefined> {
   if (!fs.existsSync(file)) return undefined;
   const opened = await openReproFile(file, { scenarioFile }).catch((error) => {

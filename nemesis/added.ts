@@ -1,6 +1,6 @@
 /**
- * The fault kinds that a ready workload adds for single hosts, because any program of their kind must survive them. They
- * widen only what plans may draw, so a stored plan runs alike with and without a profile.
+ * Handles the fault kinds that a ready workload enables by default for certain hosts, such as "kill" for a host that
+ * keeps data in files. They affect only how plans are drawn, so a stored plan runs the same with or without a profile.
  */
 import { CLIENTS, type Profile } from "./draw/fitted/profile.ts";
 import type { FaultKind } from "./kinds/registry.ts";
@@ -20,7 +20,7 @@ function gets({ addedKinds, profile }: Adding, kind: FaultKind, host: string): b
   return when === "always" || (when === "learned" && profile?.hosts[host]?.needs?.includes(kind) === true);
 }
 
-/** Returns the kinds and hosts from which plans are drawn: the declared ones, and those that are added. */
+/** Returns the fault kinds that plans may draw, and their hosts: the declared kinds plus the policy's `addedKinds`. */
 export function withAddedKinds(policy: Adding, nodes: readonly string[]): Reach {
   let { kinds, clientKinds, spared } = policy;
   for (const kind of allAddedKinds(policy.addedKinds)) {
@@ -34,8 +34,9 @@ export function withAddedKinds(policy: Adding, nodes: readonly string[]): Reach 
 }
 
 /**
- * Keeps the faults of an added kind away from the nodes that do not get it. A target such as "one" is resolved only
- * during the run, so it is replaced by a node. `ofClients` lists the clients and their targets.
+ * Restricts each fault of a kind in `addedKinds` to the nodes for which that kind is enabled. A target such as "one"
+ * would be resolved only during the run, so it is replaced by such a node. `ofClients` lists the clients and their
+ * targets.
  */
 export function onAddedHosts(plan: Plan, policy: Adding, nodes: readonly string[], ofClients: readonly string[]): Plan {
   const pinned = (fault: Fault, index: number): Fault => {

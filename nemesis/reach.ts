@@ -19,8 +19,8 @@ export type Reach = {
 };
 
 /**
- * The fault kinds that a ready workload adds for each node, and under the name "clients" for all clients (added.ts). A
- * host gets a kind that is "learned" only if its profile says that it needs that kind.
+ * The fault kinds that a ready workload enables by default for each node, and under the name "clients" for all clients
+ * (added.ts). A kind is enabled "always", or is "learned": enabled only if the host's profile lists it in `needs`.
  */
 export type AddedKinds = { readonly [host: string]: { readonly [kind in FaultKind]?: "always" | "learned" } };
 

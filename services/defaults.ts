@@ -1,5 +1,5 @@
 /**
- * Turns on the checks of an application that need nothing from the user, so that a definition written by hand is tested
+ * Turns on those checks of an application that need no configuration, so that a definition written by hand is tested
  * like one that `seedbed try` generates. A field that the definition sets keeps its value.
  */
 import { type Application, hasSharedData, isServer, isWrite, routeOf } from "./definition.ts";
@@ -21,8 +21,8 @@ export function withDefaultChecks(given: Application): Application & Required<Pi
     episodes,
     searchesStates: given.searchesStates ?? episodes,
     spareReplica: given.spareReplica ?? (episodes && hasSharedData(hosts)),
-    // Checks of the history test writes that episodes cannot compare, such as those to memory. `mustCover` is another
-    // rule for a pass.
+    // Do not require evidence from episodes if the test has its own criterion: `mustCover`, or `checks` of the history,
+    // which also cover writes that episodes cannot compare, such as those to memory.
     needsEvidence: given.needsEvidence ?? (episodes && checks.length === 0 && given.mustCover === undefined),
     comesToRest: given.comesToRest ?? !hasDatabase,
     longOutages: given.longOutages ?? true,

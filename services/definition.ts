@@ -247,8 +247,8 @@ export type Application = {
    */
   readonly mustCover?: boolean;
   /**
-   * If true, a campaign passes only if it tested at least one write or job, and left no gap that could hide a race
-   * (docs/services/account.md). Default: true with episodes, unless there are `checks` or `mustCover`.
+   * If true, a campaign passes only if it tested at least one write or job, and left nothing untested that could hide a
+   * race (docs/services/account.md). Default: true with episodes, unless there are `checks` or `mustCover`.
    */
   readonly needsEvidence?: boolean;
   /** The kinds of gaps (untested parts of the application) that should not prevent a pass. */

@@ -1,6 +1,7 @@
 /**
- * Marks a connection's `onData` that is done with its bytes when it returns, so that a real socket need not copy them
- * out of its read buffer. The mark is on the function, so that a wrapper, which may keep the bytes, does not inherit it.
+ * Marks a connection's `onData` callback as not keeping its bytes after it returns, so that a real socket need not copy
+ * them out of its read buffer. The mark is on the function, so that a wrapper, which may keep the bytes, does not
+ * inherit it.
  */
 import type { ConnectionHandlers } from "./host.ts";
 

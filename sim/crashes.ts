@@ -105,7 +105,7 @@ export class Crashes {
     this.isClean = uncaught === undefined && status === "0";
     const isEarly = this.guest === "service" && this.#livedUs * CLEAN_EXIT_RATIO < (this.#firstLivedUs ?? 0);
     if (this.isClean && !isEarly) this.#firstLivedUs = 0;
-    // Any early exit can be a refusal, such as that of a participant whose `start` threw.
+    // If the program may refuse to run, treat any exit as a refusal, such as that of a participant whose `start` threw.
     const isRefusal = this.mayRefuse();
     const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < RECOVERED_US;
     if (this.count === 0) this.firstUs = this.#endedUs;

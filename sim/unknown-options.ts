@@ -3,7 +3,7 @@ import { nearest } from "./suggest.ts";
 
 type Unlisted<Key, Names> = Key extends string ? (Names extends `${string}${Key}${string}` ? never : Key) : never;
 
-/** An optional key can be missing from an object of defaults, so it has to be listed by name. */
+/** The keys of `T` that are not optional. Only these are certain to be present in an object of defaults. */
 type RequiredKeys<T> = { [Key in keyof T]-?: object extends Pick<T, Key> ? never : Key }[keyof T];
 
 /** The options that exist: the words of `names`, and the keys of `defaults`. */
@@ -41,7 +41,7 @@ export function unknownOptionText(owner: string, name: string, known: readonly s
   return `${owner} has no option ${JSON.stringify(name)}. ${known.length === 0 ? "Remove it." : step}`;
 }
 
-/** Finds a name that abbreviates or extends `name`, as "sequence" does "seq". A shared start beats a shared end. */
+/** Finds a known name that abbreviates or extends `name`, as "sequence" does "seq". Prefixes win over suffixes. */
 function overlapping(name: string, known: readonly string[]): string | undefined {
   const own = name.toLowerCase();
   const sharing = (side: "startsWith" | "endsWith"): string | undefined =>

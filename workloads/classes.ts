@@ -1,11 +1,14 @@
-/** The classes of a ready workload's runs, and the runs with which every campaign begins. */
+/**
+ * Defines the run classes of ready workloads, such as small, full and long runs (run/definition/run-class.ts), and the
+ * classes and settings of the first runs of every campaign.
+ */
 import type { RunClass } from "../run/definition/run-class.ts";
 import { COMMON_SETTINGS, type Setting, type SettingsSpec } from "../run/settings.ts";
 import type { RunSizes } from "./load.ts";
 
 /**
- * Returns the table of classes. `bulkSize` is the number of operations in a run with a bulk, in percent of the usual
- * number, or undefined if no seed draws a bulk.
+ * Returns the run classes of a workload. `bulkSize` is the number of operations in a run with `hasBulk`, which makes
+ * thousands at once, in percent of the usual number. It is undefined if the workload has no such runs.
  */
 export function classesOf({ small, medium, full }: RunSizes, bulkSize: number | undefined): RunClass[] {
   const ofSize = (size: number, own: RunClass["settings"] = {}): Pick<RunClass, "cost" | "settings"> => ({
@@ -38,7 +41,7 @@ const CALM = { hasFaults: false, healing: "all" };
  * A campaign begins with small runs, whose failures come early and are easy to read. Only a run without faults can
  * treat every error or hang as a failure, and a short campaign would often draw no such run. So four of the first 20
  * runs have no faults, each with a different kind of concurrency. The first of them has no bursts of calls, which would
- * excuse a timeout. Fewer than one seed in a hundred may draw a bulk, so a usual campaign would otherwise have none.
+ * excuse a timeout. One run has `hasBulk`, which fewer than one seed in a hundred may draw.
  */
 const FIRST_RUNS: readonly FirstRun[] = [
   { run: 0, class: "small", settings: { startsOnDemand: false } },
@@ -61,7 +64,10 @@ const FIRST_RUNS: readonly FirstRun[] = [
   { run: 30, class: "bulk" },
 ];
 
-/** Returns the workload's settings, with those that only classes use, and with the values of the first runs. */
+/**
+ * Returns the workload's settings with `hasFaults` and `hasUnreliableNetwork` added. Each setting's `inRuns` gets the
+ * values that `FIRST_RUNS` fixes.
+ */
 export function withClassSettings(classes: readonly RunClass[], sizes: RunSizes, settings: SettingsSpec): SettingsSpec {
   const { hasFaults } = COMMON_SETTINGS;
   const all = { hasFaults, ...settings, hasUnreliableNetwork: unreliableSetting(sizes, settings) };

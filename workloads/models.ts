@@ -228,7 +228,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
       operations: spreadWithReserve(OPERATIONS, (random, id) =>
         random.chance(700_000) ? { f: "add", value: `e${id}` } : READ,
       ),
-      // The checker takes a repeated element for one that was read before it was added.
+      // Add a new element in each round. The checker would report a repeated one as read before it was added.
       livenessOperations: (process, { clients }, round = 0) =>
         stepsOf(process, { f: "add", value: `last${round * clients.length + process + 1}` }),
       finalOperations: (context) => byEach(context, READ),

@@ -10,7 +10,7 @@ import type { LeftOut } from "./stress.ts";
 export function unselected(definition: Definition<never>, ofStress: LeftOut): LeftOut {
   const { stress = true } = definition;
   const drawn = ofStress.flatMap(({ what, unless }) => {
-    // If the test sets `calls`, no seed draws a run with a bulk of extra writes, so advising more seeds would not help.
+    // If the test sets `calls`, no seed draws a run with `hasBulk`, so advising more seeds would not help.
     const how = unless === "hasBulk" && definition.calls !== undefined ? "remove calls" : "more seeds";
     return stress && unless !== undefined ? { what: `${what} (${how}, or --set ${unless}=true)`, unless } : [];
   });

@@ -38,7 +38,7 @@ export async function corpusVerifyCommand(args: VerifyArguments): Promise<number
     workers: workerCount(args.workers),
   };
   const chosen = args.ids.length === 0 ? listCorpus() : entriesNamed(args.ids);
-  // A merge of two branches can leave an entry twice.
+  // Remove duplicate entries, which a merge of two git branches can leave.
   const entries = [...new Map(chosen.map((entry) => [fullId(entry), entry])).values()];
   const patched = entries.filter(({ repro }) => repro.kept?.bug !== undefined && repro.kept.known === undefined);
   const results: Verification[] = [];

@@ -75,7 +75,8 @@ async function keepWithBug(given: readonly string[], bug: string): Promise<strin
     const file = corpusFileFor(repro);
     demandNoOtherPatch(file, repro, bug, patches.get(file)!.text);
   }
-  // The sources may contain the patch because the bug is not fixed yet. If no failure recurs, the patch is the fix.
+  // If the sources already contain the patch, either the bug is not fixed yet, or the user has passed the fix by
+  // mistake. Replay a failure to tell which.
   const isUnfixed = [...patches.values()].some(({ isApplied }) => isApplied);
   if (isUnfixed) {
     const [first] = failures;
@@ -219,7 +220,10 @@ export function corpusFixedCommand(args: EntryArguments): number {
   return EXIT.held;
 }
 
-/** Saves the reverse of the user's latest change, and returns the lines that offer it as the bug of these entries. */
+/**
+ * Saves a patch that reverses the user's latest change, presumably the fix. Returns the lines that suggest storing it
+ * with `keep --bug` for these entries.
+ */
 function patchOffer(entries: readonly ListedEntry[]): string[] {
   if (entries.length === 0) return [];
   const ids = [...new Set(entries.map(({ corpusId }) => shortId(corpusId)))];

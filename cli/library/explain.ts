@@ -30,7 +30,7 @@ export type ExplainOptions = ReproOptions & {
 export type CommandOptions = ExplainOptions & {
   readonly writesStory?: boolean;
   readonly repro?: string;
-  /** Gets the steps as they are chosen without reruns, if the analysis takes long or is interrupted. */
+  /** Receives a preliminary list of steps, chosen without reruns, if the analysis takes long or is interrupted. */
   readonly onDraft?: ((lines: readonly string[]) => void) | undefined;
 };
 
@@ -131,7 +131,8 @@ export async function explainOutcome(
     if (story) onDraft?.([...explanationLines({ story, wrong: null }, outcome), ...pointers]);
     onDraft = undefined;
   };
-  // If even the recording will be slow, take the steps from the trace, which lacks state and most contents.
+  // If the rerun that records state changes will be slow too, print a draft from the existing trace. It lacks the
+  // hosts' states and most contents of messages.
   if (runMs * RECORDING_FACTOR > DRAFT_MS) draft({ outcome, reports: [] });
   const onProgress = (text: string): void => {
     if (recorded !== undefined && performance.now() > dueMs) draft(recorded);

@@ -77,7 +77,7 @@ const OPTIONS = {
 
 /** Time limit for the explanation in a report. Explaining a failure takes a few hundred reruns. */
 const EXPLAIN_MS_MAX = 30_000;
-/** After this time, the report of a campaign starts to explain no further kind of failure. */
+/** After this time, the report of a campaign does not start explaining any further kinds of failure. */
 const KINDS_MS_MAX = 60_000;
 
 export async function writeReport(target: string, options: ReportOptions = {}): Promise<ReportResult> {

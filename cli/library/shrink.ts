@@ -130,7 +130,7 @@ export async function shrinkOpened(
       fs.rmSync(storyFileOf(file), { force: true });
       return { kind: "shrunk", file, repro, details: smallest.details };
     };
-    // Store each step at once, because the process may be killed without a chance to do so.
+    // Store each smaller run at once, because the process may be killed before it finishes.
     const onSmaller = hasDefaultBudget && ((shrunk: Shrunk): void => void store(shrunk, true));
     const limits = { attemptsMax, untilMs, ...budget, pass: everyPass(entry.scenario), onProgress, onSmaller };
     const shrunk = await shrink(batchRunner, as, found.failing, keptFirst(found.signatures, opened.kind), limits);

@@ -38,7 +38,10 @@ export const CORE_FAMILIES: ReadonlyMap<string, readonly string[]> = new Map<str
   ["disk", FAMILY_WORDS.get("disk")!],
 ]);
 
-/** Each system gets a fault of each family. Only a power loss puts the durability of the KV store's writes to the test. */
+/**
+ * The faults that must have an effect on each core system: one of each family. The KV store also needs a power loss,
+ * because no other fault tests that its writes are durable.
+ */
 export const CORE_FAULTS: readonly WantedFaults[] = CORE_SYSTEMS.map(({ scenarios }) => ({
   scenarios,
   families: [...CORE_FAMILIES.values(), ...(scenarios.includes("kv") ? [["power-loss"]] : [])],

@@ -89,7 +89,10 @@ export function corpusConcerns(report: Report, command: Command): string[] {
   return [...entryConcerns(report, command), ...decayLines(report, command)];
 }
 
-/** Returns a line for each fault, message or mark that entries no longer reach, and then the suggested action. */
+/**
+ * Returns a line for each fault kind, message type or mark that a corpus entry's failure reached, and its runs no
+ * longer do. A last line suggests how to verify such entries.
+ */
 export function decayLines({ corpus }: Pick<Report, "corpus">, command: Command): string[] {
   const needing = new Map<string, string[]>();
   for (const { scenario, id, lost } of corpus?.drifted ?? [])

@@ -55,7 +55,7 @@ function observedIn(records: readonly TraceRecord[]): NodeReport["observed"] {
     if (action !== "host.observe") continue;
     const { observed: kind, $removed, ...changed } = data!; // every observation record has data that names its kind
     const name = String(kind);
-    // The nested values of an exposed state are recorded by their paths. `withNested` adds them in a shorter form.
+    // Skip the nested values of an exposed state, which the trace records by path. `withNested` adds them more briefly.
     const isKept = ([field, value]: [string, unknown]): boolean =>
       name !== STATE || !(/[.[]/.test(field) || Object(value) === value || Object($removed).includes?.(field));
     const fields = Object.entries({ ...observed[name]?.fields, ...changed }).filter(isKept);

@@ -137,8 +137,8 @@ function dotReporter(terminal: Terminal): Reporter {
 }
 
 /**
- * Returns an event handler that prints notices, nondeterminism, the first refusal of each scenario, and one line for
- * each new kind of failure. It calls `before` ahead of each message.
+ * Returns an event handler that prints notices, nondeterminism, the first unsupported feature that each scenario uses,
+ * and one line for each new kind of failure. It calls `before` ahead of each message.
  */
 function announcer({ err, style, isQuiet }: Terminal, before: () => void): Reporter["onEvent"] {
   const announced = new Set<string>();

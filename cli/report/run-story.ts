@@ -46,8 +46,8 @@ export function printStory(
 }
 
 /**
- * True for the size and timing of a run, for a setting that explains why it has no faults or keeps nodes down, and for
- * those of the scenario's own settings that select which code is tested.
+ * True if a setting is worth printing: it gives the run's size or timing, explains why the run has no faults or keeps
+ * nodes down, or is one of the scenario's own that select which code is tested.
  */
 function matters(name: string, value: unknown, declared: SettingsSpec): boolean {
   if (name in COMMON_SETTINGS)
@@ -60,7 +60,7 @@ function matters(name: string, value: unknown, declared: SettingsSpec): boolean 
   );
 }
 
-/** Words the operations as the steps of an explanation do. */
+/** Returns a line for each operation, in the same wording as the steps of an explanation. */
 function operationLines(history: readonly HistoryEvent[], clients: ReturnType<typeof clientsIn>): Line[] {
   const open = new Map<number, HistoryEvent>();
   return history.map((entry) => {

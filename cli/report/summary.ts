@@ -244,7 +244,7 @@ function notInjectedLine({ name, plans: { faults, unstruck, missed } }: Scenario
     ([code, count]) => `${count}: ${MISS_REASONS[code as MissCode] ?? code}`,
   );
   const count = Object.values(unstruck).reduce((sum, each) => sum + each, 0);
-  // If some fault was injected in no run, the verdict already gives the reason.
+  // Print nothing if some fault was injected in no run at all, because the verdict already gives the reason.
   return count === 0 || count === faults || missed !== undefined
     ? []
     : [`${name}: ${count} of ${counted(faults, "planned fault")} not injected (${reasons.join(", ")})`];

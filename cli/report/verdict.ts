@@ -45,7 +45,7 @@ export function verdictLines(report: CampaignReport, style: ChalkInstance, isUnc
   const reasons = vacuous.map((reason) => style.yellow(`unknown: ${reason}`));
   const head = interrupted === true ? "interrupted: " : isUnconfirmed && verdict === "held" ? "unconfirmed: " : "";
   const counts = [limitText(report) ?? [], countsLine(report)].flat().join("; ");
-  // The runs that were left out might have failed, so an interrupted campaign has not held.
+  // The cancelled runs might have failed, so do not report an interrupted campaign as "held".
   if (interrupted === true && verdict === "held") return [...reasons, `${head}no failure so far: ${counts}`];
   if (verdict !== "unknown")
     return [...reasons, `${head}${(verdict === "held" ? style.green : style.red).bold(verdict)}: ${counts}`];

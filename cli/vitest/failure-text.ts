@@ -102,8 +102,8 @@ async function detailsOf(
 }
 
 /**
- * Truncates an explanation to about `linesMax` lines, keeping the violation, the faults that it needs, and the last
- * steps. Steps and sentences stay whole, and there are always a few steps.
+ * Truncates an explanation to about `linesMax` lines. It keeps the violation, the faults that cause it, and at least a
+ * few of the last steps. It never cuts within a step or a sentence.
  */
 export function withinOneScreen(explanation: string, repro: string, linesMax: number = LINES_MAX): string {
   const lines = explanation.split("\n");

@@ -1,14 +1,14 @@
 /**
- * Draws the endings in which every host that may crash does so at the same instant. A host that survives can answer
- * from its memory, or send its data again, and so hide that the disks have lost it. After a cold start, only what is on
- * a disk remains.
+ * Draws the faults that end a run by crashing all hosts at the same instant, except those that must not crash. A host
+ * that survives can answer from its memory, or send its data again, and so hide that the disks have lost it. After such
+ * a cold start, only what is on a disk remains.
  */
 import type { Random } from "../../sim/random.ts";
 import type { Fault, When } from "../plan.ts";
 import { isAllowed, isWrite, profileOf } from "./fitted/hosts.ts";
 import type { Draw, Stage } from "./stage.ts";
 
-/** The endings that a run gets. */
+/** Selects the crashes at the end of a run: a cold start after the final reads, or a sudden end (see `suddenEnd`). */
 export type Endings = {
   readonly hasColdStart: boolean;
   readonly endsSuddenly: boolean;
@@ -18,14 +18,17 @@ export type Endings = {
 
 /** How long the hosts of a cold start are down, so that the messages in flight are lost. */
 export const COLD_US = 300_000;
-/** The duration of the crash that keeps a minority down. The next cold start ends it earlier. */
+/** The duration of the crash that keeps a minority down after a cold start. The next cold start ends it earlier. */
 const MINORITY_US = 3_600_000_000;
-/** A sudden end begins within the last `share` of the clients' work, and at most `usMax` before its end. */
+/** `suddenEnd` crashes the hosts in the last `share` of the clients' working time, at most `usMax` before its end. */
 const SUDDEN = { share: 1 / 3, usMax: 3_000_000 };
-/** A run does not end suddenly if its hosts would then be down for longer than this. */
+/** `suddenEnd` draws no crash if the hosts would then be down for longer than this. */
 const OUTAGE_US_MAX = 30_000_000;
 
-/** Draws one cold start after the final reads, or one for each of several minorities that together have all replicas. */
+/**
+ * Draws the cold starts after the final reads. If a minority of the replicas may stay down, there is one cold start per
+ * minority, so that each replica stays down at least once. Otherwise there is a single one.
+ */
 export const coldStarts: Draw = (random, stage) => {
   const hosts = crashingHosts(stage);
   return minoritiesOf(random, stage.endings?.replicas ?? [], hosts).flatMap((minority, i) => {
@@ -35,7 +38,10 @@ export const coldStarts: Draw = (random, stage) => {
   });
 };
 
-/** Draws a crash right after an acknowledged write, which lasts until healing, so that no retry repairs that write. */
+/**
+ * Draws a crash of all hosts right after an acknowledged write. They stay down until healing, so that no retry can
+ * repair that write if it was lost.
+ */
 export const suddenEnd: Draw = (random, stage) => {
   const { startUs, busyUntilUs, endUs, clients } = stage;
   const earliestUs = Math.min(SUDDEN.usMax, Math.ceil(SUDDEN.share * (busyUntilUs - startUs)));
@@ -47,8 +53,8 @@ export const suddenEnd: Draw = (random, stage) => {
 };
 
 /**
- * Returns the hosts that may crash. It returns none if no node could keep data through a cold start, because such a
- * system has nothing to show afterwards.
+ * Returns the hosts that may crash. Returns none if no node could keep data through a cold start, because there would
+ * then be nothing to check.
  */
 function crashingHosts(stage: Stage): string[] {
   const hosts = [...stage.nodes, ...stage.clients].filter((host) => crashOf(stage, host) !== undefined);
@@ -56,7 +62,7 @@ function crashingHosts(stage: Stage): string[] {
   return !stage.isLearned || stage.nodes.some(mayKeepData) ? hosts : [];
 }
 
-/** Returns the hardest crash that the scenario allows for a host. */
+/** Returns the most severe kind of crash that the scenario allows for a host. */
 function crashOf(stage: Stage, host: string): "power-loss" | "kill" | undefined {
   return (["power-loss", "kill"] as const).find((kind) => isAllowed(stage, kind, host));
 }
@@ -74,6 +80,6 @@ function minoritiesOf(random: Random, replicas: readonly string[], crashing: rea
   const left = random.shuffle(replicas.filter((host) => crashing.includes(host)));
   if (size < 1 || left.length === 0) return [[]];
   const count = Math.ceil(left.length / size);
-  // The last minority is filled up from the first.
+  // If the last minority is too small, it is filled up with replicas from the first.
   return Array.from({ length: count }, (_, i) => [...new Set([...left, ...left].slice(i * size, (i + 1) * size))]);
 }

@@ -177,7 +177,7 @@ export const PATTERNS: readonly Pattern[] = [
   // `faults.episodes.lastLoss`. This row follows all patterns whose faults must end before the loss.
   { name: "last-loss", draw: drawLastLoss, endsEarlier: true },
 
-  // The endings of `faults.coldStarts`. A sudden end would cut short a run that was made for one purpose.
+  // The crashes of `faults.coldStarts`. A sudden end is not drawn if it would cut a long run or a fault chain short.
   {
     name: "sudden-end",
     needs: (it) => it.endings?.endsSuddenly && !it.isLong && !it.isExtended && it.episodes?.lastLoss === undefined,

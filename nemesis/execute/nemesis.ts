@@ -123,12 +123,12 @@ export class Nemesis {
     if (!this.#isOver) this.#triggers.offer("clients", "write", client, this.#stage.nowUs());
   }
 
-  /** Injects the faults that wait for the final reads with this count, on those of their hosts that are running. */
+  /** Injects the faults of cold start number `count`, which follow the final reads. Hosts that are down are skipped. */
   injectAfterReads(count: number): void {
     for (const execution of this.#executions) {
       const { struck: _, ...fault } = execution.fault;
       if (!isAfterReads(fault) || fault.when?.count !== count) continue;
-      // The recorded time and hosts depend on everything before, so they are resolved again.
+      // Ignore the time and hosts that an earlier run recorded in `struck`, because they depend on all earlier events.
       execution.fault = fault;
       const where = this.#selector.at(execution, null);
       if (where === null) this.#miss(execution, { code: "no-target", reason: "its hosts were down" });
@@ -136,7 +136,7 @@ export class Nemesis {
     }
   }
 
-  /** Ends the active faults that have followed the final reads, if `isEnded` accepts them. */
+  /** Ends those active faults of cold starts for which `isEnded` returns true. */
   healAfterReads(isEnded: (fault: Fault) => boolean): void {
     for (const execution of this.#executions)
       if (execution.state === "active" && isEnded(execution.fault)) this.#heal(execution);

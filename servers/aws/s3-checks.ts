@@ -28,7 +28,7 @@ const KNOWN_HEADERS = [
 const KNOWN_HEADER = new RegExp(`^x-amz-(?:${KNOWN_HEADERS.join("|")})$`);
 const ACCESS_HEADER = /^x-amz-(?:acl|grant-.*|object-ownership|(?:source-)?expected-bucket-owner|confirm-remove-.*)$/;
 
-/** Throws ServerError for an option that the emulator would ignore. Lists access control as untested instead. */
+/** Throws ServerError for an option that the emulator would ignore. Access control is only listed as untested. */
 export function requireKnownOptions({ method, bucket, headers, query }: Call): void {
   const refuseOption = (option: string): void => refuse(`${option} in S3`);
   for (const [name, value] of Object.entries(headers))

@@ -125,7 +125,7 @@ export function checkBatch(entries: readonly Json[]): void {
     throw new SqsError("BatchEntryIdsNotDistinct", "Two or more batch entries in the request have the same Id.");
 }
 
-/** Checks what makes SendMessageBatch fail as a whole, for a queue with these attributes. */
+/** Checks for the errors that fail a whole SendMessageBatch, and not just one entry. `queue` has the attributes. */
 export function checkSentBatch(entries: readonly Json[], queue: Json): void {
   const bytes = entries.reduce((sum: number, entry) => sum + bytesOf(entry), 0);
   if (bytes > MESSAGE_BYTES_MAX)

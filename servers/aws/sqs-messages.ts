@@ -20,7 +20,7 @@ export type Message = {
   visibleMs: number;
   receiveCount: number;
   firstReceiveMs?: number | undefined;
-  /** The latest receive from the message's present queue. */
+  /** The latest receive of the message from the queue that it is in now. */
   receipt?: Receipt | undefined;
 };
 

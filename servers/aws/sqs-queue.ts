@@ -27,9 +27,9 @@ const FIFO_DEFAULTS = {
 };
 /** How long a FIFO queue remembers a deduplication id, and a ReceiveRequestAttemptId. */
 const DEDUPLICATION_MS = 300_000;
-/** The approximate counts are up to a minute old, and are sampled at most once a second. */
+/** The approximate message counts of GetQueueAttributes are up to a minute old, and sampled at most once a second. */
 const COUNTS = { ageMsMax: 60_000, intervalMs: 1_000 };
-/** How often a short poll misses all available messages, and how many do so in a row at most. */
+/** The chance that a short poll returns nothing although messages are available, and the most such polls in a row. */
 const MISSES = { perMillion: 250_000, inRowMax: 2 };
 const HALF = 500_000;
 
@@ -59,7 +59,7 @@ export class Queue {
   readonly #originals: Map<string, Message> = new Map();
   /** The results of the receives that may be retried, by their ReceiveRequestAttemptId. */
   readonly #attempts: Map<string, readonly Receipt[]> = new Map();
-  /** The counts that were true at some times in the last minute. */
+  /** The message counts at some moments of the last minute, from which outdated replies are drawn. */
   #samples: { readonly atMs: number; readonly counts: Json }[] = [];
   /** The latest snapshot, unless the queue has changed since. */
   #contents: Contents | undefined;
@@ -146,7 +146,10 @@ export class Queue {
     return taken;
   }
 
-  /** Hides some of the available messages, and returns their receipts. Only a short poll can miss all of them. */
+  /**
+   * Serves a receive: makes some of the available messages invisible, and returns their receipts. A short poll may
+   * return none although messages are available.
+   */
   receive(input: Json, isShortPoll: boolean, host: Host): readonly Receipt[] {
     const nowMs = nowMsOf(host);
     const attempt = isFifo(this.name) ? input.ReceiveRequestAttemptId : undefined;
@@ -196,7 +199,7 @@ export class Queue {
       const reason = "Message does not exist or is not available for visibility timeout change";
       throw isInBatch ? new SqsError("ReceiptHandleIsInvalid", reason) : invalid("ReceiptHandle", handle, reason);
     }
-    // The request always comes later than the receive, even within one millisecond.
+    // Count at least 1 ms since the receive, because on AWS some time always passes between two requests.
     if (Math.max(1, nowMs - atMs) + 1000 * seconds > 1000 * VISIBILITY_SECONDS_MAX) {
       const reason = `Total VisibilityTimeout for the message is beyond the limit [${VISIBILITY_SECONDS_MAX} seconds]`;
       throw invalid("VisibilityTimeout", seconds, reason);
@@ -241,8 +244,8 @@ export class Queue {
   }
 
   /**
-   * Returns the messages that a receive can get, in runs that it does not break up. A run of a FIFO queue is a group's
-   * messages before its first invisible one. In a standard queue, each message is a run.
+   * Returns the messages that a receive can get, in sequences whose order it must keep. In a FIFO queue, a sequence is
+   * the messages of one group up to its first invisible one. In a standard queue, each is a single message.
    */
   #available(nowMs: number): Message[][] {
     const runs = new Map<unknown, Message[]>();
@@ -255,7 +258,10 @@ export class Queue {
     return [...runs.values()];
   }
 
-  /** Shuffles the runs. About half of the replies take only some of them, as if they had sampled few servers. */
+  /**
+   * Picks messages from the sequences of `#available`, in a random order of sequences. About half of the replies use
+   * only some sequences, as when SQS samples only some of its servers.
+   */
   #choose(runs: readonly Message[][], isShortPoll: boolean, random: HostRandom): Message[] {
     if (runs.length === 0) return [];
     const isMiss = isShortPoll && this.#missCount < MISSES.inRowMax && random.chance(MISSES.perMillion);
@@ -308,7 +314,10 @@ export class Queue {
       }
   }
 
-  /** Samples the counts, and wakes the long polls. They continue after the present request has been served. */
+  /**
+   * Call this before each change. It samples the message counts, and wakes the long polls, which continue after the
+   * current request has been served.
+   */
   #beforeChange(nowMs: number): void {
     if (nowMs - (this.#samples.at(-1)?.atMs ?? -Infinity) >= COUNTS.intervalMs)
       this.#samples.push({ atMs: nowMs, counts: this.#counts(nowMs) });

@@ -1,4 +1,7 @@
-/** The queues of SQS by name: their creation, explicitly or at the first use, their deletion, and their snapshots. */
+/**
+ * Keeps the SQS queues by name. A queue is created by CreateQueue or at its first use, and can be deleted or restored
+ * from a snapshot.
+ */
 import { checkAttributes, checkQueueName, isFifo, type Json, objectIn } from "./sqs-checks.ts";
 import { SqsError } from "./sqs-errors.ts";
 import { arnOf, type Contents, nameIn, Queue } from "./sqs-queue.ts";
@@ -56,7 +59,8 @@ export class Queues {
       throw new SqsError("QueueDeletedRecently", "You must wait 60 seconds after deleting a queue.");
     const queue = this.#queues.get(name);
     if (queue === undefined) return this.#add(name, attributes, nowMs);
-    // On AWS, the program would have found an implied queue missing, and created it with these attributes.
+    // The queue was created implicitly at its first use. On AWS, this call would have created it, so apply its
+    // attributes.
     if (queue.isImplied) this.configure(queue, attributes, nowMs);
     for (const [attribute, value] of Object.entries(attributes))
       if (value !== (queue.attributes[attribute] ?? value))

@@ -16,7 +16,7 @@ import type { Program } from "../../sim/host.ts";
 
 type Named = { readonly engine?: PostgresEngine | undefined };
 
-/** The upgrade step that ends a message about an option or a fault which the default engine lacks. */
+/** The advice that ends an error about an option or a fault that only PGlite supports. */
 export const NAME_PGLITE = 'If the test is meant for PGlite, which is no longer the default, give it engine: "pglite".';
 
 /** Returns the installed PGlite. Throws PackageError if there is none. */
@@ -40,7 +40,7 @@ function lackOf(engine: PostgresEngine): string | null {
 export function engineOf({ engine }: Named): PostgresEngine {
   if (engine !== undefined) return engine;
   const wanted = wantedPostgres();
-  // The run can still be set up with another engine. It stops as soon as the server boots.
+  // If the wanted engine is missing, return another so that set-up succeeds. The run ends when the server boots.
   return lackOf(wanted) === null ? wanted : bestPostgres();
 }
 

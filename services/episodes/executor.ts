@@ -226,7 +226,8 @@ export class Executor {
     const isDue = ({ key }: Reference): boolean =>
       (this.#learned.get(key) ?? 0) < timesMax || (isSerious && this.#references.get(key)?.point !== execution.point);
     for (const each of references.filter(isDue)) await this.#repeat(each, execution);
-    // A request that tosses a coin often has the same effect twice, so a confirmation takes more samples.
+    // A request with a random effect often has the same effect twice, so repeat the references more often before a
+    // difference is confirmed.
     const rounds = this.isConfirming ? this.harness.pace.limits.confirmationRounds : 0;
     for (let i = 0; i < rounds && (await compare(isIgnoredOrMinor)) !== null; i++)
       for (const each of references) await this.#repeat(each, execution);
@@ -236,7 +237,7 @@ export class Executor {
     return whole && serious;
   }
 
-  /** Executes a reference again, and learns from the two executions which values are noise. */
+  /** Executes a reference execution again. Values that differ between the two are noise, and are no longer compared. */
   async #repeat(reference: Reference, compared: Execution): Promise<void> {
     const { key, script } = reference;
     this.#learned.set(key, (this.#learned.get(key) ?? 0) + 1);

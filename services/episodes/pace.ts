@@ -55,7 +55,7 @@ export type PaceLimits = {
   readonly warmUpsMax: number;
   /** Maximum number of times that a reference execution is repeated to learn which values are noise. */
   readonly noiseRoundsMax: number;
-  /** How many more times the references are executed before a difference from them is confirmed. */
+  /** How many more times the reference executions are repeated before a difference from them is confirmed. */
   readonly confirmationRounds: number;
 };
 

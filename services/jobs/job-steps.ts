@@ -93,8 +93,9 @@ export class JobSteps {
   }
 
   /**
-   * A job's `clock` moves the programs' clocks ahead, where a request's token and deadline would have expired. This
-   * moves them back to the present until `request` has its response. `request` defaults to the latest one.
+   * Moves the programs' clocks back to the present until `request` has its response. A job's `clock` has moved them
+   * ahead, to a time at which the request's token and deadline would have expired. `request` defaults to the latest
+   * one.
    */
   during(request: Pick<Pending, "response"> | undefined = this.#request): void {
     this.#request = request;

@@ -22,7 +22,7 @@ import { createDirectory, type DirectoryNode, diskError, eachFile, type FileNode
 import { SECTORS_PER_PAGE } from "./options.ts";
 import { hashPath, isAtOrBelow } from "./paths.ts";
 
-/** The names that a trace needs besides an operation's `path`, which for an open file is the one it was opened with. */
+/** Further file names for the trace. An operation's `path` is only the name under which its file was opened. */
 export type FileNames = {
   /** The present name of an open file that has been renamed. */
   present?: string;

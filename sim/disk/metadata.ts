@@ -1,4 +1,4 @@
-/** Rules for the metadata of files that the disk and its overlays (runtime/guests/machines/view.ts) share. */
+/** Updates file metadata as Linux does. Used by both the disk and its overlays (runtime/guests/machines/view.ts). */
 import type { FileTimes } from "./system-calls.ts";
 
 /** A symbolic link, and the text that it points to. */

@@ -80,7 +80,10 @@ export type SystemCall<T> = {
 export type CallScheduler = {
   /** Returns how long the process waits for a processor before the operation. */
   preemptionUs(operation: Operation): number;
-  /** True if a rerun has fixed the time of this host's next call, or of any host's. That call needs no latency. */
+  /**
+   * True if a rerun that reverses two file calls (runtime/guests/machines/reordering.ts) has fixed the time of the next
+   * call of `host`, or of any host if that is omitted. No latency is drawn for such a call.
+   */
   isForeseen(host?: string): boolean;
   /** Returns the call's result at once, and performs the call on `files` when its time has come. */
   place<T>(operation: Operation, call: SystemCall<T>, files: SystemFiles): T;

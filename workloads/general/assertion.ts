@@ -55,8 +55,8 @@ export function asserting(assert: Assertion): Check {
 }
 
 /**
- * Returns the arguments of the assertion for each period of final reads. An assertion may add up its final reads, so
- * those after a cold start are checked separately.
+ * Returns the arguments for each call of the user's `assert`: one call for the final reads, and one for those after
+ * each cold start. They are kept apart because an assertion may sum up its final reads.
  */
 function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Pick<Failure, "calls" | "finals">[] {
   if (spans.length === 0) return [{ calls: all, finals: [] }];

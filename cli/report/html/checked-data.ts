@@ -23,7 +23,7 @@ export function determinismText({ determinism: { checked, differed } }: StoredRe
   return `Determinism: ${counted(checked, "run")} repeated in another process, ${result}.`;
 }
 
-/** Returns a line for everything that the campaign skipped, never reached or tested too little. */
+/** Returns a line for each thing that the campaign skipped, never reached or tested too little. */
 export function leftOutLines(report: StoredReport): string[] {
   const { scenarios, unreached, sometimesMissed } = report;
   return [

@@ -3,7 +3,7 @@
  * reads it in the browser.
  */
 
-/** The action of the record that stands for a step of the explanation which left no record in the trace. */
+/** The `action` of a record that is added for a step of the explanation which has no record in the trace. */
 export const STEP_ACTION = "host.step";
 
 export type PageVerdict = "held" | "failed" | "unknown";
@@ -317,7 +317,7 @@ export type CampaignPage = {
   readonly findings: readonly CampaignPageFinding[];
   readonly episodes: readonly PageEpisodes[];
   readonly accounts?: readonly PageAccount[];
-  /** The reasons why the campaign's verdict is unknown, and the failures that need no fault. */
+  /** The reasons why the campaign's verdict is unknown, and notes about failures that occur even without faults. */
   readonly vacuous?: readonly string[];
   /** Summary lines about the corpus and the comparison with the baseline. */
   readonly notes?: readonly string[];

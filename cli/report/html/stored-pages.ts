@@ -34,8 +34,8 @@ export type Explainer = (file: string) => Promise<void>;
 const FROM_STORE = "<!-- made from the stored trace -->\n";
 
 /**
- * Returns the marker at the end of a page that explains the run with this digest, and links to its campaign. The
- * campaign's page reuses only such a page: one that was written after a fix shows another run.
+ * Returns the marker that ends a page which explains the run with this digest. An existing page is reused only if it
+ * has this marker, because a page that was written after a fix shows a different run.
  */
 export function explainedMarker(digest: string | null): string {
   return `<!-- explains the run ${encodeURIComponent(`${digest}`)} -->\n`;
@@ -79,7 +79,7 @@ export async function writePages(
   const kinds = new Map(kindGroups(report).map(([{ repro, kind }]) => [repro, kind]));
   for (const repro of kinds.keys()) {
     const failure = repro === null ? null : stored.failureOf(repro);
-    // A run that was neither shrunk nor traced may have crashed its worker, and would then end this process.
+    // Skip a failure that was neither shrunk nor traced. It may have crashed its worker, and would crash this process.
     if (failure === null || !(failure.has("shrunk") || failure.has("trace"))) continue;
     const file = failure.path(failure.has("shrunk") ? "shrunk" : "repro");
     const { digest } = failure.shrunk() ?? failure.repro();

@@ -15,7 +15,10 @@ export type PageDocument = {
   readonly texts?: readonly string[];
 };
 
-/** The page's code comes last in the file, and sets `data-read` when it starts. Any truncation thus leaves that unset. */
+/**
+ * A script that detects a truncated file. The page's main script comes last, and sets `data-read` when it starts, so
+ * that attribute is unset after any truncation.
+ */
 const IF_TRUNCATED = `addEventListener("load", () => {
   if (document.documentElement.dataset.read === undefined)
     document.getElementById("page").textContent = "This report cannot be read, because its file is truncated. Copy it again, or write it again with seedbed report.";

@@ -1,4 +1,4 @@
-/** What the server tells the simulator about its differences from Postgres. The simulator replaces these functions. */
+/** The callbacks with which this server reports its differences from Postgres. The simulator replaces them. */
 export const reports = {
   /** Lists `what` as untested in the summary of a campaign. */
   leaveOut: (_what: string): void => {},

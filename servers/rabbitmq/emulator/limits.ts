@@ -5,10 +5,10 @@ import type { Message } from "./routing.ts";
 /** A full quorum queue accepts its publishers again once it has shrunk to this share of its limits. */
 const RESUME_SHARE = 0.8;
 
-/** How long the order to stop can take to reach a publisher, and how many of its messages can overtake that order. */
+/** The longest delay until a publisher learns that a queue is full, and the most messages it can add meanwhile. */
 const LATENESS = { ms: 5, messagesMax: 32 };
 
-/** A channel that publishes. If it has received all its confirms, it has also received any order to stop. */
+/** A channel that publishes. If it has received all its confirms, it also knows whether the queue is full. */
 export type Publisher = { readonly hasAllConfirms: boolean };
 
 export class Limits {
@@ -16,7 +16,7 @@ export class Limits {
   readonly #queue: Queue;
   /** The channels that have published to a quorum queue. */
   readonly #publishers: Set<Publisher> = new Set();
-  /** The publishers that a quorum queue has told to stop, with the messages that each may still get through. */
+  /** The publishers that a full quorum queue has told to stop, and how many more messages it accepts from each. */
   readonly #blocked: Map<Publisher, { readonly untilMs: number; messagesLeft: number }> = new Map();
 
   constructor(queue: Queue) {

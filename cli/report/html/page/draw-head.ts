@@ -94,7 +94,7 @@ function drawAxis({ context, picture, x }: Painter): void {
       context.fillRect(x(at), AXIS - 5, 1, 5);
       context.fillStyle = colors.faint;
       const label = `${(at / 1000).toFixed(step < 1000 ? 2 : 0)} ms`;
-      // The label of a fold can be wider than the fold.
+      // The label of a fold (a compressed idle period) can be wider than the fold, so leave room after it.
       const isClear = i === 0 || x(at) > x(fromUs) + 10;
       if (isClear && x(at) + 56 < x(toUs)) context.fillText(label, x(at) + 4, AXIS / 2);
     }

@@ -125,8 +125,8 @@ export class RunModel {
   }
 
   /**
-   * Returns the record after which the hosts' state shows the effect of record `i`. An observation or a disk operation
-   * is itself a change of state. Any other effect is reported by the end of the record's event.
+   * Returns the index of the record after which the hosts' states show the effect of record `i`. For an observation or
+   * a disk operation, that is `i` itself. For any other record, it is the last record of the same event.
    */
   settledAt(i: number): number {
     const action = this.actionOf(i);

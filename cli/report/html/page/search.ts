@@ -9,7 +9,9 @@ import { faultLabel, operationLabel, wholeWordsOf } from "./words.ts";
 
 export class Search {
   readonly #model: RunModel;
-  /** The descriptions of the first records, as `plain` returns them. `extend` adds those of further records. */
+  /**
+   * The searchable text of each record that is indexed so far, normalized by `plain`. `extend` adds further records.
+   */
   readonly #words: string[] = [];
   #labels: readonly (readonly [record: number | null, text: string])[] | null = null;
 
@@ -22,7 +24,7 @@ export class Search {
   }
 
   /**
-   * Describes the next slice of records, and returns false if there is none or it is not unpacked yet. Describing all
+   * Indexes the next batch of records. Returns false if there is none, or if its data is not unpacked yet. Indexing all
    * records of a long run at once would freeze the page.
    */
   extend(): boolean {

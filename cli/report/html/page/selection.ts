@@ -105,7 +105,10 @@ export function zoomed(model: RunModel, view: View, factor: number, selected: nu
   return within(model, reframed(view, at - at * factor, at + (1 - at) * factor));
 }
 
-/** Returns a view at the same scale that shows the record. If the record is in a fold, the new view has no folds. */
+/**
+ * Returns a view at the same scale that shows the record. If the record is in a compressed idle period (a fold), the
+ * new view compresses nothing.
+ */
 export function revealing(model: RunModel, view: View, record: number | null): View {
   if (record === null) return view;
   const timeUs = model.timeUs[record]!;
