@@ -20,7 +20,7 @@ const UNFINISHED = "erasure";
  * is unchanged. Rejects with StorageError.
  */
 export async function eraseDeletedText(log: ChangeLog, store: Store & { compact(): Promise<void> }): Promise<void> {
-  // Changes that arrive meanwhile are written before the erasure, so its deletions are always durable first.
+  // Save pending changes first, so that a deletion is always durable before the text that it deleted is erased.
   await log.saved();
   const writes = erasuresOf(log);
   if (writes.length > 0) await store.write([...writes, { key: UNFINISHED, value: "1" }], { sync: true });

@@ -163,7 +163,7 @@ export class Notebook {
     this.#commit([this.#moveBack(this.outline.placeOf(id), true)], this.#returnOf(id));
   }
 
-  /** Deletes the text of all notes in the trash for good. Neither this call nor an earlier one can be undone. */
+  /** Permanently deletes the text of all notes in the trash. It also clears the undo history. */
   emptyTrash(): void {
     this.#commit(this.outline.walk(TRASH).flatMap(({ note }) => this.#rewriting(note, "", undefined)));
     this.#undos.length = 0;

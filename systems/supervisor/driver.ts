@@ -45,8 +45,8 @@ export type LogPosition = { readonly term: number; readonly index: number };
 /** The end of a stopped member's log. */
 export type LogEnd = LogPosition & {
   /**
-   * The last entry of each earlier term, beginning with the term of the last entry that the member knew to be
-   * committed. Absent if that is the log's last term.
+   * The last entry of each term before the log's last one, from the term of the member's commit index on. Absent if the
+   * commit index is in the log's last term.
    */
   readonly earlierTerms?: readonly LogPosition[];
 };

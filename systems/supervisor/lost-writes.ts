@@ -10,19 +10,19 @@ import { mayVote } from "./quorum.ts";
 import type { State, TaskState } from "./state.ts";
 
 /**
- * Returns the tasks that may hold an acknowledged write which `seed` lacks. `seed` has the most recent of `logs`, which
- * has an entry for each task whose agent has replied: the end of its log, or null if it has none.
+ * Returns the tasks that may hold an acknowledged write which `seed`, the task with the most recent log, lacks. `logs`
+ * maps the number of each task whose agent has replied to the end of its log, or to null if it has no log.
  */
 export function mayHoldMoreThan(
   seed: TaskState,
   { generation, tasks }: Pick<State, "generation" | "tasks">,
   logs: ReadonlyMap<number, LogEnd | null>,
 ): TaskState[] {
-  // Count the worst outcome of the membership changes that are in doubt.
+  // Logs from a majority suffice. To be safe, a task whose membership is uncertain counts only as an unread voter.
   const read = tasks.filter(({ role, number }) => role === "voter" && logs.get(number));
   const unread = tasks.filter((task) => mayVote(task) && !logs.get(task.number));
   if (seed.generation === generation && read.length > unread.length) return [];
-  // If an earlier reseed chose the same data, its own cluster has already been considered.
+  // If an earlier reseed already started from this seed, check only the tasks of later clusters.
   const wasChosen = tasks.some(({ source }) => source === seed.number);
   return tasks.filter((task) => {
     if (task.role === "discarded" || task.generation < seed.generation + Number(wasChosen)) return false;
@@ -40,7 +40,7 @@ function covers(log: LogEnd, other: LogPosition): boolean {
   return other.term < ends[0]!.term || ends.some(({ term, index }) => term === other.term && index >= other.index);
 }
 
-/** Describes the end of a log. `log` is the position of its snapshot, or term and index 0, and then of each entry. */
+/** Returns the `LogEnd` of a log. `log` has the position of the snapshot (zeros if none), and then of each entry. */
 export function logEndOf(log: readonly LogPosition[], commit: number): LogEnd {
   const ends = log
     .filter(({ term, index }, i) => i === log.length - 1 || (index >= commit && log[i + 1]!.term !== term))

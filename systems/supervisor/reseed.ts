@@ -51,7 +51,7 @@ export class Reseed {
     const stopped = tasks.filter(({ number, hasEnded }) => !hasEnded && this.#answers.has(number));
     await store.update(stopped, { hasEnded: true });
     if (!isFenced(store.tasks)) return "agents to confirm that the old cluster has no quorum";
-    // Expire old replies, so that the seed is not chosen on an agent that has disappeared since replying.
+    // Expire old replies, so that the choice of the seed does not rely on an agent that has since disappeared.
     const answers = [...this.#answers.values()].filter(({ atUs }) => nowUs - atUs < fenceTimeoutUs);
     const isComplete = answers.length === tasks.length;
     if (!isComplete && nowUs < fenceTimeoutUs) return "the logs of all survivors";

@@ -3,9 +3,10 @@
  * node's backends in this way.
  *
  * An ordinary write needs a new actor for each boot, because a node that has lost its disk must not supersede updates
- * that it has forgotten. An owner wants exactly that. So all its boots share one actor, and the key does not grow with
- * them. The owner's part of the value is a last-writer-wins register: each write removes all dots of the actor, and
- * skips to a counter above those of earlier boots. The result is an ordinary entry, which any version can merge.
+ * that it has forgotten. An owner's write should supersede them. So all its boots share one actor, and the key's clock
+ * does not grow with each boot. The owner's part of the value is a last-writer-wins register: each write removes all
+ * dots of the actor, and skips to a counter above those of earlier boots. The result is an ordinary entry, which any
+ * release can merge.
  */
 import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../../crdt/causal/clock.ts";
@@ -14,9 +15,9 @@ import type { KvContext, KvResult, KvUpdate } from "../membership.ts";
 import { applyUpdates, type KvState, kvMap, plainValue } from "./value.ts";
 
 /**
- * The map's `requestOp` with an owner. It is not part of the public API. `updates` must add all members that the owner
- * is to have, and remove the others, so that a map which ignores `owner` gets the same value. Other nodes than the
- * owner may only remove.
+ * The map's `requestOp` with an `owner`, whose earlier writes to the key it replaces. It is not part of the public API.
+ * `updates` must add all set members that the owner publishes, and remove its other ones, so that a map which ignores
+ * `owner` gets the same value. A node other than the owner may only remove members.
  */
 export type OwnedWrites = {
   requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[], owner?: string): Promise<KvResult>;
@@ -25,17 +26,17 @@ export type OwnedWrites = {
 const STEP_MAX = 1_000;
 
 /**
- * Returns the lowest counter of a boot. A small id counts boots, and gets a billion counters. A large id is a time in
- * milliseconds, and gets a thousand. The result stays a safe integer.
+ * Returns the first dot counter of a boot, which grows with the boot id. Small ids count boots, and are a billion
+ * counters apart. Large ids are times in milliseconds, and are a thousand apart. The result is a safe integer.
  */
 function firstCounterOf(bootId: number): number {
   return Math.min(bootId, 1e6) * 1e9 + Math.min(bootId, 7e12) * 1e3;
 }
 
 /**
- * Applies an owned write to a key's clock and state. Returns true if it also removes a member that another actor has
- * added, such as a boot of version 0.11.0. The caller must then count it as an ordinary write too, because the owner's
- * counter does not show whether a value includes that removal.
+ * Applies a write that replaces the entries of `owner` to a key's clock and state. Returns true if it also removes a
+ * set member that another actor has added, such as a boot of release 0.11.0. The caller must then also record it as an
+ * ordinary write, because the owner's counter does not show whether a value includes that removal.
  */
 export function applyOwned(
   host: Host,
@@ -45,8 +46,9 @@ export function applyOwned(
 ): boolean {
   const actor = `${owner}#all`;
   const known = clock.get(actor);
-  // Another node takes the smallest step, so that it supersedes only the write that it has seen. If a boot's id is
-  // not the highest, its write may lose, and it writes again. The random step keeps such boots from using one counter.
+  // A node other than the owner adds 1, so that it supersedes only the write that it has seen. If the owner's boot id
+  // is lower than an earlier one, its write may lose and is then repeated. The owner adds a random amount, so that two
+  // such boots are unlikely to use the same counter.
   const ownCounter = (): number => Math.max(firstCounterOf(bootIdOf(host)), known + host.random.between(2, STEP_MAX));
   const counter = owner === host.name ? ownCounter() : known + 1;
   kvMap.store.reset(state.store, Clock.of([{ actor, counter }]));

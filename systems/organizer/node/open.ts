@@ -9,7 +9,7 @@ import { Notebook } from "../notebook.ts";
 
 export type OpenNotebook = {
   readonly notebook: Notebook;
-  /** The store of the changes. Keys that do not begin with "change/" or "erasure" are free for own settings. */
+  /** The store that holds the changes. Applications may use keys that do not begin with "change/" or "erasure". */
   readonly store: Store;
   /** Saves what is pending, erases deleted text from the files, and releases the directory. Rejects with StorageError. */
   close(): Promise<void>;
