@@ -56,7 +56,7 @@ export class RestoreDrill {
   /** The writes that have changed the first store, in the order of its log. */
   readonly #writes: Write[] = [];
   #isSilenceOver = false;
-  /** What the drill waits for, or null when it is complete. */
+  /** The message to report if the drill is stuck in its current step, or null once the drill has ended. */
   #step: string | null = "no server has sent a backup";
 
   constructor(control: Control, context: KvContext) {
@@ -73,7 +73,7 @@ export class RestoreDrill {
     });
   }
 
-  /** Adds the condition that the drill ends after the faults, unless they have damaged a disk that it needs. */
+  /** Adds a check to `watch` that the drill ends after the faults, unless a disk that the drill needs is damaged. */
   withDeadline(watch: Watch): Watch {
     const pending = (): string | null => {
       this.#isSilenceOver = true;
@@ -114,7 +114,7 @@ export class RestoreDrill {
     });
   }
 
-  /** Repeats `attempt` until it has a result. It never settles if the drill is given up. */
+  /** Repeats `attempt` until it returns a result. The returned promise never settles if the drill is given up. */
   async #until<T>(host: Host, step: string, attempt: () => Promise<T | undefined>): Promise<T> {
     while (this.#step !== null) {
       this.#step = step;

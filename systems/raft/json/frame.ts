@@ -19,13 +19,13 @@ export type Frame = {
   position: number;
 };
 
-/** Returns the frame of an object or array. Pass its `keys` if they are known. */
+/** Returns a new frame for an object or array. A caller that has already listed the object's keys passes them too. */
 export function frameOf(value: object, keys?: readonly string[]): Frame {
   const own = Array.isArray(value) ? null : (keys ?? Object.keys(value));
   return { holder: value as Holder, keys: own, length: (own ?? (value as unknown[])).length, position: 0 };
 }
 
-/** Moves to the next member, and returns its key or index. */
+/** Advances the frame to the next member of its object or array, and returns that member's key or index. */
 export function nextKey(frame: Frame): string | number {
   const position = frame.position++;
   return frame.keys === null ? position : frame.keys[position]!;

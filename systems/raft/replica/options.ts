@@ -128,7 +128,7 @@ export type MachineOptions<State, Command, Result> = Pick<
       })
   );
 
-/** A state machine. Only a built-in one has its own format of commands, or a codec that works in pieces. */
+/** The definition of a state machine. Only built-in systems, such as the KV store, set `format` and `pieceCodec`. */
 export type MachineDefinition<State, Command> = MachineOptions<State, Command, unknown> & {
   readonly format?: CommandFormat<State, Command>;
   /** A piecewise form of `stateCodec`. Both must use the same encoding. */
