@@ -31,7 +31,10 @@ export type KvOptions = {
   readonly raft?: Partial<RaftOptions>;
   /** How long a client waits for the outcome of a call, including all its attempts. Default: 5 s. */
   readonly timeoutUs?: number;
-  /** How long a client waits for one server's reply before it tries the next server. Default: 1 s. */
+  /**
+   * How long a client waits for one server's reply before it tries the next server. The default is 1 s, and grows while
+   * the store is slow. A value that you set does not grow.
+   */
   readonly attemptTimeoutUs?: number;
 };
 
@@ -40,6 +43,7 @@ export type KvSettings = Required<Omit<KvOptions, "founders" | "restore" | "raft
   readonly restore: Uint8Array | undefined;
   readonly founders: number | undefined;
   readonly raft: RaftOptions;
+  readonly isAttemptTimeoutFixed: boolean;
 };
 
 /**
@@ -73,7 +77,8 @@ export function settingsOf(options: KvOptions): KvSettings {
     demand(isCount, "options.founders", `an integer from 1 to ${count}`, founders);
     demandChangeable(raft);
   }
-  return { members, raftPort, clientPort, founders, restore, folder, raft, timeoutUs, attemptTimeoutUs };
+  const timeouts = { timeoutUs, attemptTimeoutUs, isAttemptTimeoutFixed: options.attemptTimeoutUs !== undefined };
+  return { members, raftPort, clientPort, founders, restore, folder, raft, ...timeouts };
 }
 
 /** Throws RangeError if `options`, or an object nested in it, has an unknown key. */

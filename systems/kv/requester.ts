@@ -7,18 +7,24 @@
  * read without a reply is `fail`, since it has no effect.
  */
 import type { Host, Timer } from "../../sim/host.ts";
-import type { Write } from "./command.ts";
+import { type Attempt, AttemptTimeout } from "./attempt-timeout.ts";
+import { sizeOfWrite, type Write } from "./command.ts";
 import type { KvOperation, Outcome } from "./operation.ts";
 import type { KvSettings } from "./options.ts";
 import type { KvMessage, KvReply, KvRequest } from "./protocol.ts";
-import { type Channel, dialStreams, sendDatagrams } from "./transport.ts";
+import { CHEAP_REQUEST_BYTES, type Channel, dialStreams, sendDatagrams } from "./transport.ts";
 
 /** The position in `members` of the presumed leader, which is tried next. A client's requesters share one target. */
 export type Target = { position: number };
 
 /** The end of an attempt: a reply, no reply in time, or a failed connection. */
 type Answer = KvReply | "silence" | "disconnected";
-type Waiting = { readonly request: number; readonly answer: (answer: Answer) => void; readonly timer: Timer };
+type Waiting = {
+  readonly request: number;
+  readonly attempt: Attempt;
+  readonly answer: (answer: Answer) => void;
+  readonly timer: Timer;
+};
 
 /** Maximum of the random pause before a retry when no leader is known. */
 const BACKOFF_US_MAX = 50_000;
@@ -30,6 +36,8 @@ export class Requester {
   readonly #settings: KvSettings;
   readonly #target: Target;
   readonly #channel: Channel;
+  /** Null if the options give a fixed timeout. */
+  readonly #timeout: AttemptTimeout | null;
   /**
    * The number of the next request. The first number is random, because a reply to an earlier user of the same port may
    * still arrive.
@@ -40,6 +48,8 @@ export class Requester {
   /** Before this time, an ordinary "not-leader" reply does not make the requester reconnect. */
   #reconnectUs = 0;
   #isClosed = false;
+  /** The position of the leader that the latest attempt's reply has named, or -1 if that attempt did not succeed. */
+  #leaderPosition = -1;
   /** The id of the session, or 0 if there is none yet or the session has expired. */
   #session = 0;
   #sequence = 0;
@@ -48,6 +58,7 @@ export class Requester {
     this.#host = host;
     this.#settings = settings;
     this.#target = target;
+    this.#timeout = settings.isAttemptTimeoutFixed ? null : new AttemptTimeout(settings.attemptTimeoutUs);
     this.#nextRequest = host.random.uint32() * REQUEST_STRIDE;
     const open = settings.raft.transport === "datagrams" ? sendDatagrams : dialStreams;
     this.#channel = open(host, (message) => this.#onMessage(message));
@@ -62,6 +73,7 @@ export class Requester {
   /** Tries an operation until the monotonic time `deadlineUs`. The previous operation must have ended. */
   perform(operation: KvOperation, deadlineUs: number): Promise<Outcome> {
     this.#deadlineUs = deadlineUs;
+    this.#timeout?.beginOperation();
     return operation.f === "get" ? this.#get(operation) : this.#write(operation);
   }
 
@@ -82,6 +94,9 @@ export class Requester {
     const sequence = ++this.#sequence;
     let wasSent = false;
     while (this.#hasTime()) {
+      // A large value goes only to a known leader, because sending it to other servers would add to any overload.
+      const isGuess = this.#target.position !== this.#leaderPosition;
+      if (isGuess && sizeOfWrite(write) > CHEAP_REQUEST_BYTES && (await this.#findLeader()) === null) break;
       if (wasSent) this.#host.mark("kv.write-retried");
       wasSent = true;
       const reply = await this.#attempt({ kind: "write", request: this.#nextRequest++, session, sequence, write });
@@ -96,15 +111,24 @@ export class Requester {
   }
 
   async #register(): Promise<boolean> {
+    const reply = await this.#findLeader();
+    if (reply === null) return false;
+    this.#session = reply.session;
+    this.#sequence = Number(reply.value);
+    return true;
+  }
+
+  /**
+   * Asks for a session until the leader replies, and resolves with that reply, or with null if the time is up. The
+   * request is small and changes nothing, because a session is created only by its first write.
+   */
+  async #findLeader(): Promise<KvReply | null> {
     const registration = this.#nextRequest;
     while (this.#hasTime()) {
       const reply = await this.#attempt({ kind: "register", request: this.#nextRequest++, registration });
-      if (reply?.status !== "ok") continue;
-      this.#session = reply.session;
-      this.#sequence = Number(reply.value);
-      return true;
+      if (reply?.status === "ok") return reply;
     }
-    return false;
+    return null;
   }
 
   #hasTime(): boolean {
@@ -123,6 +147,7 @@ export class Requester {
     const answer = await this.#send(request, position);
     this.#reviewConnections(answer, position);
     const reply = typeof answer === "string" ? null : answer;
+    this.#leaderPosition = reply?.status === "ok" ? reply.leader - 1 : -1;
     const named = (reply?.leader ?? 0) - 1;
     if (named >= 0 && named < count && named !== position) target.position = named;
     else if (reply?.status !== "ok") {
@@ -134,7 +159,9 @@ export class Requester {
   }
 
   async #attemptAtAny(request: KvRequest): Promise<KvReply | null> {
-    const position = this.#host.random.below(this.#settings.members.length);
+    const count = this.#settings.members.length;
+    const drawn = this.#host.random.below(count);
+    const position = drawn === this.#timeout?.silentPosition ? (drawn + 1) % count : drawn;
     const answer = await this.#send(request, position);
     this.#reviewConnections(answer, position);
     if (typeof answer !== "string" && answer.status === "ok") return answer;
@@ -161,11 +188,12 @@ export class Requester {
 
   #send(request: KvRequest, position: number): Promise<Answer> {
     const { members, clientPort: port, attemptTimeoutUs } = this.#settings;
-    const leftUs = this.#deadlineUs - this.#host.clock.monotonicUs();
-    const timeoutUs = Math.max(1, Math.min(attemptTimeoutUs, leftUs));
+    const attempt = { kind: request.kind, position, sentUs: this.#host.clock.monotonicUs() };
+    const leftUs = this.#deadlineUs - attempt.sentUs;
+    const timeoutUs = Math.max(1, Math.min(this.#timeout?.of(attempt) ?? attemptTimeoutUs, leftUs));
     return new Promise((answer) => {
       const timer = this.#host.timers.after(timeoutUs, () => this.#endAttempt("silence"));
-      this.#waiting = { request: request.request, answer, timer };
+      this.#waiting = { request: request.request, attempt, answer, timer };
       this.#channel.send({ host: members[position]!, port }, request);
     });
   }
@@ -177,9 +205,14 @@ export class Requester {
 
   #endAttempt(answer: Answer): void {
     const waiting = this.#waiting;
+    if (waiting === null) return;
     this.#waiting = null;
-    waiting?.timer.cancel();
-    waiting?.answer(answer);
+    waiting.timer.cancel();
+    const { clock } = this.#host;
+    if (answer === "silence") this.#timeout?.onSilence(waiting.attempt, clock.monotonicUs());
+    else if (answer !== "disconnected" && answer.status === "ok")
+      this.#timeout?.onSuccess(waiting.attempt, clock.monotonicUs());
+    waiting.answer(answer);
   }
 
   #pause(): Promise<void> {

@@ -26,6 +26,8 @@ export type Channel = {
 /** Called with each message from a server, and with null if the connection of the last request has failed. */
 export type ReplyHandler = (message: KvMessage | null) => void;
 
+/** Sending a request of more bytes in vain costs much more than an extra round trip. */
+export const CHEAP_REQUEST_BYTES: number = 16_384;
 const HELLO = struct<Address>({ host: TEXT32, port: U16 });
 const CONNECT_TIMEOUT_US = 500_000;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 3 };
@@ -60,9 +62,9 @@ export function sendDatagrams(host: Host, onReply: ReplyHandler): Channel {
 }
 
 /**
- * A client's TCP connection. `link` is null while it is being opened, and `waiting` then holds only the latest request.
+ * A client's TCP connection. `link` is null while it is being opened, and only the `latest` request is then sent.
  */
-type Dial = { waiting: Uint8Array; link: Link | null; close: () => void };
+type Dial = { latest: Uint8Array; link: Link | null; close: () => void };
 
 /** Returns a channel that keeps one TCP connection to each server that it has sent to. */
 export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
@@ -73,8 +75,8 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
     dials.clear();
     for (const dial of open) dial.close();
   };
-  const connect = (to: Address, waiting: Uint8Array): void => {
-    const dial: Dial = { waiting, link: null, close: () => {} };
+  const connect = (to: Address, latest: Uint8Array): void => {
+    const dial: Dial = { latest, link: null, close: () => {} };
     dials.set(to.host, dial);
     const onLost = (): void => {
       if (dials.get(to.host) !== dial) return;
@@ -82,9 +84,10 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
       if (to.host === lastHost) onReply(null);
     };
     const onOpen = (connection: Connection): ConnectionHandlers => {
-      dial.close = () => connection.close();
+      // Discard the unsent part of a large request, which would compete with the next attempt for the link.
+      dial.close = () => (dial.latest.length > CHEAP_REQUEST_BYTES ? connection.reset() : connection.close());
       dial.link = openLink(connection, (payload) => onReply(kvCodec.decode(payload)), onLost);
-      dial.link.send([sealedFrame(HELLO, { host: host.name, port: connection.local.port }), dial.waiting]);
+      dial.link.send([sealedFrame(HELLO, { host: host.name, port: connection.local.port }), dial.latest]);
       return dial.link.handlers;
     };
     const onStart = (cancel: () => void): void => {
@@ -101,8 +104,10 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
       const dial = dials.get(to.host);
       lastHost = to.host;
       if (dial === undefined) connect(to, frame);
-      else if (dial.link === null) dial.waiting = frame;
-      else dial.link.send([frame]);
+      else {
+        dial.latest = frame;
+        dial.link?.send([frame]);
+      }
     },
     disconnect: close,
     close,
