@@ -94,6 +94,8 @@ export function reportRefusal(host: Host, reason: string): void {
  * kept for lagging followers.
  */
 const KEPT_SHARE = 0.5;
+/** The default of `snapshotKeepBytes`. */
+const KEPT_BYTES_MAX = 16_777_216;
 /** Time to wait before another attempt after a snapshot did not fit on the disk or could not be encoded. */
 const SNAPSHOT_PAUSE_US = 10_000_000;
 
@@ -897,15 +899,13 @@ export class RaftNode {
   #compactionPoint(index: number): number {
     const { snapshotKeepEntries, snapshotKeepBytes } = this.#options;
     const { log } = this.#core;
-    const lowest = Math.max(log.baseIndex, this.#compactionMin, index - snapshotKeepEntries);
-    if (snapshotKeepBytes === undefined)
-      return this.#isLogLarge()
-        ? Math.max(lowest, index - Math.floor((index - this.#snapshotIndex) * KEPT_SHARE))
-        : lowest;
+    const isHalved = snapshotKeepBytes === undefined && this.#isLogLarge();
+    const shared = isHalved ? Math.floor((index - this.#snapshotIndex) * KEPT_SHARE) : Infinity;
+    const lowest = Math.max(log.baseIndex, this.#compactionMin, index - Math.min(snapshotKeepEntries, shared));
     let point = index;
     for (let bytes = 0; point > lowest; point--) {
       bytes += log.at(point).data.length;
-      if (bytes > snapshotKeepBytes) break;
+      if (bytes > (snapshotKeepBytes ?? KEPT_BYTES_MAX)) break;
     }
     return point;
   }

@@ -70,7 +70,7 @@ export type RaftOptions = {
   readonly snapshotThresholdBytes?: number;
   /**
    * Maximum total size of the entries that stay in memory after a snapshot covers them. It replaces the limit of one
-   * half that `snapshotThresholdBytes` implies.
+   * half that `snapshotThresholdBytes` implies. Default: 16 MiB, together with that limit.
    */
   readonly snapshotKeepBytes?: number;
   /**
