@@ -19,7 +19,15 @@ const SNAPSHOTS = 3;
 /** The writes end after this time, even if the snapshots or the join are incomplete. */
 const LOAD_MS_MAX = 80_000;
 
-type Load = { isOver: boolean; count: number; longestMs: number; readonly failures: string[] };
+/** `longestMs` is the slowest command, and `gapMs` the longest time in which no founder acknowledged any command. */
+type Load = {
+  isOver: boolean;
+  count: number;
+  longestMs: number;
+  gapMs: number;
+  acknowledgedMs: number | null;
+  readonly failures: string[];
+};
 
 /** Sends commands to one member at a fixed rate, without waiting for replies, until the load is over. */
 async function writeSteadily(port: number, load: Load): Promise<void> {
@@ -28,8 +36,11 @@ async function writeSteadily(port: number, load: Load): Promise<void> {
     const startMs = performance.now();
     const reply = await post(session, "/submit", COMMAND).catch((error) => ({ isOk: false, text: String(error) }));
     load.count += 1;
-    load.longestMs = Math.max(load.longestMs, performance.now() - startMs);
-    if (!reply.isOk) load.failures.push(reply.text);
+    const nowMs = performance.now();
+    load.longestMs = Math.max(load.longestMs, nowMs - startMs);
+    load.gapMs = Math.max(load.gapMs, nowMs - (load.acknowledgedMs ?? startMs));
+    if (reply.isOk) load.acknowledgedMs = nowMs;
+    else load.failures.push(reply.text);
   };
   const writes: Promise<void>[] = [];
   for (; !load.isOver; await sleep(INTERVAL_MS)) writes.push(write());
@@ -70,6 +81,7 @@ function report(statuses: readonly Status[], termBefore: number, load: Load, joi
   headline("elections other than handovers", String(elections), `${snapshots} (${stayed}); ${handovers} handovers`);
   const slowest = `of ${load.count}; the slowest took ${(load.longestMs / 1_000).toFixed(1)} s`;
   headline("failed commands", String(load.failures.length), [slowest, ...new Set(load.failures)].join("; "));
+  headline("longest time without an acknowledgement", `${load.gapMs.toFixed(0)} ms`, "from any founder");
   const joined = joinSeconds === null ? "never" : `${joinSeconds.toFixed(1)} s`;
   headline("a fourth member votes after", joined, `snapshots sent: ${total("snapshot-sent")}`);
   headline("longest pause of a member", `${Math.max(...each("pauseMs"))} ms`, `${each("pauseMs").join(", ")} ms`);
@@ -79,7 +91,7 @@ function report(statuses: readonly Status[], termBefore: number, load: Load, joi
 /** `built` is the folder of a built package. */
 export async function benchRaftLarge(built: string): Promise<void> {
   const group = new Group(built, true);
-  const load: Load = { isOver: false, count: 0, longestMs: 0, failures: [] };
+  const load: Load = { isOver: false, count: 0, longestMs: 0, gapMs: 0, acknowledgedMs: null, failures: [] };
   try {
     await group.found();
     const leader = await group.leader();
