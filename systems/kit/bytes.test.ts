@@ -119,3 +119,13 @@ it("orders texts by code point after a common prefix of any length", () => {
       for (const [j, b] of texts.entries()) expect(Math.sign(compareText(a, b))).toBe(Math.sign(i - j));
   }
 });
+
+it("rawOrView shares only a large part that fills almost all of its buffer", () => {
+  const input = Uint8Array.from({ length: 40_000 }, (_, i) => i % 251);
+  const read = (length: number) => new ByteReader(input.subarray(3), 2).rawOrView(length);
+  for (const length of [100, 20_000, 39_995]) {
+    expect(Buffer.compare(read(length), input.subarray(5, 5 + length))).toBe(0);
+    expect(read(length).buffer === input.buffer).toBe(length === 39_995);
+  }
+  expect(() => read(39_996)).toThrow("only 39995 follow");
+});

@@ -16,6 +16,9 @@ import { readText, utf8Length, writeText } from "./text.ts";
  * their `buffer` property is accessed.
  */
 const LENGTH_FIRST = 64;
+/** The size, and the share of its buffer, from which `rawOrView` returns a view instead of a copy. */
+const VIEW_BYTES_MIN = 16_384;
+const VIEW_SHARE_MIN = 0.9;
 const VARINT_BYTES_MAX = 8;
 const U32_RADIX = 4_294_967_296;
 const U48_MAX = 281_474_976_710_655;
@@ -309,6 +312,17 @@ export class ByteReader {
     const bytes = Uint8Array.prototype.slice.call(this.#bytes, this.#offset, this.#offset + length);
     this.#offset += length;
     return bytes;
+  }
+
+  /**
+   * Reads `length` bytes like `raw`, but does not copy a large part that fills almost all of the input's buffer. Use it
+   * only if the input never changes afterwards.
+   */
+  rawOrView(length: number): Uint8Array {
+    const bytes = this.#bytes;
+    if (length < VIEW_BYTES_MIN || length > this.remaining || length < VIEW_SHARE_MIN * bytes.buffer.byteLength)
+      return this.raw(length);
+    return new Uint8Array(bytes.buffer, bytes.byteOffset + this.#take(length, "a part"), length);
   }
 
   /**

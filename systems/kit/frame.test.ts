@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { DecodeError } from "./decode-error.ts";
 import { frame, readFrames, STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame, streamFrame } from "./frame.ts";
+import { ReusedBuffer } from "./reused-buffer.ts";
 import { seal } from "./sealed.ts";
 import { BLOB } from "./shape.ts";
 
@@ -53,4 +54,12 @@ it("the parts of a large frame are copied once", () => {
   const copied = set.mock.calls.reduce((sum, [part]) => sum + part.length, 0);
   set.mockRestore();
   expect(copied).toBe(100_000);
+});
+
+it("frames in a reused buffer equal new ones, whichever sizes follow each other", () => {
+  const buffer = new ReusedBuffer();
+  for (const length of [20_000, 10, 50_000, 17_000, 50_000]) {
+    const bytes = new Uint8Array(length).fill(length % 251);
+    expect(Buffer.compare(sealedFrame(BLOB, bytes, buffer), sealedFrame(BLOB, bytes))).toBe(0);
+  }
 });

@@ -8,6 +8,7 @@
 import { ByteWriter, getU32, setU32 } from "./bytes.ts";
 import { CHECKSUM_BYTES, crc32, crc32OfRange } from "./checksum.ts";
 import { DecodeError } from "./decode-error.ts";
+import type { ReusedBuffer } from "./reused-buffer.ts";
 import type { Shape } from "./shape.ts";
 
 const LENGTH_BYTES = 4;
@@ -56,10 +57,14 @@ export function streamFrame(payload: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Encodes a value with its length and checksum. It equals `streamFrame` of `seal` (sealed.ts), but saves a copy. */
-export function sealedFrame<T>(shape: Shape<T>, value: T): Uint8Array {
+/**
+ * Encodes a value with its length and checksum. It equals `streamFrame` of `seal` (sealed.ts), but saves a copy. With
+ * `buffer`, the result is valid only until that buffer's next use.
+ */
+export function sealedFrame<T>(shape: Shape<T>, value: T, buffer?: ReusedBuffer): Uint8Array {
   const start = LENGTH_BYTES + CHECKSUM_BYTES;
-  const writer = new ByteWriter(start + shape.size(value));
+  const length = start + shape.size(value);
+  const writer = new ByteWriter(buffer?.take(length) ?? length);
   writer.skip(start);
   shape.write(writer, value);
   const bytes = writer.finish();

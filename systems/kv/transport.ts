@@ -4,6 +4,7 @@
  *
  * The first frame on a connection names the client, since the server may see only a proxy's address.
  */
+import { borrowing } from "../../sim/borrowing.ts";
 import { type Address, type Connection, type ConnectionHandlers, type Host, NetError } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { TEXT32, U16 } from "../kit/fixed-shapes.ts";
@@ -132,7 +133,7 @@ function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void
     isWritable = true;
   };
   return {
-    handlers: { onData, onDrain, onEnd: () => connection.end(), onClose },
+    handlers: { onData: borrowing(onData), onDrain, onEnd: () => connection.end(), onClose },
     send: (outgoing) => {
       if (isWritable) for (const frame of outgoing) isWritable = connection.write(frame);
     },

@@ -37,7 +37,7 @@ export const ENTRY: Shape<Entry> = {
     const checksum = reader.u32();
     const length = reader.u32();
     const isConfiguration = length >= CONFIGURATION_FLAG;
-    const data = reader.raw(isConfiguration ? length - CONFIGURATION_FLAG : length);
+    const data = reader.rawOrView(isConfiguration ? length - CONFIGURATION_FLAG : length);
     if (crc32(data) !== checksum) reader.fail(`the command of entry ${index} does not match its checksum.`);
     return isConfiguration ? { index, term, data, checksum, isConfiguration } : { index, term, data, checksum };
   },

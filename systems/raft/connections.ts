@@ -11,9 +11,11 @@
  * bytes keep arriving, the receiver therefore repeats an earlier message of the same leader at the heartbeat interval.
  * Raft tolerates duplicates. The follower resets its election timer and replies, so the leader keeps its quorum too.
  */
+import { borrowing } from "../../sim/borrowing.ts";
 import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame } from "../kit/frame.ts";
+import { ReusedBuffer } from "../kit/reused-buffer.ts";
 import { RAFT_MESSAGE, raftCodec } from "./codec.ts";
 import type { Envelope, Message, NodeId } from "./message.ts";
 import { envelopeOf, receive, type SendBack, type Transport, type TransportInit } from "./transport.ts";
@@ -77,8 +79,8 @@ export function connectionTransport(init: TransportInit): Transport {
   };
 }
 
-function frameOf(envelope: Envelope): Uint8Array {
-  return sealedFrame(RAFT_MESSAGE, envelope);
+function frameOf(envelope: Envelope, buffer?: ReusedBuffer): Uint8Array {
+  return sealedFrame(RAFT_MESSAGE, envelope, buffer);
 }
 
 function receiveFrames(
@@ -97,7 +99,7 @@ function receiveFrames(
   };
   return {
     sync: true,
-    onData: (bytes) => {
+    onData: borrowing((bytes) => {
       try {
         const payloads = reader.push(bytes);
         for (const payload of payloads) deliver(raftCodec.decode(payload));
@@ -111,7 +113,7 @@ function receiveFrames(
         init.host.mark("raft.damaged-frame");
         connection.reset();
       }
-    },
+    }),
     onEnd: () => connection.end(),
   };
 }
@@ -129,6 +131,7 @@ function isBetterToRepeat(message: Message, current: Message | undefined): boole
 class Peer {
   readonly #init: TransportInit;
   readonly #address: Address;
+  readonly #buffer = new ReusedBuffer();
   #connection: Connection | null = null;
   #isWritable = false;
   /** The frames that wait until the connection is writable, with the times at which they were queued. */
@@ -152,11 +155,11 @@ class Peer {
 
   send(envelope: Envelope): void {
     if (this.isBlocked) return;
-    const frame = frameOf(envelope);
     if (this.#isWritable) {
-      this.#isWritable = this.#connection!.write(frame);
+      this.#isWritable = this.#connection!.write(frameOf(envelope, this.#buffer));
       return;
     }
+    const frame = frameOf(envelope);
     this.#queue.push({ frame, sentUs: this.#init.host.clock.monotonicUs() });
     this.#queueBytes += frame.length;
   }

@@ -24,6 +24,7 @@ import {
   waitForRoom,
   writeDurably,
 } from "../kit/files.ts";
+import { ReusedBuffer } from "../kit/reused-buffer.ts";
 import { BACKLOG_PREFIX } from "./backlog.ts";
 import type { HardState, UnsavedState } from "./core.ts";
 import type { Entry, NodeId, Snapshot } from "./message.ts";
@@ -258,6 +259,9 @@ export class Storage {
   readonly #segments: Segment[];
   /** A reusable buffer for encoding a batch. Most batches fit in one block, and only one is written at a time. */
   readonly #block: Uint8Array = new Uint8Array(BLOCK_BYTES);
+  readonly #buffer = new ReusedBuffer();
+  readonly #zerosOf = (length: number): Uint8Array =>
+    length === BLOCK_BYTES ? this.#block.fill(0) : this.#buffer.take(length);
   readonly #slotBytes: Uint8Array = new Uint8Array(SLOT_BYTES);
   #file: File;
   #extentFile: File;
@@ -346,7 +350,7 @@ export class Storage {
   }
 
   #append(unsaved: UnsavedState): Promise<void> {
-    const bytes = encodeBatch(this.#batchOf(unsaved), this.#block);
+    const bytes = encodeBatch(this.#batchOf(unsaved), this.#zerosOf);
     const offset = this.#offset;
     this.#offset += bytes.length;
     return writeDurably(this.#init.host, this.#file, offset, bytes);

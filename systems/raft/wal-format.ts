@@ -46,15 +46,12 @@ export type Batch = {
   readonly entries: readonly Entry[];
 };
 
-/**
- * Encodes a batch, padded with zeros to a multiple of `BLOCK_BYTES`. It reuses the buffer `spare` if that has exactly
- * the padded size.
- */
-export function encodeBatch(batch: Batch, spare?: Uint8Array): Uint8Array {
+/** Encodes a batch, padded with zeros to a multiple of `BLOCK_BYTES`. `zerosOf` returns the array to write into. */
+export function encodeBatch(batch: Batch, zerosOf?: (length: number) => Uint8Array): Uint8Array {
   let bytes = HEADER_BYTES;
   for (const entry of batch.entries) bytes += ENTRY.size(entry);
   const paddedBytes = Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
-  const writer = new ByteWriter(spare?.length === paddedBytes ? spare.fill(0) : paddedBytes);
+  const writer = new ByteWriter(zerosOf?.(paddedBytes) ?? paddedBytes);
   writer.skip(4);
   writer.u16(MAGIC);
   writer.u32(bytes);

@@ -1,0 +1,17 @@
+/** Memory for one large message at a time. Allocating a large array costs several times as much as filling it. */
+
+/** A shorter array is cheap to allocate, and a longer one would hold too much memory while the buffer is idle. */
+const REUSED_BYTES_MIN = 16_384;
+const REUSED_BYTES_MAX = 8_388_608;
+
+export class ReusedBuffer {
+  #bytes: Uint8Array | null = null;
+
+  /** Returns an array of zeros. The next call may overwrite that array. */
+  take(length: number): Uint8Array {
+    if (length < REUSED_BYTES_MIN || length > REUSED_BYTES_MAX) return new Uint8Array(length);
+    if (this.#bytes !== null && length <= this.#bytes.length) return this.#bytes.subarray(0, length).fill(0);
+    this.#bytes = new Uint8Array(length);
+    return this.#bytes;
+  }
+}
