@@ -244,7 +244,7 @@ export class RaftCore {
     return this.#durableIndex;
   }
   /** A read-only view of the log. Only the core may change the log. */
-  get log(): Pick<RaftLog, "baseIndex" | "baseTerm" | "lastIndex" | "lastTerm" | "termAt" | "at" | "slice"> {
+  get log(): Pick<RaftLog, "baseIndex" | "baseTerm" | "bytes" | "lastIndex" | "lastTerm" | "termAt" | "at" | "slice"> {
     return this.#log;
   }
   /** The latest configuration in the log. It takes effect when it is appended, even before it is committed. */

@@ -38,6 +38,7 @@ export class RaftLog {
   #entries: Entry[] = [];
   #baseIndex: number;
   #baseTerm: number;
+  #bytes = 0;
 
   constructor(base: { readonly index: number; readonly term: number }, entries: readonly Entry[]) {
     this.#baseIndex = base.index;
@@ -52,6 +53,11 @@ export class RaftLog {
 
   get baseTerm(): number {
     return this.#baseTerm;
+  }
+
+  /** The total size of the entries' data. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   get lastIndex(): number {
@@ -91,11 +97,12 @@ export class RaftLog {
       throw new RangeError(`Entry ${entry.index} cannot follow entry ${this.lastIndex}.`);
     }
     this.#entries.push(entry);
+    this.#bytes += entry.data.length;
   }
 
   /** Removes the entry at index `from` and all later entries. */
   truncateFrom(from: number): void {
-    this.#entries.length = from - this.#baseIndex - 1;
+    this.#bytes -= bytesOf(this.#entries.splice(from - this.#baseIndex - 1));
   }
 
   /**
@@ -106,7 +113,7 @@ export class RaftLog {
     const term = this.termAt(index);
     if (term === UNKNOWN_TERM)
       throw new RangeError(`Index ${index} is outside of the log, which cannot be compacted to it.`);
-    this.#entries.splice(0, index - this.#baseIndex);
+    this.#bytes -= bytesOf(this.#entries.splice(0, index - this.#baseIndex));
     this.#baseIndex = index;
     this.#baseTerm = term;
   }
@@ -114,6 +121,7 @@ export class RaftLog {
   /** Discards all entries, and sets the base to the index and term of an installed snapshot. */
   reset(base: { readonly index: number; readonly term: number }): void {
     this.#entries = [];
+    this.#bytes = 0;
     this.#baseIndex = base.index;
     this.#baseTerm = base.term;
   }
@@ -137,4 +145,8 @@ export class RaftLog {
     while (this.termAt(at) > term) at -= 1;
     return at;
   }
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { data }) => sum + data.length, 0);
 }

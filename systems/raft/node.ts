@@ -392,12 +392,10 @@ export class RaftNode {
     return this.#leaderChanges;
   }
 
-  /** Returns the number of entries in the log, and the total size of their data. It visits every entry. */
+  /** Returns the number of entries in the log, and the total size of their data. */
   measureLog(): { readonly logEntries: number; readonly logBytes: number } {
     const { log } = this.#core;
-    let logBytes = 0;
-    for (let index = log.baseIndex + 1; index <= log.lastIndex; index++) logBytes += log.at(index).data.length;
-    return { logEntries: log.lastIndex - log.baseIndex, logBytes };
+    return { logEntries: log.lastIndex - log.baseIndex, logBytes: log.bytes };
   }
 
   /** The total time for which encoding large snapshots has blocked this node's thread. */
