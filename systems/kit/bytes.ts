@@ -16,7 +16,7 @@ import { readText, utf8Length, writeText } from "./text.ts";
  * their `buffer` property is accessed.
  */
 const LENGTH_FIRST = 64;
-/** The size, and the share of its buffer, from which `rawOrView` returns a view instead of a copy. */
+/** `rawOrView` returns a view only for a part with at least this size, and this fraction of the input's buffer. */
 const VIEW_BYTES_MIN = 16_384;
 const VIEW_SHARE_MIN = 0.9;
 const VARINT_BYTES_MAX = 8;

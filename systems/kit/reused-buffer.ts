@@ -1,6 +1,6 @@
-/** Memory for one large message at a time. Allocating a large array costs several times as much as filling it. */
+/** A buffer that is reused for large messages, because allocating a large array costs far more than filling it. */
 
-/** A shorter array is cheap to allocate, and a longer one would hold too much memory while the buffer is idle. */
+/** Only sizes in this range reuse the buffer. Smaller arrays are cheap, and larger ones would pin too much memory. */
 const REUSED_BYTES_MIN = 16_384;
 const REUSED_BYTES_MAX = 8_388_608;
 

@@ -1,7 +1,7 @@
 /**
- * How long a requester waits for one server's reply. With a fixed timeout, a store that is only slow gets every request
- * several times, which makes it slower still. Like TCP's retransmission timeout, this one therefore doubles after each
- * silence, and after a success it is twice the time that the server needed.
+ * The adaptive timeout for one server's reply. With a fixed timeout, a store that is only slow gets every request
+ * several times, which makes it slower still. Like TCP's retransmission timeout, this one therefore doubles each time
+ * it expires. After a success, it is twice the time that the server needed.
  *
  * That time includes earlier attempts at the same server, because a repeated write only waits for its first copy. It
  * excludes the attempts at other servers, so a failover does not raise the timeout.
@@ -13,7 +13,7 @@ export type Attempt = { readonly kind: KvRequest["kind"]; readonly position: num
 
 type Estimate = { readonly timeoutUs: number; readonly atUs: number };
 
-/** A raised timeout is forgotten after it has not been used for this multiple of its length. */
+/** A raised timeout returns to the minimum if it has not been updated for this many times its own duration. */
 const MEMORY_FACTOR = 4;
 
 export class AttemptTimeout {
@@ -22,7 +22,7 @@ export class AttemptTimeout {
   readonly #minUs: number;
   /** Each kind of request has its own timeout, because reads can be fast while writes wait in a queue. */
   readonly #estimates: Map<Attempt["kind"], Estimate> = new Map();
-  /** For each server, when the first attempt of the current operation was sent that timed out there. */
+  /** For each server at which the current operation has timed out, when the first such attempt was sent. */
   readonly #silentSinceUs: Map<number, number> = new Map();
 
   constructor(minUs: number) {

@@ -27,7 +27,7 @@ export type Channel = {
 /** Called with each message from a server, and with null if the connection of the last request has failed. */
 export type ReplyHandler = (message: KvMessage | null) => void;
 
-/** Sending a request of more bytes in vain costs much more than an extra round trip. */
+/** Above this size, sending a request to the wrong server costs much more than a round trip to find the leader. */
 export const CHEAP_REQUEST_BYTES: number = 16_384;
 const HELLO = struct<Address>({ host: TEXT32, port: U16 });
 const CONNECT_TIMEOUT_US = 500_000;

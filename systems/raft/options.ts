@@ -69,8 +69,8 @@ export type RaftOptions = {
    */
   readonly snapshotThresholdBytes?: number;
   /**
-   * Maximum total size of the entries that stay in memory after a snapshot covers them. It replaces the limit of one
-   * half that `snapshotThresholdBytes` implies. Default: 16 MiB, together with that limit.
+   * Maximum total size of the log entries that stay in memory after a snapshot covers them. Default: 16 MiB. Setting it
+   * also lifts the rule of `snapshotThresholdBytes` that at most half of the entries stay.
    */
   readonly snapshotKeepBytes?: number;
   /**
