@@ -237,7 +237,8 @@ export class Clock {
       if (counter === 0) reader.fail("a clock holds a counter of zero.");
       dots.push({ actor, counter });
     }
-    result.#dots = dots;
+    // The copy has no spare capacity, which matters in a large state.
+    result.#dots = dots.slice();
     return result;
   }
 

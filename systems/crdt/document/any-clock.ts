@@ -35,7 +35,7 @@ function variantOf(type: CrdtType<unknown, unknown>): CrdtType<unknown, unknown>
     validateMerge: (state, other) => excuse(strict.validateMerge(state, other)),
     write: ({ current }, actor, value) => {
       const op = strict.write(strict.create(), actor, value);
-      return { ...op, timeUs: Math.max(op.timeUs, (current?.timeUs ?? -1) + 1) };
+      return current === null || op.timeUs > current.timeUs ? op : { ...op, timeUs: current.timeUs + 1 };
     },
   };
   return lenient;

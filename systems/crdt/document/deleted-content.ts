@@ -14,9 +14,17 @@ import type { RecordOp, RecordState } from "../types/record.ts";
 import { entryEditedBy } from "./container.ts";
 import type { AnyMap, ListOp, ListShape, ListState, Shape } from "./shape.ts";
 
-/** True if one of `ops` contains content that `state` no longer has. All of `ops` must have been applied to `state`. */
-export function hasDeletedContent(shape: Shape, state: RecordState, ops: readonly RecordOp[]): boolean {
-  return ops.some((op) => !isKept(shape, state, op, ops.length === 1));
+/**
+ * True if one of the operations has content that is no longer in `state`, which must contain them all. `hasOthers` says
+ * that further operations are sent with them.
+ */
+export function hasDeletedContent(
+  shape: Shape,
+  state: RecordState,
+  ops: readonly RecordOp[],
+  hasOthers: boolean = false,
+): boolean {
+  return ops.some((op) => !isKept(shape, state, op, ops.length === 1 && !hasOthers));
 }
 
 /** True if `state` still has all the content of `op`. `isAlone` says that no other operation is sent with it. */

@@ -19,7 +19,7 @@ import { claimsOf } from "./claims.ts";
 import { hasDeletedContent } from "./deleted-content.ts";
 import { type Editors, editorOf, lazyEditorsOf, type ReadOf } from "./editors.ts";
 import { type Footprint, footprintOf } from "./footprint.ts";
-import type { Change, Delta, Message, Received } from "./format.ts";
+import type { Change, Delta, Encoded, Message, Received } from "./format.ts";
 import {
   changeOf,
   completed,
@@ -181,11 +181,18 @@ export class CrdtDocument<F extends RecordFields> {
         state: this.#states.committed.state,
         emit: () => {},
       }),
+      // An undo makes its operations from stored values, so they need not be encoded and decoded to be checked.
+      draft: new Place(this.#shape, {
+        actor: this.#actor,
+        state: this.#states.draft,
+        editsHidden: true,
+        emit: (op) => this.#states.stage(op),
+      }),
       recorders: this.#recorders,
       follow: (follower) => this.#listeners.follow(follower),
       isChangedByOthers: (path) => this.#history.isChangedByOthers(path, this.#actor),
       isUpdating: () => this.#states.isUpdating,
-      update: (edit, origin) => this.#atomically(() => edit(this.#place({ editsHidden: true })), origin),
+      update: (edit, origin) => this.#atomically(edit, origin),
     });
   }
 
@@ -231,7 +238,7 @@ export class CrdtDocument<F extends RecordFields> {
     let isRefused = false;
     // Each update gets its own editors, so that they can be disabled if `edit` returns a promise. Its async code keeps
     // running after the update is rolled back.
-    const place = this.#place({ isRefused: () => isRefused });
+    const place = this.#place(() => isRefused);
     return this.#atomically(
       () => {
         const result = edit(lazyEditorsOf(this.#type.fields, place) as Editors<F>);
@@ -243,15 +250,15 @@ export class CrdtDocument<F extends RecordFields> {
     );
   }
 
-  #place({ isRefused, editsHidden = false }: { isRefused?: () => boolean; editsHidden?: boolean } = {}): Place {
+  #place(isRefused?: () => boolean): Place {
     const emit = (op: RecordOp): void => {
       if (isRefused?.()) throw new TypeError(ASYNC_UPDATE);
       this.#atomically(() => {
         this.#edit(op);
-        if (!editsHidden) this.#claim(op);
+        this.#claim(op);
       });
     };
-    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden, emit });
+    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, emit });
   }
 
   #atomically<R>(work: () => R, origin?: unknown): R {
@@ -312,8 +319,9 @@ export class CrdtDocument<F extends RecordFields> {
     const { committed } = this.#states;
     const missing = this.#log.between(theirs, committed.version);
     const schema = this.#schema;
-    const ops = missing?.flatMap((update) => operationsOf(schema, update)) ?? [];
-    const canSend = missing !== null && !hasDeletedContent(schema.shape, committed.state, ops);
+    const isOutdated = (update: Encoded): boolean =>
+      hasDeletedContent(schema.shape, committed.state, operationsOf(schema, update), missing!.length > 1);
+    const canSend = missing !== null && !missing.some(isOutdated);
     const updates = canSend ? encodeChanges(schema, missing) : null;
     if (updates !== null && (updates.length <= FEW_BYTES || missing!.length === 1)) return updates;
     const state = encodeDelta(schema, this.#history.since(schema.shape, committed, theirs));

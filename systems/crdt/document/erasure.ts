@@ -33,7 +33,8 @@ export function checksumOfJson(data: unknown): number {
   return crc32(writer.finish());
 }
 
-function generationAt(parent: Place, key: unknown): number {
+/** Returns the generation of one key or item of `parent`. It is 0 for a record's field and a set's member. */
+export function generationAt(parent: Place, key: unknown): number {
   const { kind } = parent.shape;
   if (kind === "table") return generationOf(parent.get<AnyTable>().get(parent.nameOf(key)));
   if (kind === "movable") return Number(parent.get<MovableList<unknown>>().isErased(key as string));

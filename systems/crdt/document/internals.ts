@@ -24,6 +24,8 @@ export type Recorder = {
 export type Internals = {
   /** The root of the document's committed state. It is read-only: operations emitted through it are discarded. */
   readonly committed: Place;
+  /** The root of the document's draft. It may be edited only inside `update`, and also allows edits of hidden values. */
+  readonly draft: Place;
   readonly recorders: Set<Recorder>;
   isUpdating(): boolean;
   /** True if another actor has changed the value at `path`, a list of fields, keys and item ids. */
@@ -33,11 +35,8 @@ export type Internals = {
    * removes the callback.
    */
   follow(follower: Follower): () => void;
-  /**
-   * Runs an atomic update like the document's `update`, but also allows edits of values that a table or movable list
-   * hides.
-   */
-  update<R>(edit: (root: Place) => R, origin: unknown): R;
+  /** Commits the edits that `edit` makes through `draft` as one atomic update. */
+  update<R>(edit: () => R, origin: unknown): R;
 };
 
 /**

@@ -188,7 +188,9 @@ function lwwShape(type: LwwRegisterType<unknown>): RegisterShape {
     read: (state: LwwRegister<unknown>) => type.read(state),
     readAll: null,
     write: (writer, value) => type.write(writer.get(), writer.actor, value),
-    isEqual: (a, b) => a === b || (a !== undefined && b !== undefined && equalBytes(bytesOf(a), bytesOf(b))),
+    // Both values were decoded, so different primitives have different bytes.
+    isEqual: (a, b) =>
+      Object.is(a, b) || (typeof a === "object" && typeof b === "object" && equalBytes(bytesOf(a), bytesOf(b))),
   };
 }
 

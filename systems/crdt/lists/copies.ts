@@ -14,14 +14,14 @@ import type { DotRange } from "./origin-run.ts";
 export type Copy = DotRange & { readonly source: Dot };
 
 export class Copies {
-  /** The copies for each source actor, sorted by `compare`. */
+  /** The copies for each source actor, in descending order: undos go back in time, so most copies are then appended. */
   readonly #bySource: Map<Actor, Copy[]> = new Map();
   #lengthMax = 0;
 
   add(copy: Copy): void {
     const all = this.#bySource.get(copy.source.actor) ?? [];
     this.#bySource.set(copy.source.actor, all);
-    const at = countWhile(all, (other) => compare(other, copy) < 0);
+    const at = countWhile(all, (other) => compare(other, copy) > 0);
     if (at === all.length || compare(all[at]!, copy) !== 0) all.splice(at, 0, copy);
     this.#lengthMax = Math.max(this.#lengthMax, copy.length);
   }
@@ -29,14 +29,18 @@ export class Copies {
   /** Returns the copies that were made of any of `count` consecutive elements, starting at the given dot. */
   of({ actor, counter }: Dot, count: number = 1): Copy[] {
     const all = this.#bySource.get(actor) ?? [];
-    const start = countWhile(all, ({ source }) => source.counter + this.#lengthMax <= counter);
-    const end = countWhile(all, ({ source }) => source.counter < counter + count);
-    return all.slice(start, end).filter(({ source, length }) => counter < source.counter + length);
+    const found: Copy[] = [];
+    for (let i = countWhile(all, ({ source }) => source.counter >= counter + count); i < all.length; i++) {
+      const { source, length } = all[i]!;
+      if (source.counter + this.#lengthMax <= counter) break;
+      if (counter < source.counter + length) found.push(all[i]!);
+    }
+    return found.reverse();
   }
 
   /** Returns all copies, in an order that is the same on every replica. */
   toArray(): Copy[] {
-    return [...this.#bySource.keys()].sort(compareText).flatMap((actor) => this.#bySource.get(actor)!);
+    return [...this.#bySource.keys()].sort(compareText).flatMap((actor) => this.#bySource.get(actor)!.toReversed());
   }
 }
 

@@ -224,7 +224,7 @@ export class OriginList<C> {
     };
     if (op.isCopy) {
       const source = { actor: op.left!.actor, counter: op.left!.counter - piece.length + 1 };
-      this.addCopies([{ ...op.dot, length: piece.length, source }]);
+      this.addCopies([{ actor: op.dot.actor, counter: op.dot.counter, length: piece.length, source }]);
     }
     if (this.#isReady(piece)) {
       this.#integrate(piece);

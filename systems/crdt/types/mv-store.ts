@@ -33,7 +33,7 @@ export type MvEntry<T> = {
  * The live writes of a register, flag or counter. `deferred` covers superseded writes that have not all arrived.
  * Invariant: `entries` is sorted by actor and counter, and `deferred` covers none of them.
  */
-export type MvStore<T> = { readonly entries: MvEntry<T>[]; readonly deferred: Clock };
+export type MvStore<T> = { entries: MvEntry<T>[]; readonly deferred: Clock };
 export type MvOp<T> = {
   /** The id of the write. */
   readonly dot: Dot;
@@ -209,7 +209,9 @@ function reset<T>({ entries }: MvStore<T>, clock: Clock): void {
 function insert<T>(store: MvStore<T>, entry: MvEntry<T>): void {
   if (store.deferred.has(entry.dot.actor, entry.dot.counter)) return;
   const at = slotOf(store.entries, entry.dot);
-  if (at === store.entries.length) store.entries.push(entry);
+  // Most stores have one entry, and a push onto an empty array would reserve room for 17.
+  if (store.entries.length === 0) store.entries = [entry];
+  else if (at === store.entries.length) store.entries.push(entry);
   else store.entries.splice(at, 0, entry);
 }
 
@@ -257,7 +259,7 @@ function read<T>(codec: ValueCodec<T>, reader: ByteReader, seen: DotContext): Mv
   for (const { dot } of entries) {
     if (deferred.has(dot.actor, dot.counter)) reader.fail("a live value is under a deferred remove.");
   }
-  return { entries, deferred };
+  return { entries: entries.slice(), deferred };
 }
 
 /** Returns the live write with this dot, by binary search. */

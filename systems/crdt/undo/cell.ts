@@ -69,7 +69,7 @@ function lwwCell(place: Place): Cell {
   const { current } = place.get<LwwRegister<unknown>>();
   const value = read({ current });
   return {
-    writes: namesOf(current === null ? [] : [{ actor: current.actor, counter: current.timeUs }]),
+    writes: [current === null ? "" : nameOf({ actor: current.actor, counter: current.timeUs })],
     fallbacks: [],
     value,
     isEqual,
@@ -179,7 +179,8 @@ function slotCell(place: Place, id: string): Cell {
 }
 
 function amended(op: MvOp<unknown>, isFallback: boolean, supersedes: Clock = op.supersedes): MvOp<unknown> {
-  return isFallback ? { ...op, supersedes, fallback: "" } : { ...op, supersedes };
+  const { dot, value } = op;
+  return isFallback ? { dot, supersedes, value, fallback: "" } : { dot, supersedes, value };
 }
 
 function ownWriteOf({ entries }: MvStore<unknown>, { actor }: Place): Clock {
@@ -187,7 +188,7 @@ function ownWriteOf({ entries }: MvStore<unknown>, { actor }: Place): Clock {
 }
 
 function fallbacksOf({ entries }: MvStore<unknown>, holds: (value: unknown) => boolean): string[] {
-  return entries.flatMap(({ dot, value, fallback }) => (fallback !== undefined && holds(value) ? [nameOf(dot)] : []));
+  return entries.filter(({ value, fallback }) => fallback !== undefined && holds(value)).map(({ dot }) => nameOf(dot));
 }
 
 function namesOf(dots: readonly Dot[]): string[] {

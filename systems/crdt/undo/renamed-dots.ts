@@ -46,8 +46,9 @@ export class RenamedDots {
     }
     const rewrite = { number: this.#count, from: renaming.from, to: renaming.to };
     for (const name of renaming.from) {
-      if (!part.rewrites.has(name)) part.rewrites.set(name, []);
-      part.rewrites.get(name)!.push(rewrite);
+      const earlier = part.rewrites.get(name);
+      if (earlier === undefined) part.rewrites.set(name, [rewrite]);
+      else earlier.push(rewrite);
     }
   }
 
@@ -57,7 +58,8 @@ export class RenamedDots {
     if (seen === this.#count) return;
     step.renamedThrough = this.#count;
     for (const key of (step.size < this.#parts.size ? step : this.#parts).keys()) {
-      const [entry, part] = [step.get(key), this.#parts.get(key)];
+      const entry = step.get(key);
+      const part = this.#parts.get(key);
       if (entry === undefined || part === undefined || entry.aspect === "key") continue;
       if (entry.aspect === "list") addCopies(entry.inserted, part.copies);
       else if (entry.aspect !== "counter") addRewrites(entry.own, part, seen, "every");
@@ -93,17 +95,18 @@ function addCopies(inserted: DotContext, copies: Copies): void {
  * renaming applies only if `own` has all of its old ids, or already if it has one.
  */
 function addRewrites(own: Set<string>, { rewrites }: Part, seen: number, match: "every" | "some"): void {
-  // Invariant: the queue is sorted, with the earliest renaming last.
-  let queue: Rewrite[] = [];
-  const enqueue = (names: readonly string[], after: number): void => {
-    const later = names.flatMap((name) => rewrites.get(name)?.filter(({ number }) => number > after) ?? []);
-    if (later.length > 0) queue = queue.concat(later).sort((a, b) => b.number - a.number);
+  const queue: Rewrite[] = [];
+  const enqueue = (name: string, after: number): void => {
+    for (const rewrite of rewrites.get(name) ?? []) if (rewrite.number > after) queue.push(rewrite);
   };
-  enqueue([...own], seen);
-  for (let next = queue.pop(); next !== undefined; next = queue.pop()) {
+  for (const name of own) enqueue(name, seen);
+  while (queue.length > 0) {
+    if (queue.length > 1) queue.sort((a, b) => b.number - a.number);
+    const next = queue.pop()!;
     if (!next.from[match]((name) => own.has(name))) continue;
-    const added = next.to.filter((name) => !own.has(name));
-    for (const name of added) own.add(name);
-    enqueue(added, next.number);
+    for (const name of next.to) {
+      if (!own.has(name)) enqueue(name, next.number);
+      own.add(name);
+    }
   }
 }

@@ -54,19 +54,18 @@ export function revert(
   const obstacles: (Obstacle & { readonly place: Place })[] = [];
   const isFallback = direction === "undo";
   let isEffective = false;
-  // Revert the presence of map keys last, and inner keys before outer ones, because a key is removed only if its value
-  // has become empty.
-  const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
-  const entries = [...step].sort(([, a], [, b]) => Math.sign(depthOf(b) - depthOf(a)) || 0);
-  for (const [part, entry] of entries) {
+  let hasNewItems = false;
+  for (const part of partsInOrder(step)) {
+    const entry = step.get(part)!;
     const place = entry.place.within(root);
-    const isErased = partOf({ ...entry, place }) !== part;
+    const isErased = partOf({ aspect: entry.aspect, place, key: (entry as CellEntry).key }) !== part;
     if (isErased) continue;
+    hasNewItems ||= entry.aspect === "presence" && entry.isNew;
     const outcome = revertEntry(entry, { step, place, part, renamings, isFallback });
     if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
     else if (outcome && place.isShown()) isEffective = true;
   }
-  if (isFallback) keepOthersWork(step, root, document);
+  if (isFallback && hasNewItems) keepOthersWork(step, root, document);
   // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
   // normally hidden now, but a peer may have kept it visible.
   const blocked = obstacles.find(({ place }) => place.isShown() && !isCreatedBy(step, place));
@@ -78,15 +77,24 @@ export function revert(
 }
 
 /**
- * If an undo has hidden a key or item by reverting its creation, shows it again if it holds other users' edits.
- * Normally their write to its presence flag keeps it visible (claims.ts). But release 0.11.0 makes no such write, and
- * the other user's undo may have withdrawn it.
+ * Returns the parts of a step in the order in which they are reverted. The presence of map keys comes last, and inner
+ * keys before outer ones, because a key is removed only if its value has become empty.
+ */
+function partsInOrder(step: Step): Iterable<string> {
+  if (step.size === 1) return step.keys();
+  const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
+  return [...step.keys()].sort((a, b) => Math.sign(depthOf(step.get(b)!) - depthOf(step.get(a)!)) || 0);
+}
+
+/**
+ * Shows the keys and items again whose creation the undo has taken back, if they still hold what others have written.
+ * Normally a claim (claims.ts) has kept them, but a device of 0.11.0 makes none, and an undo may have withdrawn it.
  */
 function keepOthersWork(step: Step, root: Place, document: Pick<Internals, "isChangedByOthers">): void {
   // Start with the last entry, because an item is recorded before the items in it.
   for (const [part, entry] of [...step].toReversed()) {
     if (entry.aspect !== "presence" || !entry.isNew) continue;
-    const target = { ...entry, place: entry.place.within(root) };
+    const target = { aspect: entry.aspect, place: entry.place.within(root), key: entry.key };
     const { place, key } = target;
     const cell = cellOf(target);
     const isUndone = cell.value === false && cell.fallbacks.some((name) => name.endsWith(`@${root.actor}`));
@@ -117,7 +125,7 @@ function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }
       const start = range.counter - piece.counter;
       const last = { actor: range.actor, counter: range.counter + range.length - 1 };
       const op = list().prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
-      place.emit({ ...op, isCopy: true });
+      place.emit(Object.assign(op, { isCopy: true }));
       renamings.push({ part, range, counter: op.dot.counter });
     }
   }

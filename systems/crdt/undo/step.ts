@@ -5,7 +5,7 @@
 import type { Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import { tableOf } from "../document/container.ts";
-import { generationsOf } from "../document/erasure.ts";
+import { generationAt } from "../document/erasure.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
 import type { AnyMap, Content, CounterShape, ListOp, ListShape, ListState, MapShape } from "../document/shape.ts";
@@ -197,10 +197,9 @@ function recordCell(step: Step, target: CellTarget): () => void {
     // An undo that only removes a write adds no new one. Record the remaining writes and "" (no write) instead, so that
     // it can be redone while the cell still has those writes, or has none.
     const own = new Set(added.length > 0 ? added : [...kept, ""]);
-    step.set(
-      part,
-      isContinued ? { ...earlier, own, written } : { ...target, value, replaced, written, own, isCreation, isNew },
-    );
+    const { aspect, place, key } = target;
+    if (isContinued) step.set(part, { ...earlier, own, written });
+    else step.set(part, { aspect, place, key, value, replaced, written, own, isCreation, isNew });
   };
 }
 
@@ -262,8 +261,20 @@ function entryOf<E extends Entry>(step: Step, first: E): E {
  * the part's path, and the erasure counts along that path, so an erasure gives the part a new key.
  */
 export function partOf({ aspect, place, key }: Pick<CellTarget, "place" | "key"> & Pick<Entry, "aspect">): string {
-  const generations = generationsOf(aspect === "presence" || aspect === "slot" ? place.at(key) : place);
-  return JSON.stringify([aspect, place.names(), key === undefined ? null : place.nameOf(key), generations]);
+  if (key === undefined) return aspect + pathOf(place);
+  return aspect + pathOf(place) + segmentOf(place, key);
+}
+
+function pathOf({ parent, key }: Place): string {
+  if (parent === null) return "";
+  return parent.shape.kind === "causal" ? pathOf(parent) : pathOf(parent) + segmentOf(parent, key);
+}
+
+/** A text follows its length, so that no two paths have the same segments. */
+function segmentOf(parent: Place, key: unknown): string {
+  const generation = generationAt(parent, key);
+  const name = parent.nameOf(key);
+  return typeof name === "string" ? `/${generation},${name.length}:${name}` : `/${generation},${name}`;
 }
 
 function all(calls: readonly (() => void)[]): () => void {

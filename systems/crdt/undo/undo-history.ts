@@ -144,7 +144,8 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
       const step = from.pop()!;
       this.#renamed.update(step);
       this.endStep();
-      const isEffective = this.#document.update((root) => {
+      const root = this.#document.draft;
+      const isEffective = this.#document.update(() => {
         const { isEffective, renamings } = revert(step, root, from === this.#undos ? "undo" : "redo", this.#document);
         // Apply the renamed dots to all histories now. The update can no longer fail, and its listeners, which may undo
         // again, have not run yet.
