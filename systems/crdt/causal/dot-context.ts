@@ -118,6 +118,7 @@ export class DotContext {
       ranges[last] = high;
       return last === 1 && ranges[0] === 1;
     }
+    if (low >= ranges[0]! && high <= ranges[1]!) return false;
     const before = ranges[0] === 1 ? ranges[1]! : 0;
     const first = firstEndingAt(ranges, low - 1);
     let end = first;
@@ -130,6 +131,21 @@ export class DotContext {
     }
     ranges.splice(first, end - first, newLow, newHigh);
     return ranges[0] === 1 && ranges[1]! > before;
+  }
+
+  /** Removes one dot, if the context has it. */
+  delete(actor: Actor, counter: number): void {
+    if (!this.has(actor, counter)) return;
+    const at = this.#find(actor);
+    const ranges = this.#ranges[at]!;
+    const i = firstEndingAt(ranges, counter);
+    if (ranges[i] === ranges[i + 1]) ranges.splice(i, 2);
+    else if (ranges[i] === counter) ranges[i] = counter + 1;
+    else if (ranges[i + 1] === counter) ranges[i + 1] = counter - 1;
+    else ranges.splice(i + 1, 0, counter - 1, counter + 1);
+    if (ranges.length > 0) return;
+    this.#actors.splice(at, 1);
+    this.#ranges.splice(at, 1);
   }
 
   /** Adds all dots of `other`. Returns true if any actor's gapless prefix grew. */
@@ -223,8 +239,11 @@ export class DotContext {
         previous = high;
       }
       result.#actors.push(actor);
-      result.#ranges.push(ranges);
+      result.#ranges.push(ranges.slice());
     }
+    // The copies have no spare capacity, which matters in a table with a context for each row.
+    result.#actors = result.#actors.slice();
+    result.#ranges = result.#ranges.slice();
     return result;
   }
 

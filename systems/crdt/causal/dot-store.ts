@@ -18,7 +18,6 @@ import type { ValueCodec } from "../value-codec.ts";
 import { type Violation, violation } from "../violation.ts";
 import { validateCount } from "../arguments.ts";
 import { missingBefore } from "./version-vector.ts";
-import type { ValueKey } from "../value-codec.ts";
 
 export type DotStore<T, O> = {
   readonly name: string;
@@ -200,11 +199,17 @@ export class DotOwners<K> {
   readonly #owners: Map<Actor, Map<number, K>> = new Map();
 
   add(dots: Clock, key: K): void {
-    for (const { actor, counter } of dots.entries) {
-      let counters = this.#owners.get(actor);
-      if (counters === undefined) this.#owners.set(actor, (counters = new Map()));
-      counters.set(counter, key);
-    }
+    for (const { actor, counter } of dots.entries) this.set(actor, counter, key);
+  }
+
+  set(actor: Actor, counter: number, key: K): void {
+    let counters = this.#owners.get(actor);
+    if (counters === undefined) this.#owners.set(actor, (counters = new Map()));
+    counters.set(counter, key);
+  }
+
+  delete(actor: Actor, counter: number): void {
+    this.#owners.get(actor)?.delete(counter);
   }
 
   get(actor: Actor, counter: number): K | undefined {
@@ -212,8 +217,8 @@ export class DotOwners<K> {
   }
 
   /**
-   * Returns a "double-spent-dot" violation if one of the dots is live under a key other than `key`, or else null. Pass
-   * `liveOf` if dots may have been removed since they were indexed.
+   * Returns a "double-spent-dot" violation if one of the dots is live under a key other than `key`, or else null. With
+   * `liveOf`, only the dots in the clock that it returns for their key count.
    */
   conflict(dots: Clock, key: K, liveOf?: (key: K) => Clock | undefined): Violation | null {
     for (const { actor, counter } of dots.entries) {
@@ -224,79 +229,5 @@ export class DotOwners<K> {
       return violation("double-spent-dot", names);
     }
     return null;
-  }
-}
-
-/** The index of dots is used only if a collection has more than this many entries for each dot to look up. */
-const ENTRIES_PER_LOOKUP = 64;
-
-/**
- * Caches a `DotOwners` index for each set or map, so that neither validating a redelivered update nor merging a small
- * removal scans all entries. An index is built on first use. It retains removed dots, so it is discarded once it may have doubled in size.
- */
-export class OwnerCache<E> {
-  readonly #indexes: WeakMap<object, { readonly owners: DotOwners<ValueKey>; room: number }> = new WeakMap();
-  readonly #dotsOf: (entry: E) => Clock;
-
-  constructor(dotsOf: (entry: E) => Clock) {
-    this.#dotsOf = dotsOf;
-  }
-
-  /**
-   * Adds the current dots of the keys `ids` to the cached index, if there is one. It must be called whenever those keys
-   * may have gained dots.
-   */
-  update(entries: Map<ValueKey, E>, ids: Iterable<ValueKey>): void {
-    const index = this.#indexes.get(entries);
-    if (index === undefined) return;
-    for (const id of ids) {
-      if (entries.has(id)) index.owners.add(this.#dotsOf(entries.get(id)!), id);
-      index.room -= 1;
-    }
-    if (index.room < 0) this.#indexes.delete(entries);
-  }
-
-  /**
-   * Returns a "double-spent-dot" violation if one of `dots`, which this replica has already seen, is live under a key
-   * other than `id`. Otherwise returns null.
-   */
-  conflict(entries: Map<ValueKey, E>, id: ValueKey, dots: Clock): Violation | null {
-    if (dots.isEmpty) return null;
-    const liveOf = (key: ValueKey) => (entries.has(key) ? this.#dotsOf(entries.get(key)!) : undefined);
-    return this.#ownersOf(entries).conflict(dots, id, liveOf);
-  }
-
-  /**
-   * Returns a superset of the entries that hold a dot which is in both `dots` and `seen`. The index covers only the
-   * entries' own dots, so pass `forEachNested` if their values have dots too. If a dot cannot be located, or a scan is
-   * cheaper, it returns all entries.
-   */
-  holdersOf(
-    entries: Map<ValueKey, E>,
-    { dots, seen }: { readonly dots: DotContext; readonly seen: DotContext },
-    forEachNested?: (entry: E, visit: (actor: Actor, counter: number) => void) => void,
-  ): Map<ValueKey, E> {
-    if (dots.count() * ENTRIES_PER_LOOKUP >= entries.size) return entries;
-    const owners = this.#ownersOf(entries);
-    const holders = new Map<ValueKey, E>();
-    const unfound = new Set<string>();
-    dots.forEachRange((actor, low, high) => {
-      for (let counter = low; counter <= high; counter++) {
-        const id = owners.get(actor, counter);
-        if (id === undefined && seen.has(actor, counter)) unfound.add(`${counter}@${actor}`);
-        else if (id !== undefined && entries.has(id)) holders.set(id, entries.get(id)!);
-      }
-    });
-    for (const entry of unfound.size > 0 ? holders.values() : [])
-      forEachNested?.(entry, (actor, counter) => unfound.delete(`${counter}@${actor}`));
-    return unfound.size === 0 ? holders : entries;
-  }
-
-  #ownersOf(entries: Map<ValueKey, E>): DotOwners<ValueKey> {
-    if (!this.#indexes.has(entries)) {
-      this.#indexes.set(entries, { owners: new DotOwners(), room: 2 * entries.size });
-      this.update(entries, entries.keys());
-    }
-    return this.#indexes.get(entries)!.owners;
   }
 }

@@ -3,9 +3,10 @@
  * (marks.ts). A peer that lacks only those updates gets the same result from merging the delta as from merging the
  * whole state. The delta shares objects with the state, so encode it at once.
  */
-import { type Actor, Clock } from "../causal/clock.ts";
+import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
+import { contextOf, isWorthIndexing, liveDotsOf } from "../causal/live-index.ts";
 import { IdentifierList } from "../lists/identifier-list.ts";
 import { MovableList } from "../lists/movable-state.ts";
 import type { OriginList } from "../lists/origin-list.ts";
@@ -19,8 +20,6 @@ import { isErasureActor } from "./erasure.ts";
 import { cutToFootprint, type Footprint } from "./footprint.ts";
 import { Marks } from "./marks.ts";
 import type { AnyMap, MovableShape, Shape, TableShape } from "./shape.ts";
-
-type OmitDot = (actor: Actor, counter: number) => void;
 
 const NO_MARKS = new Marks();
 
@@ -54,16 +53,16 @@ export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Foot
     case "causal": {
       if (footprint !== undefined) return cutToFootprint(footprint, shape.inner, state, marks);
       const { seen, store } = state as Causal<unknown>;
-      const omitted = new Map<Actor, number[]>();
-      const omit: OmitDot = (actor, counter) =>
-        void (omitted.get(actor)?.push(counter) ?? omitted.set(actor, [counter]));
-      const part = cutStore(shape.inner, store, marks, new Clock(), omit);
-      const gaps = new DotContext();
-      for (const [actor, counters] of omitted)
-        for (const counter of new Float64Array(counters).sort()) gaps.add(actor, counter);
-      if (marks.spans === null)
-        seen.forEachRange((actor, _low, high) => isErasureActor(actor) && gaps.addRange(actor, 1, high));
-      return { seen: without(seen, gaps), store: part };
+      const part = cutStore(shape.inner, store, marks, new Clock());
+      // The context has all removed dots, and the live dots that are sent.
+      let dots = without(seen, liveDotsIn(shape.inner, store));
+      dots.merge(contextOf((visit) => forEachLive(shape.inner, part, visit)));
+      if (marks.spans === null) {
+        const erasures = new DotContext();
+        seen.forEachRange((actor, _low, high) => isErasureActor(actor) && erasures.addRange(actor, 1, high));
+        if (!erasures.isEmpty) dots = without(dots, erasures);
+      }
+      return { seen: dots, store: part };
     }
     default:
       return state;
@@ -121,34 +120,43 @@ function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): Identifier
 }
 
 /**
- * Returns the part of a dot store that the change index `marks` lists as changed, and calls `omit` for each live dot
- * that it leaves out. The dots in `kept`, which the enclosing map key refers to, are always included. They are in the
- * delta's causal context, so a merge would treat their absence as a removal.
+ * Returns the part of a dot store that the change index `marks` lists as changed. The dots in `kept`, which the
+ * enclosing map key refers to, are always included. They are in the delta's causal context, so a merge would treat their
+ * absence as a removal.
  */
-function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock, omit: OmitDot): unknown {
+function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock): unknown {
   const isKept = (actor: Actor, counter: number): boolean => kept.get(actor) === counter;
   if (shape.kind === "counter") {
     const { entries, deferred } = store as MvStore<number>;
-    const news = entries.filter(({ dot: { actor, counter } }) => {
-      const isSent = counter >= marks.firstCounter(actor) || isKept(actor, counter);
-      if (!isSent) omit(actor, counter);
-      return isSent;
-    });
-    return { entries: news, deferred };
+    const isSent = ({ actor, counter }: Dot): boolean => counter >= marks.firstCounter(actor) || isKept(actor, counter);
+    return { entries: entries.filter(({ dot }) => isSent(dot)), deferred };
   }
   if (shape.kind !== "set" && shape.kind !== "map") return store;
   const { entries, deferred } = store as OrSetStore<unknown> | AnyMap;
   const part = new Map<ValueKey, unknown>();
-  for (const [id, entry] of entries) {
+  for (const id of (kept.isEmpty ? marks.children : entries)?.keys() ?? []) {
+    const entry = entries.get(id);
+    if (entry === undefined) continue;
     const dots = "adds" in entry ? entry.adds : entry.updates;
     const child = marks.children?.get(id);
-    if (child === undefined && !dots.some(isKept)) {
-      dots.forEach(omit);
-      if (shape.kind === "map") shape.type.store.nested!.forEachLive(entry.value, omit);
-    } else if (shape.kind === "set") part.set(id, entry);
-    else part.set(id, { ...entry, value: cutStore(shape.inner, entry.value, child ?? NO_MARKS, dots, omit) });
+    if (child === undefined && !dots.some(isKept)) continue;
+    if (shape.kind === "set") part.set(id, entry);
+    else part.set(id, { ...entry, value: cutStore(shape.inner, entry.value, child ?? NO_MARKS, dots) });
   }
   return { entries: part, deferred };
+}
+
+function liveDotsIn(shape: Shape, store: unknown): DotContext {
+  if (shape.kind === "set" || shape.kind === "map") {
+    const { entries } = store as OrSetStore<unknown> | AnyMap;
+    if (isWorthIndexing(entries, 0)) return liveDotsOf(entries, shape.type.store.nested);
+  }
+  return contextOf((visit) => forEachLive(shape, store, visit));
+}
+
+function forEachLive(shape: Shape, store: unknown, visit: (actor: Actor, counter: number) => void): void {
+  if (shape.kind === "set" || shape.kind === "map") shape.type.store.forEachLive(store as never, visit);
+  else for (const { dot } of (store as MvStore<unknown>).entries) visit(dot.actor, dot.counter);
 }
 
 /**

@@ -138,7 +138,7 @@ function diffStores(shape: Shape, before: unknown, after: unknown, out: PatchWri
 
 function diffMaps({ type, inner }: MapShape, before: AnyMap, after: AnyMap, out: PatchWriter, merge: StoreMerge): void {
   const theirs = merge.theirs as AnyMap | undefined;
-  const holders = entriesHolding(type.store.nested!, before, merge.dots, merge.seen).map(([id]) => id);
+  const holders = entriesHolding(type.store.nested!, before, merge.dots, theirs?.entries.size ?? 0).map(([id]) => id);
   const ids = [...new Set([...namedIn(theirs), ...holders])].sort(compareKeys);
   const valueIn = ({ entries }: AnyMap, id: ValueKey): unknown =>
     entries.get(id)?.updates.isEmpty === false ? entries.get(id)!.value : undefined;
@@ -208,7 +208,8 @@ function watchSet({ codec }: SetShape, { entries }: AnySet, op: OrSetOp<unknown>
 
 function diffSets({ codec }: SetShape, before: AnySet, after: AnySet, out: PatchWriter, merge: StoreMerge): void {
   const changed = new Set<ValueKey>();
-  for (const ids of [namedIn(merge.theirs as AnySet | undefined), membersHolding(before, merge.dots, merge.seen)])
+  const named = namedIn(merge.theirs as AnySet | undefined);
+  for (const ids of [named, membersHolding(before, merge.dots, named.length).keys()])
     for (const id of ids) if (before.entries.has(id) !== after.entries.has(id)) changed.add(id);
   let growth = 0;
   for (const id of [...changed].sort(compareKeys)) {

@@ -1,44 +1,56 @@
 /**
- * Keeps the members of a set in sorted order. A document's patches identify a member by its position, so the order of a
- * large set is cached on first use, and is then updated for the members that were added or removed.
+ * The sorted keys of a set's members. The patches of a document name a member by its position, so the order of a large
+ * set is cached on first use. Later changes are kept in two short lists, because each would shift the long one.
  */
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { sortedKeys } from "./sorted-keys.ts";
 
 type Members = ReadonlyMap<ValueKey, unknown>;
+/** The members at one time, and those that were added and removed since. All three lists are sorted. */
+type Order = {
+  readonly sorted: readonly ValueKey[];
+  readonly added: ValueKey[];
+  readonly removed: ValueKey[];
+  /** The members whose change is not in the lists yet. */
+  readonly changed: Set<ValueKey>;
+};
 
 /** A set of up to this many members is sorted on each use, instead of being cached. */
 const UNCACHED_MAX = 16;
-/** Each changed member shifts the array, so after this many changes the order is sorted again instead. */
-const CHANGED_MAX = 1_000;
-const ORDERS = new WeakMap<Members, { readonly sorted: ValueKey[]; readonly changed: Set<ValueKey> }>();
+/** The order is sorted again when this share of the members has changed. */
+const CHANGED_SHARE_MAX = 0.125;
+const ORDERS = new WeakMap<Members, Order>();
 
 /** Must be called whenever a member is added to a set or removed from it. */
 export function noteMember(members: Members, id: ValueKey): void {
   const order = ORDERS.get(members);
-  if (order !== undefined && order.changed.add(id).size > CHANGED_MAX) ORDERS.delete(members);
+  if (order === undefined) return;
+  const count = order.changed.add(id).size + order.added.length + order.removed.length;
+  if (count > UNCACHED_MAX + CHANGED_SHARE_MAX * members.size) ORDERS.delete(members);
 }
 
 /** Returns the number of members that sort before `id`, which need not be a member. */
 export function rankOf(members: Members, id: ValueKey): number {
-  return countBelow(orderOf(members), id);
+  if (members.size <= UNCACHED_MAX) return countBelow(sortedKeys(members), id);
+  const { sorted, added, removed } = orderOf(members);
+  return countBelow(sorted, id) + countBelow(added, id) - countBelow(removed, id);
 }
 
-function orderOf(members: Members): readonly ValueKey[] {
-  const order = ORDERS.get(members);
-  if (order === undefined) {
-    const sorted = [...sortedKeys(members)];
-    if (sorted.length > UNCACHED_MAX) ORDERS.set(members, { sorted, changed: new Set() });
-    return sorted;
-  }
+function orderOf(members: Members): Order {
+  if (!ORDERS.has(members))
+    ORDERS.set(members, { sorted: sortedKeys(members), added: [], removed: [], changed: new Set() });
+  const order = ORDERS.get(members)!;
   const { sorted, changed } = order;
   for (const id of changed) {
-    const at = countBelow(sorted, id);
-    if (sorted[at] === id && !members.has(id)) sorted.splice(at, 1);
-    else if (sorted[at] !== id && members.has(id)) sorted.splice(at, 0, id);
+    const wasMember = sorted[countBelow(sorted, id)] === id;
+    const list = wasMember ? order.removed : order.added;
+    const at = countBelow(list, id);
+    const belongs = wasMember !== members.has(id);
+    if (belongs && list[at] !== id) list.splice(at, 0, id);
+    else if (!belongs && list[at] === id) list.splice(at, 1);
   }
   if (changed.size > 0) changed.clear();
-  return sorted;
+  return order;
 }
 
 function countBelow(sorted: readonly ValueKey[], id: ValueKey): number {

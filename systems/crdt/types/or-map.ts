@@ -25,11 +25,11 @@ import {
   type Causal,
   DotOwners,
   type DotStore,
-  OwnerCache,
   readLiveDots,
   seenButNotLive,
   validateRemove,
 } from "../causal/dot-store.ts";
+import { beforeChange, findConflict, holdersOf, isWorthIndexing } from "../causal/live-index.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import { readMarker, writeMarker } from "../extensions.ts";
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
@@ -84,8 +84,6 @@ export type MapType<K, T, O> = CrdtType<CrdtMap<K, T>, MapOp<K, O>> & {
   /** Returns all keys, with a context for `removeAfter`. */
   read(state: CrdtMap<K, T>): ReadContext<readonly K[]>;
 };
-
-const OWNERS = new OwnerCache<MapEntry<unknown, unknown>>((entry) => entry.updates);
 
 /** A map of nested CRDTs. Removing a key resets only the updates that the remove has seen. */
 export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): MapType<K, T, O> {
@@ -187,7 +185,6 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       }
       const dot = dotOf(op);
       if (dot !== null && !seen.has(dot.actor, dot.counter)) entry.updates.raiseTo(dot);
-      OWNERS.update(store.entries, [id]);
       const removed = store.deferred.get(id);
       if (removed !== undefined) resetKey(nested, store, id, removed.clock);
       else dropIfEmpty(nested, store, id, seen);
@@ -219,7 +216,7 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       const dot = dotOf(op);
       if (dot !== null && seen.has(dot.actor, dot.counter)) {
         const dots = seenButNotLive(Clock.of([dot]), store.entries.get(id)?.updates, seen);
-        const found = OWNERS.conflict(store.entries, id, dots);
+        const found = findConflict(store.entries, nested, id, dots);
         if (found !== null) return found;
       }
       return op.kind === "touch"
@@ -230,7 +227,8 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       for (const [id, theirs] of other.entries) {
         const mine = store.entries.get(id);
         const inside = mine === undefined ? null : nested.validateJoin(mine.value, seen, theirs.value);
-        const found = inside ?? OWNERS.conflict(store.entries, id, seenButNotLive(theirs.updates, mine?.updates, seen));
+        const found =
+          inside ?? findConflict(store.entries, nested, id, seenButNotLive(theirs.updates, mine?.updates, seen));
         if (found !== null) return found;
       }
       return null;
@@ -270,7 +268,6 @@ function join<K, T, O>(
     if (mine.updates.isEmpty && nested.isEmpty(mine.value, seen)) store.entries.delete(id);
     else shared += 1;
   }
-  OWNERS.update(store.entries, other.entries.keys());
   // The other side may have removed keys that only this store still holds. Scan for them only if there are such keys,
   // the other side has removed some dot, and the two contexts overlap.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen))
@@ -293,24 +290,26 @@ function dropUnheld<K, T, O>(
   otherSeen: DotContext,
 ): void {
   const absent = nested.create();
-  for (const [id, mine] of entriesHolding(nested, store, otherSeen, seen)) {
+  for (const [id, mine] of entriesHolding(nested, store, otherSeen, other.entries.size)) {
     if (other.entries.has(id)) continue;
+    beforeChange(store.entries, id);
     mine.updates.retain((actor, counter) => !otherSeen.has(actor, counter));
     nested.join(mine.value, seen, absent, otherSeen);
     if (mine.updates.isEmpty && nested.isEmpty(mine.value, seen)) store.entries.delete(id);
   }
 }
 
-/** Returns the entries that have a live dot in `dots`, at any depth. `seen` is the map's causal context. */
+/**
+ * Returns the entries that have a live dot in `dots`, at any depth. That is the context of a merged state, which has
+ * `count` keys.
+ */
 export function entriesHolding<K, T, O>(
   nested: DotStore<T, O>,
   store: MapStore<K, T>,
   dots: DotContext,
-  seen: DotContext,
+  count: number,
 ): [ValueKey, MapEntry<K, T>][] {
-  const candidates = OWNERS.holdersOf(store.entries, { dots, seen }, ({ value }, visit) =>
-    nested.forEachLive(value as T, visit),
-  ) as MapStore<K, T>["entries"];
+  if (isWorthIndexing(store.entries, count)) return [...holdersOf(store.entries, nested, dots)];
   const holders: [ValueKey, MapEntry<K, T>][] = [];
   let isHeld = false;
   const visit = (actor: Actor, counter: number): void => {
@@ -319,7 +318,7 @@ export function entriesHolding<K, T, O>(
   // A value's live dots are never newer than its key's newest updates. So a key can be skipped if those updates are
   // older than every dot in `dots`.
   const isRecent = (actor: Actor, counter: number): boolean => counter >= dots.min(actor);
-  candidates.forEach((entry, id) => {
+  store.entries.forEach((entry, id) => {
     if (!entry.updates.some(isRecent)) return;
     isHeld = false;
     entry.updates.forEach(visit);
@@ -329,7 +328,9 @@ export function entriesHolding<K, T, O>(
   return holders;
 }
 
+/** Returns the entry of a key for a change, after adding an empty one if there is none. */
 function entryOf<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: ValueKey, key: K): MapEntry<K, T> {
+  beforeChange(store.entries, id);
   let entry = store.entries.get(id);
   if (entry === undefined) store.entries.set(id, (entry = { key, updates: new Clock(), value: nested.create() }));
   return entry;
@@ -338,6 +339,7 @@ function entryOf<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: Val
 function resetKey<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: ValueKey, clock: Clock): void {
   const entry = store.entries.get(id);
   if (entry === undefined) return;
+  beforeChange(store.entries, id);
   entry.updates.resetRemove(clock);
   nested.reset(entry.value, clock);
   // No context is available here, so pass an empty one. It treats every deferred remove as still needed, so the entry

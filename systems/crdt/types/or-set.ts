@@ -23,11 +23,11 @@ import {
   type Causal,
   DotOwners,
   type DotStore,
-  OwnerCache,
   readLiveDots,
   seenButNotLive,
   validateRemove,
 } from "../causal/dot-store.ts";
+import { beforeChange, findConflict, holdersOf, isWorthIndexing } from "../causal/live-index.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import { noteMember } from "./member-order.ts";
 import { sortedKeys } from "./sorted-keys.ts";
@@ -66,8 +66,6 @@ export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
    */
   read(state: OrSet<T>): ReadContext<readonly T[]>;
 };
-
-const OWNERS = new OwnerCache<OrSetEntry<unknown>>((entry) => entry.adds);
 
 /**
  * An observed-remove set: an add wins over a concurrent remove.
@@ -148,11 +146,17 @@ function orSetStore<T>(codec: ValueCodec<T>): DotStore<OrSetStore<T>, OrSetOp<T>
       if (unfit !== null) return unfit;
       if (!seen.has(op.dot.actor, op.dot.counter)) return null;
       const id = codec.keyOf(op.value);
-      return OWNERS.conflict(store.entries, id, seenButNotLive(Clock.of([op.dot]), store.entries.get(id)?.adds, seen));
+      const dots = seenButNotLive(Clock.of([op.dot]), store.entries.get(id)?.adds, seen);
+      return findConflict(store.entries, undefined, id, dots);
     },
     validateJoin: (store, seen, other) => {
       for (const [id, { adds }] of other.entries) {
-        const found = OWNERS.conflict(store.entries, id, seenButNotLive(adds, store.entries.get(id)?.adds, seen));
+        const found = findConflict(
+          store.entries,
+          undefined,
+          id,
+          seenButNotLive(adds, store.entries.get(id)?.adds, seen),
+        );
         if (found !== null) return found;
       }
       return null;
@@ -186,17 +190,18 @@ function apply<T>(codec: ValueCodec<T>, store: OrSetStore<T>, seen: DotContext, 
   if (seen.has(op.dot.actor, op.dot.counter)) return;
   const id = codec.keyOf(op.value);
   if (store.deferred.get(id)?.clock.has(op.dot.actor, op.dot.counter) === true) return;
+  beforeChange(store.entries, id);
   const entry = store.entries.get(id);
   if (entry === undefined) store.entries.set(id, { value: op.value, adds: Clock.of([op.dot]) });
   else entry.adds.raiseTo(op.dot);
   noteMember(store.entries, id);
-  OWNERS.update(store.entries, [id]);
 }
 
 function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, otherSeen: DotContext): void {
   let live = 0;
   let shared = 0;
   for (const [id, theirs] of other.entries) {
+    beforeChange(store.entries, id);
     let mine = store.entries.get(id);
     if (mine === undefined) store.entries.set(id, (mine = { value: theirs.value, adds: new Clock() }));
     live += theirs.adds.size;
@@ -209,12 +214,12 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
     else shared += 1;
     noteMember(store.entries, id);
   }
-  OWNERS.update(store.entries, other.entries.keys());
   // The other side may have removed members that only this set still holds. Scan for them only if there are such
   // members, the other side has removed some dot, and the two contexts overlap.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen)) {
-    for (const [id, mine] of OWNERS.holdersOf(store.entries, { dots: otherSeen, seen })) {
+    for (const [id, mine] of membersHolding(store, otherSeen, other.entries.size)) {
       if (other.entries.has(id)) continue;
+      beforeChange(store.entries, id);
       mine.adds.retain((actor, counter) => !otherSeen.has(actor, counter));
       if (mine.adds.isEmpty) drop(store, id);
     }
@@ -228,6 +233,7 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
 function strip<T>(store: OrSetStore<T>, id: ValueKey, clock: Clock): void {
   const entry = store.entries.get(id);
   if (entry === undefined) return;
+  beforeChange(store.entries, id);
   entry.adds.resetRemove(clock);
   if (entry.adds.isEmpty) drop(store, id);
 }
@@ -237,9 +243,12 @@ function drop<T>(store: OrSetStore<T>, id: ValueKey): void {
   noteMember(store.entries, id);
 }
 
-/** Returns a superset of the members that have a live dot in `dots`. `seen` is the set's causal context. */
-export function membersHolding<T>(store: OrSetStore<T>, dots: DotContext, seen: DotContext): Iterable<ValueKey> {
-  return OWNERS.holdersOf(store.entries, { dots, seen }).keys();
+/**
+ * Returns members among which are all that have a live dot in `dots`. That is the context of a merged state, which has
+ * `count` members.
+ */
+export function membersHolding<T>(store: OrSetStore<T>, dots: DotContext, count: number): OrSetStore<T>["entries"] {
+  return isWorthIndexing(store.entries, count) ? holdersOf(store.entries, undefined, dots) : store.entries;
 }
 
 function sorted<T>(store: OrSetStore<T>): [ValueKey, OrSetEntry<T>][] {
