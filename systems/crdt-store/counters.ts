@@ -36,6 +36,9 @@ const extremum = (type: Service<ExtremumRegister<number>, ExtremumOp<number>>["t
     show: (state) => state.value ?? null,
   }));
 
+/** The checker of a store expects a client's call for each update, so its replicas take over no rights by themselves. */
+const { inherit: _inherit, ...withoutHeirs } = boundedCounter;
+
 export const COUNTER_KINDS: { readonly [type: string]: StoreKind } = {
   "g-counter": storeKind(() => ({
     type: gCounter,
@@ -43,7 +46,7 @@ export const COUNTER_KINDS: { readonly [type: string]: StoreKind } = {
     show: gCounterValue,
   })),
   "pn-counter": storeKind(pnCounterService),
-  "bounded-counter": storeKind(() => ({ type: boundedCounter, prepare: prepareBounded, show: boundedCounterValue })),
+  "bounded-counter": storeKind(() => ({ type: withoutHeirs, prepare: prepareBounded, show: boundedCounterValue })),
   counter: storeKind(() => ({
     type: counter,
     prepare: (state, actor, call) => ({ op: counter.add(state.seen, actor, signed(call)) }),

@@ -24,7 +24,7 @@ export function decodingService<S, O>(service: Service<S, O>, period: number): S
 }
 
 function decodingType<S, O>(type: CrdtType<S, O>, period: number): CrdtType<Holder<S>, O> {
-  const { trimming, ...rest } = type;
+  const { trimming, inherit: _inherit, ...rest } = type;
   const hold = (state: S): Holder<S> => ({ state, changeCount: 0 });
   const change = (holder: Holder<S>, act: (state: S) => void): void => {
     act(holder.state);

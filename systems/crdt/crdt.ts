@@ -14,6 +14,7 @@
  * well-formed input. They do not modify the operation or the other state, and keep no mutable part of it.
  */
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import type { Actor } from "./causal/clock.ts";
 import { validateAndDecode } from "./op-validation.ts";
 import { CrdtError, type Violation } from "./violation.ts";
 
@@ -53,6 +54,12 @@ export type CrdtType<S, O> = {
   readOp(reader: ByteReader): O;
   /** Functions to discard history that all replicas have. Absent if the type keeps no such history. */
   readonly trimming?: Trimming<S>;
+  /**
+   * Prepares the operations that give `heir` what the ended actors own, such as the unspent rights of a bounded counter.
+   * The state must have all updates of those actors. A replica calls this for the earlier boots of its host. Absent if
+   * actors own nothing.
+   */
+  inherit?(state: S, heir: Actor, hasEnded: (actor: Actor) => boolean): O[];
 };
 
 /**

@@ -136,7 +136,7 @@ export type GrowListType<T> = Omit<ListType<IdentifierList<T[]>, IdentifierInser
 
 /** Returns the type of an identifier list that supports inserts but no deletes. */
 export function growList<T>(codec: ValueCodec<T>): GrowListType<T> {
-  const { delete: _delete, ...list } = identifierList(codec);
+  const { delete: _delete, inherit: _inherit, ...list } = identifierList(codec);
   return {
     ...list,
     name: `grow-list(${codec.name})`,

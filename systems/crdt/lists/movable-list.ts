@@ -89,6 +89,9 @@ export function movableList(inner: AnyType): MovableListType<AnyType> {
       return isOwn ? list.slots.validateOp(op.op) : violation("inconsistent", "the slot is not one of this item.");
     },
     apply,
+    ...(items.inherit !== undefined && {
+      inherit: (list, heir, hasEnded) => items.inherit!(list.table, heir, hasEnded),
+    }),
     deltaOf: (list, op) => {
       if (op.kind !== "place") return new MovableList(SLOTS.create(), items.deltaOf(list.table, op));
       const delta = create();

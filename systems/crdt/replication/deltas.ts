@@ -108,7 +108,7 @@ export class Deltas<S, O> implements Mode<O> {
     else if (message.type === "part") {
       const state = this.#parts.takePart(peer, message);
       if (state !== null && (await this.#join(peer, state))) this.sendAck(peer);
-    } else if (message.type === "report") contents.trimmer?.takeReport(peer, message, contents.durable);
+    } else if (message.type === "report") this.#parts.takeReport(peer, message);
     else if (message.type === "digest" && !equalBytes(contents.digestLike(message.bytes), message.bytes))
       askForState(peer);
   }

@@ -30,12 +30,13 @@ import {
   type ObjectRecord,
 } from "./keyed-message.ts";
 import type { Boots } from "./message.ts";
-import { childrenOf, EMPTY, FANOUT, type KeyDigest, LEVELS } from "./merkle-tree.ts";
+import { bucketOf, childrenOf, EMPTY, FANOUT, type KeyDigest, LEVELS } from "./merkle-tree.ts";
 import { type JoinRecord, newObject, ObjectStore } from "./object-store.ts";
 import { actorOf, observeReplica, observeUpdate, type ReplicaRecord, type UpdateId } from "./observation.ts";
 import { Peers, repeatRounds } from "./peers.ts";
 import type { ReplicaHost } from "./replica-host.ts";
 import { PushQueue } from "./push-queue.ts";
+import { Succession } from "./succession.ts";
 import { BASE_NAMES, type BaseOptions, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 import { refuse } from "../arguments.ts";
 
@@ -64,6 +65,7 @@ export class KeyedReplica<S, O> {
   /** For each object key and peer, the number of this boot's updates to that object that the peer holds durably. */
   readonly #acks: Map<string, Map<string, number>> = new Map();
   readonly #socket: DatagramSocket<KeyedMessage>;
+  readonly #succession: Succession<S, O> | null;
   #waiters: Waiter[] = [];
   /** The keys for which an update's callbacks are running. An update of the same key that they start must wait. */
   readonly #updating: Set<string> = new Set();
@@ -76,6 +78,7 @@ export class KeyedReplica<S, O> {
     this.#options = options;
     this.#store = store;
     this.#peers = new Peers(host, options, (peer) => this.#forgetAcks(peer));
+    this.#succession = Succession.create(host, options);
     this.#queues = new Map(options.peers.map((peer) => [peer, new PushQueue()]));
     this.#socket = openLarge(host, {
       port: options.port,
@@ -147,17 +150,43 @@ export class KeyedReplica<S, O> {
   async update(key: string, prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
     if (typeof key !== "string") refuse(key, "a string, as a key must be");
+    while (this.#awaitsInheritance(key)) await this.#succession!.whenChanged();
     if (this.#updating.has(key)) await Promise.resolve();
+    this.#inherit(key);
     const made = this.#make(key, prepare);
     if (made === null) return null;
     const { sequence } = made;
     await made.written;
-    observeUpdate(this.#host, { key, sequence, stage: "durable", copies: 0 });
-    for (const queue of this.#queues.values()) queue.update(key);
+    this.#publish(key, sequence);
     if (copies > 0 && this.#countAcked(key, sequence) < copies) {
       await new Promise<void>((done) => this.#waiters.push({ key, sequence, copies, done }));
     }
     return { actor: this.actor, sequence };
+  }
+
+  /** Queues an object for all peers, after its update `sequence` has become durable. */
+  #publish(key: string, sequence: number): void {
+    observeUpdate(this.#host, { key, sequence, stage: "durable", copies: 0 });
+    for (const queue of this.#queues.values()) queue.update(key);
+  }
+
+  /** True if the replica has just started, and cannot yet take over what its earlier boots own in the object. */
+  #awaitsInheritance(key: string): boolean {
+    if (this.#succession?.isStarting !== true || this.#succession.isConfirmed(partsWith(key))) return false;
+    const state = this.get(key);
+    return state !== undefined && this.#succession.inheritanceOf(state).length > 0;
+  }
+
+  /** Takes over what the earlier boots of this host own in the object, if all peers have confirmed that this is safe. */
+  #inherit(key: string): void {
+    const state = this.get(key);
+    if (this.#succession === null || state === undefined) return;
+    const ops = this.#succession.inheritanceOf(state);
+    if (ops.length === 0 || !this.#succession.isConfirmed(partsWith(key))) return;
+    for (const op of ops) {
+      const { sequence, written } = this.#make(key, () => op)!;
+      void written.then(() => this.#publish(key, sequence));
+    }
   }
 
   /** Applies the operation that `prepare` returns to one object, and begins to write it. */
@@ -195,6 +224,7 @@ export class KeyedReplica<S, O> {
       this.#push(peer, queue);
     }
     if (peers.length > 0) this.#sendNodes(this.#host.random.pick(peers), 0, [0]);
+    this.#succession?.endRound();
   }
 
   /** Sends the peer its queued objects that are due, using up to three quarters of the round's byte budget. */
@@ -232,6 +262,9 @@ export class KeyedReplica<S, O> {
    */
   #compareNodes(peer: string, { level, nodes }: Nodes): void {
     const tree = this.#store.tree;
+    if (this.#succession !== null)
+      for (const { index, digest } of nodes)
+        if (tree.digestOf(level, index) === digest) this.#succession.confirm(peer, nodeName(level, index));
     const differing = nodes.filter(({ index, digest }) => tree.digestOf(level, index) !== digest);
     if (differing.length === 0) return;
     const first = this.#host.random.below(differing.length);
@@ -286,7 +319,8 @@ export class KeyedReplica<S, O> {
     const isNamed = (key: string): boolean =>
       (isFirst || compareText(key, low) >= 0) && (isLast || compareText(key, high) <= 0);
     for (const { key, digest } of tree.bucket(index)) {
-      if (isNamed(key) && theirs.get(key) !== digest) this.#queues.get(peer)?.want(key);
+      if (theirs.get(key) === digest) this.#succession?.confirm(peer, objectName(key));
+      else if (isNamed(key)) this.#queues.get(peer)?.want(key);
     }
     const keys: string[] = [];
     let bytes = 0;
@@ -325,6 +359,8 @@ export class KeyedReplica<S, O> {
       this.#observe("merge", record.key);
       news.push(record);
     }
+    for (const { key, seen } of records)
+      if (this.#succession?.covers(this.seenOf(key), seen)) this.#succession.confirm(peer, objectName(key));
     if (news.length > 0) await this.#write(news);
     const actor = this.#peers.actorOf(peer);
     const acks = records.map(({ key }) => ({ key, count: this.#store.get(key)?.durable.get(actor) ?? 0 }));
@@ -349,6 +385,7 @@ export class KeyedReplica<S, O> {
    * wait for copies are pushed to it again.
    */
   #forgetAcks(peer: string): void {
+    this.#succession?.forgetUnfinished();
     for (const counts of this.#acks.values()) counts.delete(peer);
     for (const { key } of this.#waiters) this.#queues.get(peer)?.update(key);
   }
@@ -401,6 +438,22 @@ export class KeyedReplica<S, O> {
       };
     });
   }
+}
+
+/** Returns the names of the parts that contain an object, for `Succession`: itself, and the Merkle nodes above it. */
+function partsWith(key: string): string[] {
+  const parts = [objectName(key)];
+  for (let level = LEVELS, index = bucketOf(key); level >= 0; level--, index = Math.floor(index / FANOUT))
+    parts.push(nodeName(level, index));
+  return parts;
+}
+
+function objectName(key: string): string {
+  return `object ${key}`;
+}
+
+function nodeName(level: number, index: number): string {
+  return `node ${level} ${index}`;
 }
 
 /** Returns an upper bound on the encoded size in bytes of a key and its digest in a message. */

@@ -34,7 +34,7 @@ export type Mode<O> = {
    * boot.
    */
   sendAck(peer: string): void;
-  /** Sends a message of a kind that both modes share: a state request, a piece of a state, or a report for trimming. */
+  /** Sends a message of a kind that both modes share: a state request, a piece of a state, or a report. */
   send(peer: string, body: Want | Part | Report): void;
   /** Discards what is known about a peer that has restarted, because it may have lost updates. */
   forget(peer: string): void;
@@ -62,6 +62,8 @@ export type ModeParts<S, O> = {
   acknowledge(before: number, through: number): void;
   /** Adds a received piece to a state transfer. Returns the state's record once it is complete, and null until then. */
   takePart(peer: string, part: Part): StoreRecord | null;
+  /** Handles a peer's report of the updates that it contains. */
+  takeReport(peer: string, report: Report): void;
   /** Requests the peer's whole state, unless a state transfer to this replica is already in progress. */
   askForState(peer: string): void;
   /** Sends the piece at `offset` of the state that `outbox` holds for the peer, within the round's byte budget. */

@@ -117,7 +117,7 @@ export class Operations<S, O> implements Mode<O> {
 
   async #receive(message: OpMessage, from: Address): Promise<void> {
     const peer = from.host;
-    const { contents, admit, sendPiece } = this.#parts;
+    const { admit, sendPiece } = this.#parts;
     if (!admit(peer, message)) return;
     if (message.type === "operations") await this.#takeOperations(peer, message.entries);
     else if (message.type === "have") this.#takeHave(peer, message);
@@ -125,7 +125,7 @@ export class Operations<S, O> implements Mode<O> {
     else if (message.type === "part") {
       const state = this.#parts.takePart(peer, message);
       if (state !== null) await this.#takeState(peer, state);
-    } else contents.trimmer?.takeReport(peer, message, contents.durable);
+    } else this.#parts.takeReport(peer, message);
   }
 
   async #takeOperations(peer: string, entries: readonly OperationRecord[]): Promise<void> {

@@ -20,12 +20,13 @@ import type { Actor, Clock } from "../causal/clock.ts";
 import { demandFit } from "../crdt.ts";
 import { Contents, type ContentsOptions, type LoadedContents, loadContents } from "./contents.ts";
 import { Deltas } from "./deltas.ts";
-import type { Boots, Part } from "./message.ts";
+import type { Boots, Part, Report } from "./message.ts";
 import type { Mode, ModeKind } from "./mode.ts";
 import { actorOf, observeUpdate, type UpdateId } from "./observation.ts";
 import { Peers, repeatRounds } from "./peers.ts";
 import { decodeRecord, type StoreRecord } from "./record.ts";
 import type { ReplicaHost } from "./replica-host.ts";
+import { Succession } from "./succession.ts";
 import { Inbox, Outbox } from "./transfer.ts";
 import { BASE_NAMES, integerOf, limitOf, type RequiredOptions, startWith } from "./options.ts";
 
@@ -41,6 +42,10 @@ type Waiter = { readonly sequence: number; readonly copies: number; readonly don
 
 /** Maximum size in bytes of a state that the replica accepts in a transfer from a peer. */
 const STATE_BYTES_MAX = 1 << 30;
+/** The name under which peers confirm the replica's contents (succession.ts). */
+const WHOLE = "";
+/** A peer may transfer rights to an ended boot at any time, so the replica looks for them once in this many rounds. */
+const INHERITING_ROUNDS = 20;
 
 /**
  * A replica of one CRDT on a host. It stores its updates on disk, and sends them to its peers as deltas.
@@ -71,6 +76,9 @@ export class Replica<S, O> {
   readonly #outbox: Outbox = new Outbox();
   readonly #inbox: Inbox = new Inbox(STATE_BYTES_MAX);
   readonly #mode: Mode<O>;
+  readonly #succession: Succession<S, O> | null;
+  /** True while the earlier boots own something that this one has loaded, and has not taken over yet. */
+  #awaitsInheritance: boolean;
   #waiters: Waiter[] = [];
   /**
    * True from the call of `prepare` until its update is in the journal. An update that the user's callbacks make in
@@ -85,6 +93,8 @@ export class Replica<S, O> {
     this.#isCausal = kind.name === "operations";
     this.#peers = new Peers(host, options, (peer) => this.#forget(peer));
     this.#contents = new Contents(host, options, { mode: kind.name, peers: this.#peers, loaded });
+    this.#succession = Succession.create(host, options);
+    this.#awaitsInheritance = (this.#succession?.inheritanceOf(loaded.state).length ?? 0) > 0;
     this.#mode = kind.create({
       host,
       port: options.port,
@@ -96,6 +106,7 @@ export class Replica<S, O> {
       admit: (peer, boots) => this.#admit(peer, boots),
       acknowledge: (before, through) => this.#acknowledge(before, through),
       takePart: (peer, part) => this.#takePart(peer, part),
+      takeReport: (peer, report) => this.#takeReport(peer, report),
       askForState: (peer) => {
         if (!this.#inbox.isBusy) this.#sendWant(peer, 0, 0);
       },
@@ -138,6 +149,7 @@ export class Replica<S, O> {
   ): Promise<Replica<S, O>> {
     return startWith(host, options, async (all) => {
       const replica = create(await loadContents(host, all), all);
+      replica.#inherit();
       repeatRounds(host, all.roundUs, () => replica.#round());
       return replica;
     });
@@ -187,6 +199,7 @@ export class Replica<S, O> {
    */
   async update(prepare: (state: S, actor: Actor) => O | null, copies = 0): Promise<UpdateId | null> {
     integerOf("copies", copies, [0, this.#peers.names.length]);
+    while (this.#awaitsInheritance && this.#succession!.isStarting) await this.#succession!.whenChanged();
     const { trimmer } = this.#contents;
     if (trimmer?.isCaughtUp === false) await trimmer.whenCaughtUp;
     if (this.#isUpdating) await Promise.resolve();
@@ -246,6 +259,33 @@ export class Replica<S, O> {
     const report = trimmer?.nextReport(seen) ?? null;
     if (report !== null) for (const peer of peers) this.#mode.send(peer, report);
     this.#contents.trim();
+    if (this.#succession !== null) this.#supportSuccession(this.#succession);
+  }
+
+  /** Sends a report to the next peer in turn, in case that peer has restarted. */
+  #supportSuccession(succession: Succession<S, O>): void {
+    const { names } = this.#peers;
+    succession.endRound();
+    const report = { type: "report", seen: this.seen.copy(), boots: this.#peers.boots(), time: 0 } as const;
+    if (names.length > 0) this.#mode.send(names[succession.rounds % names.length]!, report);
+    if (succession.rounds % INHERITING_ROUNDS === 0) this.#inherit();
+  }
+
+  #takeReport(peer: string, report: Report): void {
+    this.#contents.trimmer?.takeReport(peer, report, this.durable);
+    const succession = this.#succession;
+    if (succession === null || succession.isConfirmed([WHOLE])) return;
+    // A peer that does not know the newest boots may still accept updates from ended ones.
+    if (!report.boots.equals(this.#peers.boots()) || !succession.covers(this.seen, report.seen)) return;
+    succession.confirm(peer, WHOLE);
+    this.#inherit();
+  }
+
+  /** Takes over what the earlier boots of this host own, if all peers have confirmed that this is safe. */
+  #inherit(): void {
+    if (this.#succession?.isConfirmed([WHOLE]) !== true) return;
+    this.#awaitsInheritance = false;
+    for (const op of this.#succession.inheritanceOf(this.state)) void this.update(() => op);
   }
 
   #admit(peer: string, boots: Boots): boolean {
@@ -255,6 +295,7 @@ export class Replica<S, O> {
   }
 
   #forget(peer: string): void {
+    this.#succession?.forgetUnfinished();
     this.#mode.forget(peer);
     this.#outbox.forget(peer);
     this.#inbox.forget(peer);

@@ -17,7 +17,7 @@ import { demandActor, validateCount } from "../arguments.ts";
 export type BoundedCounter = {
   /**
    * `granted.get(a).get(b)` is the total of the decrement rights that actor a has transferred to b. For a = b, it is
-   * the total of a's increments. Only a writes these entries.
+   * the total of a's increments. Only a writes these entries, or its heir once a has ended.
    */
   readonly granted: Map<Actor, Clock>;
   /** The total of each actor's decrements, which is the amount of rights that it has spent. */
@@ -41,8 +41,8 @@ export const boundedCounter: CrdtType<BoundedCounter, BoundedCounterOp> = {
     const joined = boundedCounter.create();
     boundedCounter.merge(joined, state);
     boundedCounter.merge(joined, other);
-    for (const actor of actorsOf(joined)) {
-      if (rightsOf(joined, actor) < 0) {
+    for (const [actor, rights] of allRightsOf(joined)) {
+      if (rights < 0) {
         return violation(
           "insufficient-rights",
           `after the merge "${actor}" would have spent more rights than it held.`,
@@ -65,6 +65,11 @@ export const boundedCounter: CrdtType<BoundedCounter, BoundedCounterOp> = {
     boundedCounter.apply(delta, op);
     return delta;
   },
+  inherit: (state, heir, hasEnded) =>
+    [...allRightsOf(state)]
+      .filter(([actor, rights]) => rights > 0 && hasEnded(actor))
+      .sort(([a], [b]) => compareText(a, b))
+      .map(([actor, rights]) => grant(state, actor, heir, rights)),
   writeState: (writer, state) => {
     const actors = [...state.granted.keys()].sort(compareText);
     writer.uint(actors.length);
@@ -177,12 +182,17 @@ function grantsOf(state: BoundedCounter, actor: Actor): Clock {
   return grants;
 }
 
-function actorsOf(state: BoundedCounter): Actor[] {
-  const actors = new Set(state.granted.keys());
-  state.spent.forEach((actor) => {
-    actors.add(actor);
-  });
-  return [...actors];
+/** Returns the result of `rightsOf` for every actor, in one pass. */
+function allRightsOf(state: BoundedCounter): Map<Actor, number> {
+  const rights = new Map<Actor, number>();
+  const add = (actor: Actor, amount: number): void => void rights.set(actor, (rights.get(actor) ?? 0) + amount);
+  for (const [from, grants] of state.granted)
+    grants.forEach((to, total) => {
+      add(to, total);
+      if (to !== from) add(from, -total);
+    });
+  for (const { actor, counter } of state.spent.entries) add(actor, -counter);
+  return rights;
 }
 
 function readState(reader: ByteReader): BoundedCounter {

@@ -78,6 +78,12 @@ export function crdtRecord(fields: RecordFields): RecordType {
       const field = names[reader.uint("a field")] ?? reader.fail("the record has no such field.");
       return { field, op: fields[field]!.readOp(reader) };
     },
+    ...(names.some((name) => fields[name]!.inherit !== undefined) && {
+      inherit: (state, heir, hasEnded) =>
+        names.flatMap(
+          (field) => fields[field]!.inherit?.(state[field], heir, hasEnded).map((op) => ({ field, op })) ?? [],
+        ),
+    }),
   };
 }
 

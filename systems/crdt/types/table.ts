@@ -122,6 +122,12 @@ export function crdtTable(codec: ValueCodec<unknown>, inner: AnyType): TableType
       else if (!isErasure(edit)) disableWinsFlag.writeOp(writer, edit.op);
     },
     readOp: (reader) => readOp(codec, inner, reader) as AnyOp,
+    ...(inner.inherit !== undefined && {
+      inherit: (table, heir, hasEnded) =>
+        sorted(table).flatMap(({ key, value }) =>
+          inner.inherit!(value, heir, hasEnded).map((op): AnyOp => ({ kind: "update", key, op })),
+        ),
+    }),
     add: (table, actor, key) => setPresence(table, actor, key, true),
     remove: (table, actor, key) => setPresence(table, actor, key, false),
     update: (table, key, prepare) => {

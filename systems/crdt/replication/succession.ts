@@ -1,0 +1,98 @@
+/**
+ * Decides when a boot of a replica may take over what the earlier boots of its host own, such as the unspent rights of a
+ * bounded counter.
+ *
+ * That is safe only if this boot has every update of the earlier ones that any replica has or will ever get. Its disk
+ * cannot prove that, because it may have been restored from an older copy, or have lost updates that were sent before
+ * they were synced. So every peer must confirm it, in a message that is addressed to this boot. Such a peer accepts
+ * nothing more from the earlier boots (peers.ts). A peer that restarts may have passed updates on and then lost them, so
+ * all peers must then confirm again.
+ */
+import type { Host } from "../../../sim/host.ts";
+import { bootIdOf } from "../../kit/boot-ids.ts";
+import type { Actor, Clock } from "../causal/clock.ts";
+import type { CrdtType } from "../crdt.ts";
+import { actorName, actorOf } from "./observation.ts";
+
+/** After a start, updates wait for the confirmations for up to this many rounds for each replica. */
+const WAITING_ROUNDS = 10;
+
+/** The confirmations of the peers. Each is for a named part of the replica's contents, such as one object. */
+export class Succession<S, O> {
+  readonly #host: Host;
+  readonly #type: CrdtType<S, O>;
+  readonly #peers: readonly string[];
+  /** The peers that have confirmed each part. */
+  readonly #confirmed: Map<string, Set<string>> = new Map();
+  readonly #waiters: (() => void)[] = [];
+  #rounds = 0;
+
+  private constructor(host: Host, type: CrdtType<S, O>, peers: readonly string[]) {
+    this.#host = host;
+    this.#type = type;
+    this.#peers = peers;
+  }
+
+  /** Returns null for a type in which actors own nothing. */
+  static create<S, O>(
+    host: Host,
+    { type, peers }: { readonly type: CrdtType<S, O>; readonly peers: readonly string[] },
+  ): Succession<S, O> | null {
+    return type.inherit === undefined ? null : new Succession(host, type, peers);
+  }
+
+  /** The number of rounds since the start. */
+  get rounds(): number {
+    return this.#rounds;
+  }
+
+  /** True in the first rounds after the start, in which updates wait for missing confirmations. */
+  get isStarting(): boolean {
+    return this.#rounds < WAITING_ROUNDS * (this.#peers.length + 1);
+  }
+
+  /** Returns the operations that give this boot what the earlier ones own in `state`. */
+  inheritanceOf(state: S): O[] {
+    return this.#type.inherit!(state, actorOf(this.#host), (actor) => this.#isEarlierBoot(actor));
+  }
+
+  /** True if the version vector `ours` has all updates of this host's earlier boots that `theirs` has. */
+  covers(ours: Clock, theirs: Clock): boolean {
+    return !theirs.some((actor, count) => count > ours.get(actor) && this.#isEarlierBoot(actor));
+  }
+
+  /** Records that a peer has no update of an earlier boot in `part` which this replica lacks. */
+  confirm(peer: string, part: string): void {
+    this.#confirmed.set(part, (this.#confirmed.get(part) ?? new Set<string>()).add(peer));
+    this.#wake();
+  }
+
+  /** True if every peer has confirmed one of the parts. */
+  isConfirmed(parts: readonly string[]): boolean {
+    return this.#peers.every((peer) => parts.some((part) => this.#confirmed.get(part)?.has(peer)));
+  }
+
+  /** Must be called when a peer has restarted. The parts that all peers have confirmed stay so. */
+  forgetUnfinished(): void {
+    for (const [part, peers] of this.#confirmed) if (peers.size < this.#peers.length) this.#confirmed.delete(part);
+  }
+
+  endRound(): void {
+    this.#rounds += 1;
+    this.#wake();
+  }
+
+  /** Resolves after the next confirmation or round. */
+  whenChanged(): Promise<void> {
+    return new Promise((done) => this.#waiters.push(done));
+  }
+
+  #wake(): void {
+    for (const done of this.#waiters.splice(0)) done();
+  }
+
+  #isEarlierBoot(actor: Actor): boolean {
+    const boot = Number(actor.slice(actor.lastIndexOf("#") + 1));
+    return boot < bootIdOf(this.#host) && actor === actorName(this.#host.name, boot);
+  }
+}
