@@ -66,6 +66,11 @@ export class DotContext {
     return false;
   }
 
+  /** True if the context has an actor that sorts at or after `actor`. */
+  hasActorFrom(actor: Actor): boolean {
+    return this.#find(actor) < this.#actors.length;
+  }
+
   /** Returns the largest n such that the context contains the actor's dots 1 to n. */
   contiguous(actor: Actor): number {
     const ranges = this.#rangesOf(actor);

@@ -179,14 +179,14 @@ export class CrdtDocument<F extends RecordFields> {
       committed: new Place(this.#shape, {
         actor: this.#actor,
         state: this.#states.committed.state,
+        editsHidden: false,
         emit: () => {},
       }),
-      // An undo makes its operations from stored values, so they need not be encoded and decoded to be checked.
       draft: new Place(this.#shape, {
         actor: this.#actor,
         state: this.#states.draft,
         editsHidden: true,
-        emit: (op) => this.#states.stage(op),
+        emit: (op, isDecoded) => (isDecoded ? this.#states.stage(op) : this.#edit(op)),
       }),
       recorders: this.#recorders,
       follow: (follower) => this.#listeners.follow(follower),
@@ -258,7 +258,7 @@ export class CrdtDocument<F extends RecordFields> {
         this.#claim(op);
       });
     };
-    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, emit });
+    return new Place(this.#shape, { actor: this.#actor, state: this.#states.draft, editsHidden: false, emit });
   }
 
   #atomically<R>(work: () => R, origin?: unknown): R {
@@ -469,9 +469,10 @@ export class CrdtDocument<F extends RecordFields> {
     const { origin, isLocal, applied, merged, patches } = call;
     let event: DocumentEvent | null = null;
     if (this.#listeners.hasSubscribers) {
-      const fields = new Set(merged);
-      for (const { ops } of applied) for (const { field } of ops) if (this.#shape.fields.has(field)) fields.add(field);
-      event = { fields: [...fields], changes: this.#changesOf(call), isLocal, origin };
+      const fields = merged.length === 0 ? merged : [...new Set(merged)];
+      for (const { ops } of applied)
+        for (const { field } of ops) if (!fields.includes(field) && this.#shape.fields.has(field)) fields.push(field);
+      event = { fields, changes: this.#changesOf(call), isLocal, origin };
     }
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });
   }

@@ -227,7 +227,6 @@ function listEditor({ type, isText }: ListShape, place: Place): CursorListEditor
     else checkRange(position, 0, type.lengthOf(place.get()));
   };
   return withLength<CursorListEditor<Content>>({
-    [LENGTH]: () => type.lengthOf(place.get()),
     insert,
     push: (content) => insert(type.lengthOf(place.get()), content),
     delete: (position, count = 1) => {
@@ -237,6 +236,7 @@ function listEditor({ type, isText }: ListShape, place: Place): CursorListEditor
     read: () => type.read(place.get()),
     cursorAt: (position, side = "before") => cursorAt(place, position, side),
     positionOf: (cursor) => positionOf(place, cursor),
+    [LENGTH]: () => type.lengthOf(place.get()),
   });
 }
 
@@ -285,7 +285,6 @@ function movableEditor(shape: MovableShape, place: Place): MovableListEditor<obj
     return op.key;
   };
   return withLength<MovableListEditor<object>>({
-    [LENGTH]: () => list().length,
     insert,
     push: () => insert(list().length),
     get: (id) => (list().has(id) ? editorOf(place.at(id)) : refuseId(list(), id)),
@@ -311,6 +310,7 @@ function movableEditor(shape: MovableShape, place: Place): MovableListEditor<obj
     },
     ids: () => list().ids(),
     read: () => plainOf(shape, list()) as ReadOf<object>[],
+    [LENGTH]: () => list().length,
   });
 }
 
@@ -330,7 +330,8 @@ function registerEditor({ read, readAll, write }: RegisterShape, place: Place): 
 
 /**
  * Adds the `length` getter to a list editor. All editors share one getter function, because separate getters would make
- * the engine use slow objects, and every update creates editors.
+ * the engine use slow objects, and every update creates editors. Put `LENGTH` last, because the engine copies a
+ * literal quickly only up to its first computed key.
  */
 function withLength<E>(editor: Omit<E, "length"> & { [LENGTH](): number }): E {
   return Object.defineProperty(editor, "length", LENGTH_PROPERTY) as E;

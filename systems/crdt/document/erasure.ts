@@ -10,6 +10,8 @@ import { type Erasure, generationOf } from "../types/table.ts";
 import type { AnyTable } from "./container.ts";
 import type { Place } from "./place.ts";
 
+const ERASURE_PREFIX = "~";
+
 /** Erases a key or an item of `parent`, which is a table, a movable list or a map. */
 export function erase(parent: Place, key: unknown): void {
   if (parent.shape.kind === "map") {
@@ -38,7 +40,7 @@ export function generationAt(parent: Place, key: unknown): number {
   const { kind } = parent.shape;
   if (kind === "table") return generationOf(parent.get<AnyTable>().get(parent.nameOf(key)));
   if (kind === "movable") return Number(parent.get<MovableList<unknown>>().isErased(key as string));
-  if (kind !== "map") return 0;
+  if (kind !== "map" || !parent.seen().hasActorFrom(ERASURE_PREFIX)) return 0;
   const bounds = parent.seen().within(erasureActorOf(parent, key), 1, Infinity);
   let count = 0;
   for (let i = 0; i < bounds.length; i += 2) count += bounds[i + 1]! - bounds[i]! + 1;
@@ -62,7 +64,7 @@ function nextErasure(map: Place, key: unknown): Dot {
  * of one key.
  */
 export function isErasureActor(actor: string): boolean {
-  return actor.startsWith("~");
+  return actor.startsWith(ERASURE_PREFIX);
 }
 
 /**
@@ -71,5 +73,5 @@ export function isErasureActor(actor: string): boolean {
  * "~", with which no real actor begins.
  */
 function erasureActorOf(map: Place, key: unknown): string {
-  return `~${checksumOfJson([...map.names(), map.nameOf(key)]).toString(36)}`;
+  return ERASURE_PREFIX + checksumOfJson([...map.names(), map.nameOf(key)]).toString(36);
 }

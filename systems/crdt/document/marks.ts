@@ -104,11 +104,9 @@ export class Marks {
 
   #recordKeyed(shape: Shape, entries: Entries, op: unknown, cause: Cause): void {
     const edit = op as MovableOp<unknown> | MapOp<unknown, unknown> | OrSetOp<unknown>;
-    const idOf = (key: unknown): ValueKey => ("codec" in shape ? shape.codec.keyOf(key) : (key as string));
     if (edit.kind === "place") this.#insert(cause.dot, edit.op.dot.counter, SPAN_BYTES);
-    const keys = edit.kind === "remove" ? ("keys" in edit ? edit.keys : edit.values) : [];
     if (edit.kind !== "remove") {
-      const id = idOf("key" in edit ? edit.key : edit.value);
+      const id = idOf(shape, "key" in edit ? edit.key : edit.value);
       const entry = entries.get(id);
       if (entry !== undefined) {
         if (edit.kind === "place") return;
@@ -123,7 +121,8 @@ export class Marks {
     }
     // The operation removed keys, or its key is no longer in the state. Drop those keys' child nodes, and record the
     // change on the collection itself.
-    for (const key of keys) if (!entries.has(idOf(key))) this.children?.delete(idOf(key));
+    const keys = edit.kind === "remove" ? ("keys" in edit ? edit.keys : edit.values) : [];
+    for (const key of keys) if (!entries.has(idOf(shape, key))) this.children?.delete(idOf(shape, key));
     this.changed.raiseTo(cause.dot);
   }
 
@@ -249,6 +248,10 @@ export class Marks {
     if (marks.#isLarge(shape)) marks.#recent = new RecentKeys(version);
     return marks;
   }
+}
+
+function idOf(shape: Shape, key: unknown): ValueKey {
+  return "codec" in shape ? shape.codec.keyOf(key) : (key as string);
 }
 
 /** True if a value of this shape is a collection with keys, or a record with such a collection at any depth. */

@@ -24,8 +24,8 @@ export type Root = {
    * If true, values that a table or movable list hides may be edited. Undo needs this, while ordinary editors refuse
    * such edits.
    */
-  readonly editsHidden?: boolean;
-  emit(op: RecordOp): void;
+  readonly editsHidden: boolean;
+  emit(op: RecordOp, isDecoded: boolean): void;
 };
 
 export class Place implements Writer {
@@ -74,16 +74,19 @@ export class Place implements Writer {
     return this.shape.kind === "causal" ? this.get<Causal<unknown>>().seen : this.parent!.seen();
   }
 
-  /** Applies an operation to this value, by wrapping it in an operation for each enclosing container up to the root. */
-  emit(op: unknown): void {
+  /**
+   * Applies an operation to this value, by wrapping it in an operation for each enclosing container up to the root.
+   * `isDecoded` says that all its content is from a state, so that it need not be encoded and decoded to be checked.
+   */
+  emit(op: unknown, isDecoded: boolean = false): void {
     const parent = this.parent;
-    if (parent === null) this.#root.emit(op as RecordOp);
+    if (parent === null) this.#root.emit(op as RecordOp, isDecoded);
     else if (parent.shape.kind === "causal") parent.emit(op);
     else if (parent.shape.kind === "map") parent.emit(parent.shape.type.update(parent.get(), this.key, () => op));
-    else if (parent.shape.kind === "record") parent.emit({ field: this.key, op });
+    else if (parent.shape.kind === "record") parent.emit({ field: this.key, op }, isDecoded);
     else if (this.#root.editsHidden || !this.#isHidden()) {
       const generation = generationOf(tableOf(parent.get()).get(parent.nameOf(this.key)));
-      parent.emit(inGeneration({ kind: "update", key: this.key, op }, generation));
+      parent.emit(inGeneration({ kind: "update", key: this.key, op }, generation), isDecoded);
     } else {
       const message = `${JSON.stringify(this.names())} was deleted. Add or restore it before you edit it.`;
       throw new CrdtError(violation("unknown-member", message));

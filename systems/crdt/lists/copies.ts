@@ -19,10 +19,13 @@ export class Copies {
   #lengthMax = 0;
 
   add(copy: Copy): void {
-    const all = this.#bySource.get(copy.source.actor) ?? [];
-    this.#bySource.set(copy.source.actor, all);
-    const at = countWhile(all, (other) => compare(other, copy) > 0);
-    if (at === all.length || compare(all[at]!, copy) !== 0) all.splice(at, 0, copy);
+    const all = this.#bySource.get(copy.source.actor);
+    if (all === undefined) this.#bySource.set(copy.source.actor, [copy]);
+    else if (compare(all.at(-1)!, copy) > 0) all.push(copy);
+    else {
+      const at = countWhile(all, (other) => compare(other, copy) > 0);
+      if (compare(all[at]!, copy) !== 0) all.splice(at, 0, copy);
+    }
     this.#lengthMax = Math.max(this.#lengthMax, copy.length);
   }
 

@@ -59,7 +59,7 @@ export function readOriginOp<C>(reader: ByteReader, rule: OriginRule, kind: Cont
   if (length === 0) reader.fail("an insert holds no element.");
   const insert: ListInsert<C> = { kind: "insert", dot, left, right, stamp, content: kind.read(reader, length) };
   if (isCopy && (left?.counter ?? 0) < length) reader.fail("a copy is longer than its source.");
-  return isCopy ? { ...insert, isCopy } : insert;
+  return isCopy ? Object.assign(insert, { isCopy }) : insert;
 }
 
 function writeNeighbour(writer: ByteWriter, dot: Dot | null): void {

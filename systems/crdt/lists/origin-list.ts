@@ -104,7 +104,11 @@ export class OriginList<C> {
 
   /** Records that elements are copies of others. Known records are ignored. */
   addCopies(copies: readonly Copy[] = []): void {
-    for (const copy of copies) (this.#copies ??= new Copies()).add(copy);
+    for (const copy of copies) this.#addCopy(copy);
+  }
+
+  #addCopy(copy: Copy): void {
+    (this.#copies ??= new Copies()).add(copy);
   }
 
   read(): C {
@@ -224,7 +228,7 @@ export class OriginList<C> {
     };
     if (op.isCopy) {
       const source = { actor: op.left!.actor, counter: op.left!.counter - piece.length + 1 };
-      this.addCopies([{ actor: op.dot.actor, counter: op.dot.counter, length: piece.length, source }]);
+      this.#addCopy({ actor: op.dot.actor, counter: op.dot.counter, length: piece.length, source });
     }
     if (this.#isReady(piece)) {
       this.#integrate(piece);

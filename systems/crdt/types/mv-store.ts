@@ -95,8 +95,9 @@ export function mvStore<T>(
       const dot = readDot(reader);
       const supersedes = Clock.read(reader);
       if (supersedes.get(dot.actor) >= dot.counter) reader.fail("a write supersedes itself.");
-      if (marker !== 0) return { dot, supersedes, ...readFallback(codec, reader, marker) };
-      return { dot, supersedes, value: codec.read(reader) };
+      if (marker === 0) return { dot, supersedes, value: codec.read(reader) };
+      const { value, fallback } = readFallback(codec, reader, marker);
+      return { dot, supersedes, value, fallback };
     },
   };
 }
@@ -136,7 +137,7 @@ function writeEntry<T>(codec: ValueCodec<T>, writer: ByteWriter, entry: MvEntry<
   if (!isUnset(entry)) codec.write(writer, entry.value);
 }
 
-function readFallback<T>(codec: ValueCodec<T>, reader: ByteReader, marker: number): Omit<MvEntry<T>, "dot"> {
+function readFallback<T>(codec: ValueCodec<T>, reader: ByteReader, marker: number): { value: T; fallback: string } {
   const fallback = reader.text("the identity of a fallback");
   return { fallback, value: marker === UNSET ? (undefined as T) : codec.read(reader) };
 }

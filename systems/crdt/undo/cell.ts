@@ -141,7 +141,7 @@ function presenceCell(place: Place, key: string): Cell {
   const write: MvWrite = (next, isFallback, clock) => {
     const show = "add" in type ? type.add : type.restore;
     const edit = (next ? show : type.remove)(place.get<never>(), place.actor, key) as TableOp<unknown, unknown>;
-    place.emit({ ...edit, op: amended(edit.op as MvOp<unknown>, isFallback, clock) });
+    place.emit(Object.assign(edit, { op: amended(edit.op as MvOp<unknown>, isFallback, clock) }));
   };
   return {
     writes: namesOf(store.entries.map(({ dot }) => dot)),
@@ -197,7 +197,7 @@ function namesOf(dots: readonly Dot[]): string[] {
 
 /** Returns a store with a copy of the entries, because later operations change the array in place. */
 function snapshotOf<T>(entries: readonly MvEntry<T>[]): MvStore<T> {
-  return { entries: [...entries], deferred: new Clock() };
+  return { entries: entries.slice(), deferred: new Clock() };
 }
 
 function without<T>({ entries }: MvStore<T>, writes: ReadonlySet<string>): MvStore<T> {

@@ -57,14 +57,14 @@ export class RenamedDots {
     const seen = step.renamedThrough;
     if (seen === this.#count) return;
     step.renamedThrough = this.#count;
-    for (const key of (step.size < this.#parts.size ? step : this.#parts).keys()) {
+    (step.size < this.#parts.size ? step : this.#parts).forEach((_value, key) => {
       const entry = step.get(key);
       const part = this.#parts.get(key);
-      if (entry === undefined || part === undefined || entry.aspect === "key") continue;
+      if (entry === undefined || part === undefined || entry.aspect === "key") return;
       if (entry.aspect === "list") addCopies(entry.inserted, part.copies);
       else if (entry.aspect !== "counter") addRewrites(entry.own, part, seen, "every");
       else for (const { own } of entry.parts) addRewrites(own, part, seen, "some");
-    }
+    });
   }
 
   /** Applies all renamings to `steps`, which must be all steps of the history, and forgets the renamings. */
@@ -75,19 +75,27 @@ export class RenamedDots {
   }
 }
 
+/** Returns the intervals of a context as ranges of list elements. */
+export function rangesOf(dots: DotContext): DotRange[] {
+  const ranges: DotRange[] = [];
+  dots.forEachRange((actor, low, high) => ranges.push({ actor, counter: low, length: high - low + 1 }));
+  return ranges;
+}
+
 /** Adds the copies of the elements in `inserted`, and the copies of those copies. */
 function addCopies(inserted: DotContext, copies: Copies): void {
-  const ranges: DotRange[] = [];
-  inserted.forEachRange((actor, low, high) => ranges.push({ actor, counter: low, length: high - low + 1 }));
-  for (const range of ranges)
-    for (const { actor, counter, length, source } of copies.of(range, range.length)) {
+  const ranges = rangesOf(inserted);
+  for (let i = 0; i < ranges.length; i++) {
+    const range = ranges[i]!;
+    copies.of(range, range.length).forEach(({ actor, counter, length, source }) => {
       const shift = counter - source.counter;
       const low = Math.max(range.counter, source.counter) + shift;
       const high = Math.min(range.counter + range.length, source.counter + length) - 1 + shift;
-      if (inserted.hasRange(actor, low, high)) continue;
+      if (inserted.hasRange(actor, low, high)) return;
       inserted.addRange(actor, low, high);
       ranges.push({ actor, counter: low, length: high - low + 1 });
-    }
+    });
+  }
 }
 
 /**

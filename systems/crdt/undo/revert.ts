@@ -1,5 +1,6 @@
 /** Reverts an undo step by making ordinary operations, so that any peer can receive the undo like any other edit. */
 import { Clock } from "../causal/clock.ts";
+import type { DotContext } from "../causal/dot-context.ts";
 import type { Internals } from "../document/internals.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
@@ -11,7 +12,7 @@ import { gCounter } from "../types/counters.ts";
 import type { MvEntry, MvOp, MvStore } from "../types/mv-store.ts";
 import { CANCELS, counter } from "../types/registers.ts";
 import { type Cell, cellOf, nameOf, ownClockOf } from "./cell.ts";
-import type { Renaming } from "./renamed-dots.ts";
+import { type Renaming, rangesOf } from "./renamed-dots.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Step } from "./step.ts";
 import { isCreatedBy, isEmptyItem, liveParts, ownAdditions, partOf } from "./step.ts";
 
@@ -55,7 +56,9 @@ export function revert(
   const isFallback = direction === "undo";
   let isEffective = false;
   let hasNewItems = false;
-  for (const part of partsInOrder(step)) {
+  const parts = partsInOrder(step);
+  for (let i = 0; i < parts.length; i++) {
+    const part = parts[i]!;
     const entry = step.get(part)!;
     const place = entry.place.within(root);
     const isErased = partOf({ aspect: entry.aspect, place, key: (entry as CellEntry).key }) !== part;
@@ -80,8 +83,7 @@ export function revert(
  * Returns the parts of a step in the order in which they are reverted. The presence of map keys comes last, and inner
  * keys before outer ones, because a key is removed only if its value has become empty.
  */
-function partsInOrder(step: Step): Iterable<string> {
-  if (step.size === 1) return step.keys();
+function partsInOrder(step: Step): string[] {
   const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
   return [...step.keys()].sort((a, b) => Math.sign(depthOf(step.get(b)!) - depthOf(step.get(a)!)) || 0);
 }
@@ -109,27 +111,39 @@ function revertEntry(entry: Entry, site: Site): Outcome {
   return entry.aspect === "key" ? revertKey(entry, site) : revertCell(entry, site);
 }
 
-function revertList({ inserted, deleted }: ListEntry, { place, part, renamings }: Site): Outcome {
-  const { family, type } = place.shape as ListShape;
+function revertList({ inserted, deleted }: ListEntry, site: Site): Outcome {
+  const { family, type } = site.place.shape as ListShape;
   if (family !== "origin") return { obstacle: `the type ${type.name} keeps no place for deleted elements` };
-  // Look the state up on each use, because applying an operation can replace it by a copy.
-  const list = (): OriginList<Content> => place.get();
-  const own: DotRange[] = [];
-  inserted.forEachRange((actor, low, high) => own.push({ actor, counter: low, length: high - low + 1 }));
-  const ranges = visibleSpans(list(), own);
-  if (ranges.length > 0) place.emit({ kind: "delete", ranges: ranges.map(rangeOf) });
-  for (const piece of deleted) {
-    // A peer may have inserted between the deleted elements, so each contiguous span is reinserted directly after its
-    // own tombstones.
-    for (const range of list().spansOf(rangeOf(piece))) {
-      const start = range.counter - piece.counter;
-      const last = { actor: range.actor, counter: range.counter + range.length - 1 };
-      const op = list().prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
-      place.emit(Object.assign(op, { isCopy: true }));
-      renamings.push({ part, range, counter: op.dot.counter });
-    }
+  const hasDeleted = !inserted.isEmpty && deleteRest(inserted, site.place);
+  for (let i = 0; i < deleted.length; i++) reinsert(deleted[i]!, site);
+  return hasDeleted || deleted.length > 0;
+}
+
+/** Deletes those of the inserted elements that are left. Returns false if there are none. */
+function deleteRest(inserted: DotContext, place: Place): boolean {
+  const spans = visibleSpans(place.get(), rangesOf(inserted));
+  const ranges: DotRange[] = [];
+  for (let i = 0; i < spans.length; i++) ranges.push(rangeOf(spans[i]!));
+  if (ranges.length > 0) place.emit({ kind: "delete", ranges }, true);
+  return ranges.length > 0;
+}
+
+/**
+ * Inserts copies of deleted elements. A peer may have inserted between them, so each contiguous span is reinserted
+ * directly after its own tombstones.
+ */
+function reinsert(piece: ListEntry["deleted"][number], { place, part, renamings }: Site): void {
+  const spans = place.get<OriginList<Content>>().spansOf(rangeOf(piece));
+  for (let i = 0; i < spans.length; i++) {
+    const range = rangeOf(spans[i]!);
+    const start = range.counter - piece.counter;
+    const last = { actor: range.actor, counter: range.counter + range.length - 1 };
+    // Look the state up again, because applying an operation can replace it by a copy.
+    const list = place.get<OriginList<Content>>();
+    const op = list.prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
+    place.emit(Object.assign(op, { isCopy: true }), true);
+    renamings.push({ part, range, counter: op.dot.counter });
   }
-  return ranges.length > 0 || deleted.length > 0;
 }
 
 /** Copies a span without its extra properties, because V8 has optimized the list code for exactly this object shape. */

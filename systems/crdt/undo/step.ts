@@ -188,12 +188,12 @@ function recordCell(step: Step, target: CellTarget): () => void {
   const isNew = earlier?.isNew ?? (isCreation && isEmptyItem(target.place, target.key));
   return () => {
     const after = cellOf(target);
-    const kept = new Set(after.writes.filter((name) => name !== "" && writes.includes(name)));
-    const added = after.writes.filter((name) => !kept.has(name));
-    const replaced = writes.filter((name) => !kept.has(name));
+    const kept = after.writes.filter((name) => name !== "" && writes.includes(name));
+    const added = kept.length === 0 ? after.writes : after.writes.filter((name) => !kept.includes(name));
+    const replaced = kept.length === 0 ? writes : writes.filter((name) => !kept.includes(name));
     if (added.length === 0 && replaced.length === 0) return;
-    const value = kept.size > 0 && replaced.length > 0 ? before.valueWithout(kept) : before.value;
-    const written = kept.size > 0 && added.length > 0 ? after.valueWithout(kept) : after.value;
+    const value = kept.length > 0 && replaced.length > 0 ? before.valueWithout(new Set(kept)) : before.value;
+    const written = kept.length > 0 && added.length > 0 ? after.valueWithout(new Set(kept)) : after.value;
     // An undo that only removes a write adds no new one. Record the remaining writes and "" (no write) instead, so that
     // it can be redone while the cell still has those writes, or has none.
     const own = new Set(added.length > 0 ? added : [...kept, ""]);
