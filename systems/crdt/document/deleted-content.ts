@@ -15,8 +15,8 @@ import { entryEditedBy } from "./container.ts";
 import type { AnyMap, ListOp, ListShape, ListState, Shape } from "./shape.ts";
 
 /**
- * True if one of the operations has content that is no longer in `state`, which must contain them all. `hasOthers` says
- * that further operations are sent with them.
+ * True if one of `ops` contains content that `state` no longer has. All of `ops` must have been applied to `state`.
+ * `hasOthers` says that further operations are sent with them.
  */
 export function hasDeletedContent(
   shape: Shape,

@@ -160,9 +160,8 @@ function forEachLive(shape: Shape, store: unknown, visit: (actor: Actor, counter
 }
 
 /**
- * Returns the causal context `seen` minus `gaps`, the dots of the values that a delta omits. A merge removes each dot
- * that is in the context but not in the state. So the result conveys all removals, and leaves the omitted values as
- * they are.
+ * Returns the causal context `seen` minus the dots in `gaps`. A merge removes each dot that is in the context but not
+ * in the state, so a delta's context must lack the dots of the values that it omits.
  */
 function without(seen: DotContext, gaps: DotContext): DotContext {
   const rest = new DotContext();

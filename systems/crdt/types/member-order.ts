@@ -1,6 +1,6 @@
 /**
- * The sorted keys of a set's members. The patches of a document name a member by its position, so the order of a large
- * set is cached on first use. Later changes are kept in two short lists, because each would shift the long one.
+ * Keeps the members of a set in sorted order. A document's patches identify a member by its position, so the order of a
+ * large set is cached on first use. Later changes are kept in two short lists, because each would shift the long one.
  */
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { sortedKeys } from "./sorted-keys.ts";

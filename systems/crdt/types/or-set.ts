@@ -244,8 +244,8 @@ function drop<T>(store: OrSetStore<T>, id: ValueKey): void {
 }
 
 /**
- * Returns members among which are all that have a live dot in `dots`. That is the context of a merged state, which has
- * `count` members.
+ * Returns a superset of the members that have a live dot in `dots`, the context of a state that is being merged. That
+ * state has `count` members.
  */
 export function membersHolding<T>(store: OrSetStore<T>, dots: DotContext, count: number): OrSetStore<T>["entries"] {
   return isWorthIndexing(store.entries, count) ? holdersOf(store.entries, undefined, dots) : store.entries;

@@ -89,8 +89,9 @@ function partsInOrder(step: Step): string[] {
 }
 
 /**
- * Shows the keys and items again whose creation the undo has taken back, if they still hold what others have written.
- * Normally a claim (claims.ts) has kept them, but a device of 0.11.0 makes none, and an undo may have withdrawn it.
+ * If an undo has hidden a key or item by reverting its creation, shows it again if it holds other users' edits.
+ * Normally their write to its presence flag keeps it visible (claims.ts). But release 0.11.0 makes no such write, and
+ * the other user's undo may have withdrawn it.
  */
 function keepOthersWork(step: Step, root: Place, document: Pick<Internals, "isChangedByOthers">): void {
   // Start with the last entry, because an item is recorded before the items in it.

@@ -70,7 +70,8 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
       },
       rename: (renamings, actor) => {
         for (let i = 0; i < renamings.length; i++) this.#renamed.add(renamings[i]!, actor);
-        // This bounds the memory of the renamings, at a constant cost for each.
+        // Apply and discard the renamings once they outnumber the steps, which bounds memory at a constant amortized
+        // cost.
         if (this.#renamed.size > 2 * (this.#undos.length + this.#redos.length))
           this.#renamed.settle([...this.#undos, ...this.#redos]);
       },
