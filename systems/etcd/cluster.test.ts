@@ -29,6 +29,21 @@ test("a request that is refused, or whose member is gone, is said to be so", asy
   });
 });
 
+test("a client's watches go to the members in turn, so that a removed member cannot get several in a row", async () => {
+  await withGroup({}, async ({ call, client }) => {
+    await call("kv/put", { key: "k" });
+    const members: (string | undefined)[] = [];
+    while (members.length < 6) {
+      const { header } = await new Promise<Message<"WatchResponse">>((resolve) => {
+        void client.watch({ key: "k" }, resolve, () => undefined);
+      });
+      members.push(header?.member_id);
+    }
+    expect(members.slice(0, 3).sort()).toEqual(["1", "2", "3"]);
+    expect(members.slice(3)).toEqual(members.slice(0, 3));
+  });
+});
+
 test("a watch goes on at another member where it has ended, and each change comes once", async () => {
   await withGroup({}, async ({ call, client, restart, host }) => {
     const seen: string[] = [];
