@@ -1,4 +1,5 @@
-# `.ci/run --all`, and the nightly campaign of docs/guide/corpus-and-nightly.md on the core systems.
+# `.ci/run --all`, the verification of the corpus, and the nightly campaign of docs/guide/corpus-and-nightly.md on
+# the core systems.
 name: nightly
 on:
   schedule: [{ cron: "17 2 * * *" }]
@@ -29,6 +30,15 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: .ci/coverage --seeds 300 --base "$GITHUB_RUN_ID"
+  corpus:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm run -s seedbed -- corpus verify
   campaign:
     runs-on: ubuntu-latest
     timeout-minutes: 75
