@@ -144,7 +144,7 @@ test("a fix is offered only if it is newer than the failure, and is not the patc
     corpusFixedCommand({ ids: [id()] });
     return said();
   };
-  const NONE = /no new change.*diff -u node_modules/s;
+  const NONE = /No change in a git repository looks like the fix.*diff -u node_modules/s;
   write("lock", "sync", "reply");
   commit();
   fail("1");
