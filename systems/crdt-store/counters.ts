@@ -36,7 +36,9 @@ const extremum = (type: Service<ExtremumRegister<number>, ExtremumOp<number>>["t
     show: (state) => state.value ?? null,
   }));
 
-/** The checker of a store expects a client's call for each update, so its replicas take over no rights by themselves. */
+/**
+ * A bounded counter that does not take over rights after a restart. The checker rejects updates that no client made.
+ */
 const { inherit: _inherit, ...withoutHeirs } = boundedCounter;
 
 export const COUNTER_KINDS: { readonly [type: string]: StoreKind } = {

@@ -237,7 +237,7 @@ export class Clock {
       if (counter === 0) reader.fail("a clock holds a counter of zero.");
       dots.push({ actor, counter });
     }
-    // The copy has no spare capacity, which matters in a large state.
+    // Copy the array to drop its spare capacity, which adds up in a large state.
     result.#dots = dots.slice();
     return result;
   }

@@ -246,7 +246,7 @@ export class DotContext {
       result.#actors.push(actor);
       result.#ranges.push(ranges.slice());
     }
-    // The copies have no spare capacity, which matters in a table with a context for each row.
+    // Copy the arrays to drop their spare capacity, which adds up in a table with a context for each row.
     result.#actors = result.#actors.slice();
     result.#ranges = result.#ranges.slice();
     return result;

@@ -218,7 +218,7 @@ export class DotOwners<K> {
 
   /**
    * Returns a "double-spent-dot" violation if one of the dots is live under a key other than `key`, or else null. With
-   * `liveOf`, only the dots in the clock that it returns for their key count.
+   * `liveOf`, a dot conflicts only if it is its actor's latest in the clock `liveOf(otherKey)`.
    */
   conflict(dots: Clock, key: K, liveOf?: (key: K) => Clock | undefined): Violation | null {
     for (const { actor, counter } of dots.entries) {

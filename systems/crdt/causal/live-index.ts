@@ -1,6 +1,6 @@
 /**
- * An index of the live dots of a set or a map. With it, neither validating a redelivered update, nor merging a removal,
- * nor finding the removed dots for a peer scans all entries. It is built on first use, and is not saved.
+ * An index of the live dots of a set or a map. It avoids a scan of all entries when a replica validates a redelivered
+ * update, merges a removal, or finds the removed dots for a peer. It is built on first use, and is not saved.
  */
 import type { ValueKey } from "../value-codec.ts";
 import type { Violation } from "../violation.ts";
@@ -19,15 +19,15 @@ type Index = {
   readonly nested: Nested;
   readonly live: DotContext;
   readonly owners: DotOwners<ValueKey>;
-  /** The keys that may have changed since `live` and `owners` were updated, each with the dots that it had then. */
+  /** The keys that may have changed since `live` and `owners` were updated, each with its dots before the change. */
   readonly changed: Map<ValueKey, Dot[]>;
 };
 
-/** A collection is scanned, instead of indexed, unless it has more than this many entries for each changed one. */
+/** The index is used only if a collection has more than this many entries for each changed entry. */
 const ENTRIES_PER_CHANGE = 16;
 const INDEXES = new WeakMap<Entries, Index>();
 
-/** Must be called before an entry is added or removed, and before any dot in it changes. */
+/** Notifies the index of a change. Call it before an entry is added or removed, and before any dot in it changes. */
 export function beforeChange(entries: Entries, id: ValueKey): void {
   const index = INDEXES.get(entries);
   if (index === undefined || index.changed.has(id)) return;
@@ -40,7 +40,7 @@ export function isWorthIndexing(entries: Entries, count: number): boolean {
   return entries.size > ENTRIES_PER_CHANGE * (count + 1);
 }
 
-/** Returns all live dots of a collection, at any depth. The result is valid until it changes, and must not be modified. */
+/** Returns a collection's live dots, at any depth. The result is read-only, and valid until the collection changes. */
 export function liveDotsOf(entries: Entries, nested: Nested): DotContext {
   return indexOf(entries, nested).live;
 }

@@ -330,8 +330,8 @@ function registerEditor({ read, readAll, write }: RegisterShape, place: Place): 
 
 /**
  * Adds the `length` getter to a list editor. All editors share one getter function, because separate getters would make
- * the engine use slow objects, and every update creates editors. Put `LENGTH` last, because the engine copies a
- * literal quickly only up to its first computed key.
+ * V8 use slow objects, and every update creates editors. Callers should put `LENGTH` last in their object literal,
+ * because V8 copies a literal quickly only up to its first computed key.
  */
 function withLength<E>(editor: Omit<E, "length"> & { [LENGTH](): number }): E {
   return Object.defineProperty(editor, "length", LENGTH_PROPERTY) as E;

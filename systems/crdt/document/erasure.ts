@@ -35,7 +35,7 @@ export function checksumOfJson(data: unknown): number {
   return crc32(writer.finish());
 }
 
-/** Returns the generation of one key or item of `parent`. It is 0 for a record's field and a set's member. */
+/** Returns how often a key or item of `parent` has been erased. It is 0 for a record's field and a set's member. */
 export function generationAt(parent: Place, key: unknown): number {
   const { kind } = parent.shape;
   if (kind === "table") return generationOf(parent.get<AnyTable>().get(parent.nameOf(key)));

@@ -54,7 +54,7 @@ export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Foot
       if (footprint !== undefined) return cutToFootprint(footprint, shape.inner, state, marks);
       const { seen, store } = state as Causal<unknown>;
       const part = cutStore(shape.inner, store, marks, new Clock());
-      // The context has all removed dots, and the live dots that are sent.
+      // The delta's causal context has all removed dots, and only those live dots that the delta contains.
       let dots = without(seen, liveDotsIn(shape.inner, store));
       dots.merge(contextOf((visit) => forEachLive(shape.inner, part, visit)));
       if (marks.spans === null) {

@@ -76,7 +76,7 @@ export class Place implements Writer {
 
   /**
    * Applies an operation to this value, by wrapping it in an operation for each enclosing container up to the root.
-   * `isDecoded` says that all its content is from a state, so that it need not be encoded and decoded to be checked.
+   * Pass `isDecoded` if all its content was read from a state, to skip the validation by encoding and decoding.
    */
   emit(op: unknown, isDecoded: boolean = false): void {
     const parent = this.parent;

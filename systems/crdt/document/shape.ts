@@ -188,7 +188,7 @@ function lwwShape(type: LwwRegisterType<unknown>): RegisterShape {
     read: (state: LwwRegister<unknown>) => type.read(state),
     readAll: null,
     write: (writer, value) => type.write(writer.get(), writer.actor, value),
-    // Both values were decoded, so different primitives have different bytes.
+    // Both values are results of decoding, so two primitives have equal bytes only if they are identical.
     isEqual: (a, b) =>
       Object.is(a, b) || (typeof a === "object" && typeof b === "object" && equalBytes(bytesOf(a), bytesOf(b))),
   };

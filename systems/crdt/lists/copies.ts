@@ -14,7 +14,9 @@ import type { DotRange } from "./origin-run.ts";
 export type Copy = DotRange & { readonly source: Dot };
 
 export class Copies {
-  /** The copies for each source actor, in descending order: undos go back in time, so most copies are then appended. */
+  /**
+   * The copies for each source actor, in descending order. Undos restore newer elements first, so most are appended.
+   */
   readonly #bySource: Map<Actor, Copy[]> = new Map();
   #lengthMax = 0;
 

@@ -170,14 +170,14 @@ export class KeyedReplica<S, O> {
     for (const queue of this.#queues.values()) queue.update(key);
   }
 
-  /** True if the replica has just started, and cannot yet take over what its earlier boots own in the object. */
+  /** True just after a start, while this replica waits to take over its earlier boots' counter rights in the object. */
   #awaitsInheritance(key: string): boolean {
     if (this.#succession?.isStarting !== true || this.#succession.isConfirmed(partsWith(key))) return false;
     const state = this.get(key);
     return state !== undefined && this.#succession.inheritanceOf(state).length > 0;
   }
 
-  /** Takes over what the earlier boots of this host own in the object, if all peers have confirmed that this is safe. */
+  /** Takes over the earlier boots' counter rights in an object, once all peers have confirmed (succession.ts). */
   #inherit(key: string): void {
     const state = this.get(key);
     if (this.#succession === null || state === undefined) return;
@@ -440,7 +440,7 @@ export class KeyedReplica<S, O> {
   }
 }
 
-/** Returns the names of the parts that contain an object, for `Succession`: itself, and the Merkle nodes above it. */
+/** Returns the names under which a peer can confirm an object (succession.ts): its own, and its Merkle ancestors'. */
 function partsWith(key: string): string[] {
   const parts = [objectName(key)];
   for (let level = LEVELS, index = bucketOf(key); level >= 0; level--, index = Math.floor(index / FANOUT))

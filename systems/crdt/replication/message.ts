@@ -59,7 +59,8 @@ export type Part = {
 
 /**
  * A replica's report of the updates that it contains. Peers use reports to find the history that all replicas have, and
- * that can be trimmed: see stability.ts. They also confirm a restarted peer's contents: see succession.ts.
+ * that can be trimmed (stability.ts). A restarted peer also learns from them whether it has all updates of its earlier
+ * boots (succession.ts).
  */
 export type Report = {
   readonly type: "report";

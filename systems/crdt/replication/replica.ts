@@ -42,9 +42,9 @@ type Waiter = { readonly sequence: number; readonly copies: number; readonly don
 
 /** Maximum size in bytes of a state that the replica accepts in a transfer from a peer. */
 const STATE_BYTES_MAX = 1 << 30;
-/** The name under which peers confirm the replica's contents (succession.ts). */
+/** `Succession` tracks the peers' confirmations by part. A replica of one object has one part, with this name. */
 const WHOLE = "";
-/** A peer may transfer rights to an ended boot at any time, so the replica looks for them once in this many rounds. */
+/** The gossip rounds between checks for counter rights that a peer has transferred to an earlier boot of this host. */
 const INHERITING_ROUNDS = 20;
 
 /**
@@ -77,7 +77,7 @@ export class Replica<S, O> {
   readonly #inbox: Inbox = new Inbox(STATE_BYTES_MAX);
   readonly #mode: Mode<O>;
   readonly #succession: Succession<S, O> | null;
-  /** True while the earlier boots own something that this one has loaded, and has not taken over yet. */
+  /** True if the loaded state has counter rights of this host's earlier boots that have not been taken over yet. */
   #awaitsInheritance: boolean;
   #waiters: Waiter[] = [];
   /**
@@ -262,7 +262,7 @@ export class Replica<S, O> {
     if (this.#succession !== null) this.#supportSuccession(this.#succession);
   }
 
-  /** Sends a report to the next peer in turn, in case that peer has restarted. */
+  /** Reports this replica's version to one peer per round. A restarted peer needs that to take over its old rights. */
   #supportSuccession(succession: Succession<S, O>): void {
     const { names } = this.#peers;
     succession.endRound();
@@ -275,13 +275,13 @@ export class Replica<S, O> {
     this.#contents.trimmer?.takeReport(peer, report, this.durable);
     const succession = this.#succession;
     if (succession === null || succession.isConfirmed([WHOLE])) return;
-    // A peer that does not know the newest boots may still accept updates from ended ones.
+    // Ignore a peer that does not know the newest boots, because it may still accept updates from earlier ones.
     if (!report.boots.equals(this.#peers.boots()) || !succession.covers(this.seen, report.seen)) return;
     succession.confirm(peer, WHOLE);
     this.#inherit();
   }
 
-  /** Takes over what the earlier boots of this host own, if all peers have confirmed that this is safe. */
+  /** Takes over the counter rights of this host's earlier boots, once all peers have confirmed (succession.ts). */
   #inherit(): void {
     if (this.#succession?.isConfirmed([WHOLE]) !== true) return;
     this.#awaitsInheritance = false;

@@ -14,10 +14,13 @@ import type { Actor, Clock } from "../causal/clock.ts";
 import type { CrdtType } from "../crdt.ts";
 import { actorName, actorOf } from "./observation.ts";
 
-/** After a start, updates wait for the confirmations for up to this many rounds for each replica. */
+/** After a start, updates wait for the peers' confirmations for up to this many gossip rounds per replica. */
 const WAITING_ROUNDS = 10;
 
-/** The confirmations of the peers. Each is for a named part of the replica's contents, such as one object. */
+/**
+ * Tracks which peers have confirmed that this replica has all updates of its earlier boots. A confirmation covers a
+ * named part of the replica's contents, such as one object.
+ */
 export class Succession<S, O> {
   readonly #host: Host;
   readonly #type: CrdtType<S, O>;
@@ -33,7 +36,7 @@ export class Succession<S, O> {
     this.#peers = peers;
   }
 
-  /** Returns null for a type in which actors own nothing. */
+  /** Returns null for a CRDT type without `inherit`, which has nothing to take over after a restart. */
   static create<S, O>(
     host: Host,
     { type, peers }: { readonly type: CrdtType<S, O>; readonly peers: readonly string[] },
@@ -41,7 +44,7 @@ export class Succession<S, O> {
     return type.inherit === undefined ? null : new Succession(host, type, peers);
   }
 
-  /** The number of rounds since the start. */
+  /** The number of gossip rounds since this replica started. */
   get rounds(): number {
     return this.#rounds;
   }
@@ -51,7 +54,7 @@ export class Succession<S, O> {
     return this.#rounds < WAITING_ROUNDS * (this.#peers.length + 1);
   }
 
-  /** Returns the operations that give this boot what the earlier ones own in `state`. */
+  /** Returns the operations that transfer to this boot what the host's earlier boots own, such as counter rights. */
   inheritanceOf(state: S): O[] {
     return this.#type.inherit!(state, actorOf(this.#host), (actor) => this.#isEarlierBoot(actor));
   }
@@ -61,7 +64,7 @@ export class Succession<S, O> {
     return !theirs.some((actor, count) => count > ours.get(actor) && this.#isEarlierBoot(actor));
   }
 
-  /** Records that a peer has no update of an earlier boot in `part` which this replica lacks. */
+  /** Records a peer's confirmation: in `part`, this replica has every update of its earlier boots that the peer has. */
   confirm(peer: string, part: string): void {
     this.#confirmed.set(part, (this.#confirmed.get(part) ?? new Set<string>()).add(peer));
     this.#wake();
@@ -72,7 +75,7 @@ export class Succession<S, O> {
     return this.#peers.every((peer) => parts.some((part) => this.#confirmed.get(part)?.has(peer)));
   }
 
-  /** Must be called when a peer has restarted. The parts that all peers have confirmed stay so. */
+  /** Discards the confirmations of each part that not all peers have confirmed. Call it when a peer has restarted. */
   forgetUnfinished(): void {
     for (const [part, peers] of this.#confirmed) if (peers.size < this.#peers.length) this.#confirmed.delete(part);
   }

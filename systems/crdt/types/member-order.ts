@@ -1,6 +1,7 @@
 /**
  * Keeps the members of a set in sorted order. A document's patches identify a member by its position, so the order of a
- * large set is cached on first use. Later changes are kept in two short lists, because each would shift the long one.
+ * large set is cached on first use. Later additions and removals go into two short lists, because inserting into the
+ * long sorted array would shift its elements.
  */
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { sortedKeys } from "./sorted-keys.ts";
@@ -11,7 +12,7 @@ type Order = {
   readonly sorted: readonly ValueKey[];
   readonly added: ValueKey[];
   readonly removed: ValueKey[];
-  /** The members whose change is not in the lists yet. */
+  /** The members that were added or removed, and are not in `added` or `removed` yet. */
   readonly changed: Set<ValueKey>;
 };
 

@@ -300,8 +300,8 @@ function dropUnheld<K, T, O>(
 }
 
 /**
- * Returns the entries that have a live dot in `dots`, at any depth. That is the context of a merged state, which has
- * `count` keys.
+ * Returns the entries that have a live dot in `dots`, at any depth. `dots` is the causal context of a state that is
+ * being merged, and `count` is the number of its keys.
  */
 export function entriesHolding<K, T, O>(
   nested: DotStore<T, O>,
@@ -328,7 +328,7 @@ export function entriesHolding<K, T, O>(
   return holders;
 }
 
-/** Returns the entry of a key for a change, after adding an empty one if there is none. */
+/** Returns a key's entry so that the caller can change it, and creates an empty entry if there is none. */
 function entryOf<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: ValueKey, key: K): MapEntry<K, T> {
   beforeChange(store.entries, id);
   let entry = store.entries.get(id);

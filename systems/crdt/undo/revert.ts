@@ -80,8 +80,8 @@ export function revert(
 }
 
 /**
- * Returns the parts of a step in the order in which they are reverted. The presence of map keys comes last, and inner
- * keys before outer ones, because a key is removed only if its value has become empty.
+ * Returns the keys of an undo step's entries in the order in which they are reverted. The creation of a map key is
+ * reverted last, and inner keys before outer ones, because a key is removed only if its value has become empty.
  */
 function partsInOrder(step: Step): string[] {
   const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
@@ -120,7 +120,7 @@ function revertList({ inserted, deleted }: ListEntry, site: Site): Outcome {
   return hasDeleted || deleted.length > 0;
 }
 
-/** Deletes those of the inserted elements that are left. Returns false if there are none. */
+/** Deletes the inserted list elements that are still visible. Returns false if there are none. */
 function deleteRest(inserted: DotContext, place: Place): boolean {
   const spans = visibleSpans(place.get(), rangesOf(inserted));
   const ranges: DotRange[] = [];

@@ -270,7 +270,7 @@ function pathOf({ parent, key }: Place): string {
   return parent.shape.kind === "causal" ? pathOf(parent) : pathOf(parent) + segmentOf(parent, key);
 }
 
-/** A text follows its length, so that no two paths have the same segments. */
+/** Encodes one segment of a path. A string is prefixed with its length, so that different paths never collide. */
 function segmentOf(parent: Place, key: unknown): string {
   const generation = generationAt(parent, key);
   const name = parent.nameOf(key);
