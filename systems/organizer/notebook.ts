@@ -15,7 +15,7 @@ import {
   writerOf,
 } from "./change.ts";
 import { ChangeLog } from "./change-log.ts";
-import { type Note, type Outline, ROOT, TRASH } from "./outline.ts";
+import { type Note, type Outline, ROOT } from "./outline.ts";
 import { type Position, positionBetween } from "./position.ts";
 import { opsToward } from "./text.ts";
 
@@ -161,12 +161,6 @@ export class Notebook {
   restore(id: NoteId): void {
     if (this.outline.isPresent(this.#note(id).id)) refuse("This note is not deleted.");
     this.#commit([this.#moveBack(this.outline.placeOf(id), true)], this.#returnOf(id));
-  }
-
-  /** Permanently deletes the text of all notes in the trash. It also clears the undo history. */
-  emptyTrash(): void {
-    this.#commit(this.outline.walk(TRASH).flatMap(({ note }) => this.#rewriting(note, "", undefined)));
-    this.#undos.length = 0;
   }
 
   /**

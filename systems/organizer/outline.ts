@@ -142,13 +142,6 @@ export class Outline {
     return visits;
   }
 
-  /** Like `walk(TRASH)`, but omits each deleted subtree whose whole text is deleted too, as in an emptied trash. */
-  trash(): Visit[] {
-    const hasText = (top: Note): boolean => top.text !== "" || this.walk(top.id).some(({ note }) => note.text !== "");
-    const emptied = new Set(this.childrenOf(TRASH).filter((top) => !hasText(top)));
-    return this.walk(TRASH, (note) => !emptied.has(note)).filter(({ note }) => !emptied.has(note));
-  }
-
   /** Returns a fingerprint of all edits to a note and its subtree. A deletion records it, to detect later edits. */
   stampOf(id: NoteId): number {
     const notes = [this.#notes.get(id)!, ...this.walk(id).map(({ note }) => note as NoteState)];

@@ -47,12 +47,6 @@ export const COMMAND: Command = command({
       run: async (args) => (await scripts()).doneCommand(args),
     }),
     command({
-      name: "empty-trash",
-      summary: "erase the deleted notes, on every device that syncs",
-      flags: DATA_DIR,
-      run: async (args) => (await scripts()).emptyTrashCommand(args),
-    }),
-    command({
       name: "import",
       summary: "add the notes of a Markdown outline or of a JSON export",
       positionals: { file: required("the file") },

@@ -6,7 +6,7 @@ import { quoted } from "../../../runtime/command/errors.ts";
 import { escapeControls } from "../../../runtime/text/printable.ts";
 import type { NoteId } from "../change.ts";
 import { type NewNote, type Notebook, NotebookError } from "../notebook.ts";
-import { type Outline, ROOT, type Visit } from "../outline.ts";
+import { type Outline, ROOT, TRASH, type Visit } from "../outline.ts";
 import { dayOf } from "./days.ts";
 import { writeJson } from "./json.ts";
 import { boxOf, writeMarkdown } from "./markdown.ts";
@@ -16,7 +16,6 @@ import { readQuery } from "./query.ts";
 export type Request = { readonly under?: string | undefined } & (
   | { readonly kind: "add" | "import"; readonly notes: readonly NewNote[] }
   | { readonly kind: "done"; readonly id: string }
-  | { readonly kind: "empty-trash" }
   | {
       readonly kind: "list";
       readonly format: "text" | "markdown" | "json";
@@ -45,15 +44,11 @@ function outputOf(notebook: Notebook, request: Request): string {
     if (typeof outline.get(id)!.status !== "number") notebook.setStatus(id, notebook.nowMs());
     return "";
   }
-  if (request.kind === "empty-trash") {
-    notebook.emptyTrash();
-    return "";
-  }
   if (request.kind !== "list") {
     const ids = notebook.add(request.notes, { parent });
     return request.kind === "add" ? `${ids[0]}\n` : `Imported ${ids.length} note${ids.length === 1 ? "" : "s"}.\n`;
   }
-  let visits = request.isTrash ? outline.trash() : outline.walk(parent);
+  let visits = outline.walk(request.isTrash ? TRASH : parent);
   if (request.query !== undefined) {
     const { matches } = readQuery(request.query, dayOf(notebook.nowMs()));
     visits = visits.flatMap(({ note }) => (matches(note) ? { note, depth: 0 } : []));

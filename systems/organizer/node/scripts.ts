@@ -44,10 +44,6 @@ export function doneCommand(args: DirectoryArguments & { readonly taskId: string
   return run(args, { kind: "done", id: args.taskId });
 }
 
-export function emptyTrashCommand(args: DirectoryArguments): Promise<number> {
-  return run(args, { kind: "empty-trash" });
-}
-
 export function importCommand(args: FormatArguments & { readonly file: string }): Promise<number> {
   // The argument parser turns "-" into an empty string.
   if (args.file === "") throw new UsageError("import needs the name of a file. For standard input, give /dev/stdin.");

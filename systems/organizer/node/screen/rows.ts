@@ -1,7 +1,7 @@
 /** The rows of a view: notes, the results of queries, and lines of plots. */
 import type { NoteId } from "../../change.ts";
 import { NotebookError } from "../../notebook.ts";
-import { type Note, type Outline, ROOT, type Visit } from "../../outline.ts";
+import { type Note, type Outline, ROOT, TRASH, type Visit } from "../../outline.ts";
 import { plotLines, seriesOf } from "../plot.ts";
 import { readQuery, viewOf } from "../query.ts";
 import type { Folds } from "./folds.ts";
@@ -21,7 +21,8 @@ const RESULTS_MAX = 100;
 export function rowsOf(outline: Outline, folds: Folds, { view, focus, search, today }: Scope): Row[] {
   if (view === "search")
     return orProblem(0, () => matching(outline, search, today).map((note) => ({ note, depth: 0 })));
-  const visits = view === "trash" ? outline.trash() : focus === ROOT ? outline.all : outline.walk(focus);
+  const top = view === "trash" ? TRASH : focus;
+  const visits = top === ROOT ? outline.all : outline.walk(top);
   const rows: Row[] = [];
   for (let i = 0; i < visits.length; i++) {
     const { note, depth } = visits[i]!;

@@ -1,7 +1,7 @@
 /** The state of the organizer's screen: the view, the selection and the text being typed. It does no terminal I/O. */
 import type { NoteId } from "../../change.ts";
 import { type Notebook, NotebookError } from "../../notebook.ts";
-import { type Note, type Outline, ROOT } from "../../outline.ts";
+import { type Note, type Outline, ROOT, TRASH } from "../../outline.ts";
 import type { Sync } from "../../sync.ts";
 import { DAY_NOTATION, dateOf, dayOf, readDay } from "../days.ts";
 import { withDates, withTag } from "../tags.ts";
@@ -78,7 +78,7 @@ export class Session {
   get changedInTrash(): number {
     const version = this.notebook.log.entries.length;
     if (this.#changedInTrash.version !== version) {
-      const changed = this.outline.trash().filter(({ note }) => this.outline.isChangedInTrash(note.id));
+      const changed = this.outline.childrenOf(TRASH).filter(({ id }) => this.outline.isChangedInTrash(id));
       this.#changedInTrash = { version, count: changed.length };
     }
     return this.#changedInTrash.count;
