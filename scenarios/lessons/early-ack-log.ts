@@ -4,7 +4,6 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import { earlyAckLog, earlyAckLogClient } from "../../systems/lessons/early-ack-log.ts";
 import { unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
-import { counted } from "../../runtime/text/numbers.ts";
 import { listed } from "./index.ts";
 import { floorsOf } from "../floors.ts";
 
@@ -59,7 +58,7 @@ function acknowledgedKept(history: readonly HistoryEvent[]): Verdict {
   const lines = lost
     .slice(0, 5)
     .map(({ value, timeUs }) => `entry ${JSON.stringify(value)} was acknowledged at ${(timeUs / 1000).toFixed(3)} ms`);
-  const missing = `${counted(lost.length, "acknowledged entry is", "acknowledged entries are")} not in the final read:`;
+  const missing = `${lost.length} acknowledged ${lost.length === 1 ? "entry is" : "entries are"} not in the final read:`;
   // The signature is always plural, so that the loss of one entry and of several are the same kind of failure.
   const signatureLine = `${lost.length} acknowledged entries are not in the final read:`;
   const evidence = { property: "acknowledged-entries-kept", lines: [missing, ...lines], proof: [], signatureLine };
