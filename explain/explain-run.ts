@@ -158,7 +158,7 @@ export async function explainIn(
   };
 }
 
-/** Adds to a story the stack of an uncaught error, the callers of its steps, and the steps of a script. */
+/** Adds to an explanation's lines the stack of an uncaught error, each step's source position, and a script's steps. */
 export function annotated(
   story: readonly TracedLine[],
   recording: Recording,

@@ -78,7 +78,9 @@ export type StoryLine = {
          * The "file:line" in the code under test that made this step's observation, message or log line. Absent if unknown.
          */
         readonly source?: string;
-        /** For a guest, the calls of its libraries at this step, the innermost first: "name (file:line)". */
+        /**
+         * For an unmodified program, the stack of library calls at this step, the innermost first: "name (file:line)".
+         */
         readonly calls?: readonly string[];
         /** Set with `calls`. True if the step sends a message; false if a library invoked a callback or logged. */
         readonly isSent?: boolean;
@@ -86,7 +88,7 @@ export type StoryLine = {
     | null;
 };
 
-/** The record of the trace that a step names. */
+/** Identifies the trace record that a step of the explanation describes. */
 export type StepRecord = {
   /** The record's index in the trace. With `hasNoRecord`, it is the last record before the step. */
   readonly record: number;

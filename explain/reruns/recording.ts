@@ -38,7 +38,7 @@ export type Report = {
 
 /** A call site at which the code under test made an observation, sent a message, logged or asserted. */
 export type Site = {
-  /** The length of the trace at the call, which is the index of the record that the call makes, if any. */
+  /** The length of the trace at the time of the call. If the call adds a record, this is that record's index. */
   readonly at: number;
   readonly event: number;
   /** The host whose code was running. Null if the scenario's own code was. */

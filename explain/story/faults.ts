@@ -74,8 +74,8 @@ function effectsOf(fault: number, trace: Trace): TypedRecord[] {
 }
 
 /**
- * Returns the sentence for a needed fault, such as "This run needs the partition on n3 at 250.000 ms for 1,200 ms, which
- * dropped …", followed by the rerun counts.
+ * Returns the sentence for a fault without which the failure does not occur, such as "This run needs the partition on
+ * n3 at 250.000 ms for 1,200 ms, which dropped …", followed by the rerun counts.
  */
 function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
@@ -168,7 +168,7 @@ export function otherFaultsSentence(
   const inconclusive = effective.filter((part) => !part.isNeeded && !isConclusive(part.with, part.without));
   const tried = inconclusive.filter((part) => part.failsWithout);
   const open = inconclusive.filter((part) => !part.failsWithout);
-  // The faults were not all removed in the same reruns, so the sentences claim nothing about removing them together.
+  // Say "any one of", because the reruns did not remove all these faults together.
   const anyOf = (parts: typeof others): string => `${parts.length > 1 ? "any one of" : "the"} ${named(parts)}`;
   const spare = effective.filter((part) => !needed.includes(part) && !inconclusive.includes(part));
   return [

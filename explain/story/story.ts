@@ -78,7 +78,7 @@ export function storyOf(
   ];
 }
 
-/** Returns the steps as they are chosen before any rerun, with the last faults in place of the needed ones. */
+/** Returns preliminary steps, for display before any rerun has shown which faults matter. They show the last faults. */
 export function draftOf(recording: Recording, scenario: Scenario): readonly TracedLine[] {
   const { outcome } = recording;
   const faults = injectedBeforeFailure(outcome).filter((fault) => hasEffect(fault, outcome.trace));
@@ -104,7 +104,7 @@ function failureOf(
   return { recording, evidence, heading, end: wrongRecord(outcome, wrong), suspects, clients };
 }
 
-/** Returns the steps of a failure that its requests explain, or null for any other failure. */
+/** Returns the steps of a service's failure that can be explained by its requests, or null for any other failure. */
 function serviceSteps(failure: Failure, scenario: Setting): readonly TracedLine[] | null {
   const { recording, evidence, end, suspects, clients = [] } = failure;
   if (!isOfService(recording, scenario)) return null;

@@ -104,7 +104,7 @@ export function describeRecord(record: TraceRecord, length: number = CONTENT_MAX
   return `${record.action}${path === undefined ? "" : ` ${path}`}${outcome}${rest(others)}`;
 }
 
-/** Formats the details of a violation. Those of `host.agree` already have a sentence. */
+/** Formats the details of a violation. For `host.agree`, it uses the ready-made text in their field `conflict`. */
 export function detailsText(details: unknown): string {
   const { conflict = details } = Object(details) as { readonly conflict?: unknown };
   return typeof conflict === "string" ? conflict : JSON.stringify(details);

@@ -70,7 +70,10 @@ export function unsyncedBefore(
   return [...found.values()].slice(0, UNSYNCED_MAX);
 }
 
-/** Returns the name of a file after `renames`, which are listed latest first. A replaced file gets a name of its own. */
+/**
+ * Returns the name of a file after `renames`, which are listed latest first. A file that a rename has overwritten gets
+ * a unique placeholder name.
+ */
 function nameAfter(renames: readonly Rename[], path: string): string {
   let name = path;
   for (let i = renames.length - 1; i >= 0; i--) {

@@ -17,7 +17,10 @@ export function invariantIn({ details }: Evidence): InvariantDetails | undefined
   return "invariant" in Object(details) ? (details as unknown as InvariantDetails) : undefined;
 }
 
-/** True if a change of the state's leaf `leaf` changes the value at `path`, or the length that `path` ends with. */
+/**
+ * True if a change of the state at the path `leaf` affects the value at `path`. For example, a change of `log[2].term`
+ * affects both `log` and `log.length`.
+ */
 export function isWithin(leaf: string, path: string): boolean {
   const outer = path.replace(/\.?\b(length|size)$/, "");
   return outer === "" || leaf === path || (leaf.startsWith(outer) && /^([.[]|$)/.test(leaf.slice(outer.length)));

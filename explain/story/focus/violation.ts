@@ -21,7 +21,7 @@ export function errorSentences({ outcome, uncaught }: Recording): string[] {
   const [heading, ...origin] = (evidence.origin ?? []).map((line) => line.trim());
   const stack = name === "no-uncaught-error" && uncaught !== undefined ? callsOf({ stack: uncaught } as Error) : [];
   const calls = stack.map((call) => call.replace("(/app/", "("));
-  // If a library's parser has made the error, the origin says more than the stack.
+  // Omit a stack that lies wholly inside libraries, such as a protocol parser, if the error's origin is known.
   const hasStack = heading === undefined ? calls.length > 0 : calls.some((call) => !call.includes("node_modules/"));
   return [
     ...(hasStack ? [`Its stack: ${calls.join(" < ")}`] : []),

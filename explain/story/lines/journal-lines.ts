@@ -32,8 +32,9 @@ export function journalLines({ journal = [], outcome }: Recording, values: reado
       if (verb === "load") return json !== "[]" || i > 0 ? line("loads", `from ${folder}`) : [];
       if (verb === "snapshot") {
         const loaded = reports[i - 1]?.fields["verb"] === "load" && reports[i - 1]!.fields["json"];
-        // The snapshot of the first boot is the initial state, and one that equals the load rewrites nothing.
-        // A snapshot changes no state, so it is a file operation, which is shown only if a rule requires it.
+        // Skip the first boot's snapshot, which is the initial state, and a snapshot that equals what was just loaded.
+        // Any other changes no state, so it gets the sort "file", and is shown only if a rule of selection/rules.ts
+        // selects it.
         const snapshot = line("writes the snapshot", `over the records of ${folder}`);
         return loaded === json || i === 1 ? [] : { ...snapshot, sort: "file", changes: undefined };
       }

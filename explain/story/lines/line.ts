@@ -79,7 +79,7 @@ export type Place = { readonly at: number; readonly event: number; readonly time
 export type Sending = {
   /** Returns the start of the message's text. */
   readonly head: () => string;
-  /** A key for grouping similar messages. Unlike a line's shape, the key ignores the reply and whether the message arrived. */
+  /** A key for grouping similar messages. Unlike `Line.shape`, it ignores the reply and whether the message arrived. */
   readonly shape: string;
   /** The type of the message, such as "append" or "PUT /kv". */
   readonly type: string;

@@ -37,7 +37,7 @@ type Named = Pick<Focus, "values"> & Partial<Pick<Focus, "orderedAt" | "compared
 const TROUBLE = /\bE(?!CONNABORTED)[A-Z]{5,}\b|[Ee]rror|^client\.info/;
 /** Kinds of observation that Seedbed itself emits. They are not steps of the system under test. */
 const OWN_KINDS: readonly string[] = [WITHOUT_DISK, MID_JOB, ACKNOWLEDGED];
-/** Matches the marks with which a journal reports on its own files. A loss of records has a log line instead. */
+/** Matches the marks with which a journal reports on its own files. Lost records are reported in a log line instead. */
 const JOURNAL_MARK = /\.(journal-replaced|torn-file)$/;
 const LOSSES: readonly (readonly [action: string, Line["loses"]])[] = [
   ["disk.power-loss", "data"],
@@ -55,7 +55,8 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const isPlain = ({ kind }: Report): boolean =>
     !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !JOURNAL_MARK.test(kind);
-  // An invariant may read any part of a state, so its failure needs lines that omit no change.
+  // For a violated invariant, leave the exposed states to `stateLines`, which shows every change. `stepsOf` may omit
+  // one that the invariant has read.
   const { compared } = focus;
   const plain = reports.filter((report) => isPlain(report) && (compared === undefined || report.kind !== STATE));
   const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
@@ -170,7 +171,7 @@ function wholeText({ host, facts }: Step): string {
   return `${host} ${texts.join("; ")}`;
 }
 
-/** Returns the lines of all client operations, including those that the scenario's sentences would replace. */
+/** Returns the lines of all client operations, even in a scenario that describes its steps in its own sentences. */
 export function operationLines(trace: Trace, values: readonly string[]): Line[] {
   return clientLines(trace, values, false).filter(({ sort }) => sort === "operation");
 }

@@ -55,14 +55,15 @@ export function messageLines(
     (message) => !message.isReply && (isWhole || !isRoutineSetup(message, fates.of(message) === null)),
   );
   let requests = 0;
-  // The copies of a broadcast may each have their own id. Such messages to clients are replies to different calls.
+  // Group messages that differ only in their ids as one broadcast. Messages to clients are not grouped in that way,
+  // because different ids there mean replies to different calls.
   const clients = new Set(recordsOf(trace, "client.invoke").map(({ host }) => host));
   const copies = groupedBy(withTransactions(shown), ({ record, from, to, text, isRequest }) => {
     if (isRequest) return `${requests++}`;
     return `${record.timeUs} ${from} ${isWhole || clients.has(to) ? text : text!.replace(MESSAGE_ID, "")}`;
   });
-  // Messages whose ids differ are one broadcast only if one event sent them, each to its own receiver, with the same
-  // fate and with ids from one counter.
+  // Messages whose ids differ are one broadcast only if one event sent them to different receivers, the network treated
+  // them alike, and their ids differ only in a trailing number.
   const kindOf = (message: Message): string =>
     `${message.record.event} ${fates.of(message)} ${message.text!.match(MESSAGE_ID)?.map((id) => id.replace(/\d+$/, ""))}`;
   const isBroadcast = (group: readonly Message[]): boolean =>
@@ -159,7 +160,7 @@ function sendingLine(
   };
   const words = (length = TEXT_MAX): string => {
     if (isRequest) return `${from} to ${to}: ${said(length)}${fatesOfRun.text(first, length)}${replyText(length)}`;
-    // After a receiver without a remark, a remark could be read as being about both.
+    // If only some receivers get a remark, such as that the message was lost, each remark must name its copy.
     const isMixed = group.some((each) => fatesOfRun.text(each, length) === "");
     const receivers = group.map(
       (each) => each.to + fatesOfRun.text(each, length, isMixed ? `the copy to ${each.to} ` : ""),

@@ -66,7 +66,7 @@ export function withSources(
   const named = new Set<string>();
   return story.map(({ origin, host: _, ...line }, i) => {
     const stack = stacks[i]!;
-    // If several callers of a message are equally specific, prefer a caller outside the file that made the send.
+    // If several callers fit a message equally well, prefer one outside the file that made the send.
     const isOfTransport = (place: string): number =>
       Number(origin?.sent !== undefined && place.split(":")[0] === stack[0]!.split(":")[0]);
     const [source] = stack.toSorted((x, y) => usesOf(x) - usesOf(y) || isOfTransport(x) - isOfTransport(y));

@@ -10,7 +10,10 @@ import { TEXT_MAX } from "./words.ts";
 /** The texts of a leaf of the state before and after a change. Undefined stands for an absent leaf. */
 type Change = { readonly leaf: string; readonly before: string | undefined; readonly after: string | undefined };
 
-/** Changes of the `compared` values come first in a line, and `values` stay visible when it is shortened. */
+/**
+ * Returns a line for each change of a host's exposed state. Within a line, changes of the `compared` values, which the
+ * violated invariant read, come first. The texts in `values` stay visible if a line is shortened.
+ */
 export function stateLines(trace: Trace, compared: readonly Compared[], values: readonly string[]): Line[] {
   const states = new Map<string, Map<string, string>>();
   const booted = new Set<string>();
@@ -31,7 +34,7 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
     for (const { leaf, after } of changes) after === undefined ? state.delete(leaf) : state.set(leaf, after);
     const isCompared = ({ leaf }: Change): number =>
       Number(compared.some((each) => each.host === host && isWithin(leaf, each.path)));
-    // An empty container appears and vanishes with its elements, which have their own changes.
+    // Omit an empty container that appears or vanishes, because the changes of its elements already show that.
     const shown = changes.filter(
       ({ before, after }) => !/^(\[\]|\{\})$/.test(before ?? after ?? "") || (before && after),
     );

@@ -131,8 +131,9 @@ export function shapeOf({ record, protocol, request }: Exchange): string {
 }
 
 /**
- * Fills in a request's missing source line from other requests of the same shape, if they all agree. A driver that
- * queues or resends a request loses that line. A line that has several callers is a helper, and gives way to its caller.
+ * Fills in a request's missing source position from other requests of the same shape, if they all have the same one.
+ * The position is missing if a driver has queued or resent the request. If it lies in a helper function with several
+ * callers, the caller's position is used instead.
  */
 export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {
   const { record, request } = exchange;

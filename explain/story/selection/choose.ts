@@ -16,7 +16,7 @@ export type Choice = {
    */
   readonly responders: ReadonlySet<string>;
   readonly required: readonly Line[];
-  /** The required lines whose causes and neighbours are candidates. */
+  /** Lines that are always shown, and whose causes and nearby lines may be chosen as further steps. */
   readonly anchors: readonly Line[];
   /** How many more lines may be chosen. */
   readonly room: number;

@@ -1,4 +1,6 @@
-/** Finds one message of each type that a needed fault or action caused. */
+/**
+ * Finds the messages that result from the faults and actions without which a failure does not occur, one of each type.
+ */
 import { recordsOf } from "../../../sim/trace-records.ts";
 import { recordsBefore } from "../../trace/causes.ts";
 import { UNNAMED_CALL } from "../../trace/rpc-calls.ts";
@@ -17,8 +19,8 @@ const MESSAGES_MAX = 2000;
 const typeOf = ({ message }: Line): string => message!.type;
 
 /**
- * Returns the messages that the needed actions, or else the other needed faults, caused, each with its copies from other hosts. A type of
- * message is omitted if one of the `required` lines already shows it.
+ * Returns messages that resulted from the actions (with `isOfActions`) or the other faults that the failure depends on.
+ * Each comes with the like messages of other hosts. A message type is omitted if a `required` line already shows it.
  */
 export function consequencesOf(failed: Case, required: readonly Line[], isOfActions: boolean): Line[] {
   const { before, focus, faults } = failed;

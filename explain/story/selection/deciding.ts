@@ -33,8 +33,8 @@ export function startOf(at: number, lines: readonly Line[], causal: CausalTrace)
     return worded ? [worded] : delivering(lines, (each) => each.at === start).slice(-1);
   }
   if (NO_TIMER.test(action) || event === 0 || host === null) return own.slice(0, 1);
-  // Name the cause by its time, because its event may have no line, or be merged into the line of another event.
-  // The trace skips events without a record, so one of those may have set the timer later.
+  // Identify the event that set the timer by its time, because it may have no line of its own. Say "at or after",
+  // because a later event that left no trace record may have set the timer.
   const causeUs = trace.find((record) => record.event === cause)?.timeUs;
   const origin = causeUs === undefined ? "" : ` that was set at or after ${ms(causeUs)}`;
   const text = `${host} runs a timer${cause === 0 ? " of its first boot or of the scenario" : origin}`;
@@ -72,7 +72,7 @@ function firstRequestOf({ host, from, to }: Call, lines: readonly Line[]): Line 
   return lines.find((line) => line.message && line.host === host && line.at >= from && line.at < to);
 }
 
-/** Returns a label for a message that arrived after the wrong call had returned, and "" for any other line. */
+/** Returns a label for a message that arrived only after the call with the wrong result had returned, or else "". */
 export function latenessOf({ at, message }: Line, { wrong }: Focus): string {
   const misses = (call: Call): boolean => {
     const replies = at > call.from && at < call.to ? message?.deliveries.filter(({ to }) => to === call.host) : [];
@@ -97,8 +97,8 @@ export function outagesIn(lines: readonly Line[], { trace }: CausalTrace): Line[
 }
 
 /**
- * Returns the file calls that the operations of the proof caused: the writes at their clients and at the servers that
- * they contacted, and the calls on any host that were still pending when such an operation returned.
+ * Returns the file calls caused by the operations that demonstrate the violation: the writes at their clients and at
+ * the servers that they contacted, and the calls on any host that were still pending when such an operation returned.
  */
 export function fileWorkIn(lines: readonly Line[], { calls }: Focus, causal: CausalTrace): Line[] {
   return lines.filter(({ at, event, host, sort, doneAt, file }) => {

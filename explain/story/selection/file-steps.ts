@@ -86,7 +86,7 @@ export function pendingText(
   const later = all.filter((line) => line.host === host && line.at >= step.at);
   const work = file?.verb === "write" ? later.find(({ data }) => data === `begins to sync ${file.path}`) : step;
   const restart = later.find(({ loses }) => loses === "memory")?.at ?? Infinity;
-  // Work that a crash has interrupted never ends, and the steps of that crash show what was lost.
+  // Add no remark for a call that a crash has interrupted. It never ends, and the crash's steps show what was lost.
   if (work?.doneAt === undefined || work.doneAt > restart) return "";
   const { at, doneAt } = work;
   const deliveries = shown.flatMap(({ message }) => message?.deliveries ?? []).filter(({ from }) => from === host);

@@ -1,4 +1,4 @@
-/** Finds the steps in which the host that first went wrong wrote, replaced, dropped or loaded the violation's key. */
+/** Finds the steps in which the suspected hosts wrote, replaced, discarded or loaded the key of a violation. */
 import { recordsOf } from "../../../sim/trace-records.ts";
 import { nodeRecordsBefore } from "../../trace/causes.ts";
 import { isDistinctive } from "../focus/carriers.ts";
@@ -9,11 +9,11 @@ import { groupedBy } from "../state/schemas.ts";
 import { fateOf } from "./file-steps.ts";
 import type { Case, Found } from "./rules.ts";
 
-/** What one host did with the key: the steps that stored it, and for each drop the steps that show how it happened. */
+/** What one host did with the key: the steps that stored it, and those that discarded a stored copy (`drops`). */
 type History = { readonly host: string; readonly stores: readonly Line[]; readonly drops: readonly Drop[] };
 type Drop = readonly [discarding: Line, ...context: (Line | undefined)[]];
 
-/** Maximum number of steps that store the key, for the first host and for the second. */
+/** Maximum number of steps shown that store the key, for the first and the second host of `historiesOf`. */
 const STORES_MAX: readonly number[] = [10, 4];
 const DROPS_MAX = 2;
 const VALUES_MAX = 16;
@@ -22,21 +22,21 @@ const REWRITE_US = 100_000;
 /** What a host writes within this time of the run's start is its initial state. */
 const FIRST_BOOT_US = 50_000;
 
-/** Returns the first steps in which each host discarded the key or a missed value, with the writes around them. */
+/** Returns the first steps in which each host discarded the key or a lost value, with the writes around them. */
 export function dropsIn(failed: Case): Found[] {
   const distinct = ({ drops }: History): Drop[] => [...new Map(drops.map((drop) => [drop[0], drop])).values()];
   return historiesOf(failed).flatMap((history) => distinct(history).slice(0, DROPS_MAX).flat());
 }
 
-/** Returns the steps that stored the key, latest first, and then what the hosts recovered from after a crash. */
+/** Returns the steps that stored the key, latest first, and then the steps that loaded data after a crash. */
 export function keyHistoryOf(failed: Case): Found[] {
   const stores = historiesOf(failed).flatMap(({ stores }, i) => stores.slice(-STORES_MAX[i]!).reverse());
   return [...stores, ...recoveryIn(failed)];
 }
 
 /**
- * Returns the histories of up to two hosts: the first that dropped the key, the first that stored a missed value, or
- * the one that gave the wrong result.
+ * Returns the histories of up to two of these hosts, in this order: the first to discard the key, the first to store a
+ * value that was later lost, and the one that returned the wrong result.
  */
 function historiesOf({ before, focus, trails, causal, end }: Case): History[] {
   const { keys, written, until } = focus;
@@ -72,7 +72,7 @@ function isStoreOf(names: readonly string[], line: Line): boolean {
   return names.some((name) => (sort === "file" ? hasValue : hasName)(text, name));
 }
 
-/** Returns the steps among a host's `lines` that discard one of its `stores` before the next of those stores. */
+/** Returns the steps among a host's `lines` that discard what one of its `stores` wrote, before the next store. */
 function dropsAfter(stores: readonly Line[], lines: readonly Line[]): Drop[] {
   const writes = stores.filter(({ sort }) => sort !== "observation");
   return writes.flatMap((write, i): Drop[] => {
@@ -94,8 +94,9 @@ function dropsAfter(stores: readonly Line[], lines: readonly Line[]): Drop[] {
 }
 
 /**
- * Returns what the hosts of the needed crashes recovered from, latest crash first: the first load after the restart, and
- * the last rewrite before the crash. A rewrite can also omit state that has no key, such as a counter.
+ * For each crash that the failure depends on, latest first, returns the host's first load of data after its restart,
+ * and its last snapshot or rewrite of a file before the crash. These are shown even if they lack the key, because a
+ * rewrite can lose other state, such as a counter.
  */
 function recoveryIn({ before, faults, trace }: Case): Found[] {
   const needed = faults.flatMap(({ places, isNeeded }) => (isNeeded ? trace[places[0]!]!.event : []));

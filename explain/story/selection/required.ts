@@ -1,4 +1,4 @@
-/** Applies the rules of rules.ts, to find the lines that an explanation always shows. */
+/** Finds the lines that an explanation always shows, by applying the selection rules in rules.ts. */
 import { typed } from "../../../sim/trace-records.ts";
 import type { CausalTrace } from "../../trace/causes.ts";
 import type { Focus } from "../focus/focus.ts";
@@ -19,11 +19,14 @@ export type RequiredLines = {
   readonly lines: readonly Line[];
   /** The lines that are always shown, each with its label. An empty string means no label. */
   readonly required: ReadonlyMap<Line, string>;
-  /** The lines that the unlimited rules require. The ranking looks for the causes and neighbours of these lines. */
+  /**
+   * The lines selected by the rules that have no limit (no `least`). choose.ts fills the rest of the explanation with
+   * lines that caused these, or are near them.
+   */
   readonly anchors: readonly Line[];
   /** What the failure is about, extended by the objects of the sentence that a monitor rejected. */
   readonly focus: Focus;
-  /** How many more lines the ranking may choose. */
+  /** How many optional lines choose.ts may add. */
   readonly room: number;
   /**
    * True if the scenario's sentences identified the wrong steps and their causes, so that further lines would only
@@ -34,10 +37,13 @@ export type RequiredLines = {
 
 /** Maximum number of steps flagged as wrong that are shown. One wrong step may be harmless until a second occurs. */
 const FLAWS_MAX = 2;
-/** The number of steps that may be added to those of the unlimited rules, up to a total of TOTAL_MAX steps. */
+/**
+ * The number of steps that an explanation may have beyond those of the rules without a `least`, as long as the total
+ * stays within `TOTAL_MAX`.
+ */
 const ROOM_MIN = 14;
 const TOTAL_MAX = 35;
-/** The number of steps that the limited rules leave to the ranking (choose.ts). */
+/** The number of steps that the rules with a `least` must leave free for the optional lines of choose.ts. */
 const RANKED_MIN = 6;
 
 export function requiredIn(
@@ -78,8 +84,8 @@ export function requiredIn(
   }
   const required = stepsSoFar();
 
-  // The ranking chooses among the optional lines. A line of the sort "file" that has no `file` is the start of a file
-  // call, or a journal's snapshot. Such a line explains little by itself, so it is shown only if a rule requires it.
+  // choose.ts picks from the optional lines. A line of the sort "file" that has no `file` is the start of a file call,
+  // or a journal's snapshot. Such a line explains little by itself, so it is shown only if a rule selects it.
   const isOptional = (line: Line): boolean => !marks.has(line) && (line.sort !== "file" || line.file !== undefined);
   const rest = before.filter((line) => required.has(line) || isOptional(line));
   const isLater = (line: Line): boolean => line.event > (last?.event ?? Infinity);
@@ -106,7 +112,7 @@ function caseOf(
   const rejected = isNarrated ? rejectedLine(own, stated, failure) : undefined;
   const flaws = before.filter(({ sentence }) => sentence?.isWrong).slice(0, FLAWS_MAX);
   const { violation, focus } = violationAmong(all, before, rejected, stated, failure, causal);
-  // With sentences, messages have no lines yet. Build them here, because some may be required.
+  // If the scenario describes its steps in its own sentences, messages have no lines yet. Some rules need them.
   const traffic = isNarrated ? [...before, ...messageLines(recording, focus)] : before;
   const isOpen = flaws.length === 0 && findings === undefined;
   const trails = isOpen ? trailsOf(before, focus, causal) : [];
@@ -114,7 +120,7 @@ function caseOf(
   return { ...failure, ...lines, trace, causal, last, focus, isNarrated, isOpen };
 }
 
-/** Returns the required lines with their labels, after merging those whose rules allow it. */
+/** Returns the lines that are always shown, with their labels. Similar lines are merged as `merging` allows. */
 function merged(
   marks: ReadonlyMap<Line, string>,
   merging: ReadonlyMap<Line, Merging>,

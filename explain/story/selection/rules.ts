@@ -1,4 +1,7 @@
-/** The table of rules for the lines that an explanation always shows. explain/README.md describes each rule. */
+/**
+ * The rules that select the lines which an explanation always shows, such as the violation and the faults.
+ * explain/README.md describes each rule.
+ */
 import type { Trace, TypedRecord } from "../../../sim/trace-records.ts";
 import type { CausalTrace } from "../../trace/causes.ts";
 import type { Focus } from "../focus/focus.ts";
@@ -19,32 +22,35 @@ import { settingCallsOf, settingChangesOf } from "./setters.ts";
 import { laterLines, type Trail } from "./trails.ts";
 import { isInEventOf } from "./violation-line.ts";
 
-/** A failure, with the lines and the other facts that the rules read. */
+/** The input of the selection rules: a failure, the lines that could be shown, and what is known about them. */
 export type Case = Failure & {
   readonly trace: Trace;
   readonly causal: CausalTrace;
   readonly focus: Focus;
-  /** The record at which the run became wrong. Undefined if the failure is that something never happened. */
+  /** The trace record of the violation. Undefined if the failure is that something never happened. */
   readonly last: TypedRecord | undefined;
   readonly all: readonly Line[];
   /** The lines up to the violation. */
   readonly before: readonly Line[];
-  /** The lines up to the violation, including the lines of messages that the scenario's sentences would replace. */
+  /** Like `before`, but with the lines of messages even if `isNarrated` is true. */
   readonly traffic: readonly Line[];
   readonly faults: readonly FaultLine[];
   readonly violation: Line | undefined;
-  /** The sentence of the record that a monitor rejected. */
+  /** The line with the scenario's description of the observation that a monitor rejected. */
   readonly rejected: Line | undefined;
-  /** The first steps that the scenario's sentences flag as wrong. */
+  /** The first steps that the scenario's own descriptions flag as wrong (`isWrong`). */
   readonly flaws: readonly Line[];
   readonly trails: readonly Trail[];
-  /** True if the scenario's sentences replace messages, files and observations. */
+  /** True if the scenario describes its steps in its own sentences, instead of by messages, files and observations. */
   readonly isNarrated: boolean;
-  /** True if neither a flagged step nor a service's findings give the cause, so that the data must be followed. */
+  /**
+   * True if the cause is still unknown: no step is flagged as wrong, and no analysis of a service's requests explains
+   * the failure. The rules then trace the violation's values through the run.
+   */
   readonly isOpen: boolean;
 };
 
-/** A required line, with or without a label. */
+/** A line that a selection rule wants shown, with or without a label. Undefined is ignored. */
 export type Found = Line | undefined | [line: Line | undefined, mark: string];
 
 /**
@@ -57,7 +63,7 @@ export type Rule = {
   readonly name: string;
   /** Returns true if the rule is used for this failure. Default: the rule is always used. */
   readonly applies?: (failed: Case) => boolean;
-  /** Returns the lines that the rule requires. `required` has the lines of the earlier rules. */
+  /** Returns the lines that must be shown. `required` has the lines that earlier rules have selected. */
   readonly lines: (failed: Case, required: readonly Line[]) => readonly Found[];
   /** Which of the rule's lines may share one step. Default: "none". */
   readonly merging?: Merging;
@@ -102,7 +108,7 @@ export const RULES: readonly Rule[] = [
   {
     name: "lost element",
     applies: isOpen,
-    // Use the failure's own evidence, which ends at the first wrong result. The result in the heading may be a later one.
+    // Use the evidence that ends at the first wrong result. The explanation's heading may name a later result.
     lines: ({ evidence, recording, all, focus, end, violation }) =>
       lossLines(evidence, all, linksOf(recording.outcome, all), focus).map((line) =>
         line.at === end ? (violation ?? line) : line,
@@ -169,7 +175,7 @@ export const RULES: readonly Rule[] = [
   },
 ];
 
-/** Returns the steps that the sentences flag as wrong, with their causes, or else the causes of the rejected line. */
+/** Returns the steps that the scenario flags as wrong, with their causes, or else the causes of `Case.rejected`. */
 function flawLines({ before, flaws, rejected }: Case): Found[] {
   const lineOf = new Map(before.map((line) => [line.sentence, line]));
   const causesOf = (line: Line | undefined): Line[] =>
@@ -179,7 +185,7 @@ function flawLines({ before, flaws, rejected }: Case): Found[] {
   return [[flaws[0], flaws[0] === rejected ? "" : FIRST_WRONG], ...flaws, ...causes];
 }
 
-/** Returns the file operations in the folders that the violation names, and those around the needed crashes. */
+/** Returns the file operations in the folders that the violation names, and around the crashes that it depends on. */
 function filesOf(failed: Case): Found[] {
   const { recording, evidence, trace, before, last, flaws, focus, isNarrated } = failed;
   const files = isNarrated ? fileLines(recording, focus.values) : before;

@@ -15,7 +15,7 @@ const CALLS_MAX = 4;
 export function settingChangesOf({ evidence, recording, before, traffic, causal, focus }: Case): (Line | undefined)[] {
   const changes = focus.compared!.map(({ host, path, isPrevious }) => {
     const own = before.filter((line) => line.host === host && line.leaves?.some((leaf) => isWithin(leaf, path)));
-    // A previous value was set before the event that violated the invariant.
+    // A value from `previous` was set before the event that violated the invariant.
     return own.findLast(({ event }) => !isPrevious || event < causal.trace[focus.until]!.event);
   });
   const lines = [...new Set(changes)].filter((line) => line !== undefined).sort((x, y) => y.at - x.at);
@@ -25,8 +25,9 @@ export function settingChangesOf({ evidence, recording, before, traffic, causal,
 }
 
 /**
- * Returns the call that first wrote each value of the violation, unless a required step of the caller shows that value.
- * A monitor's violation lists no calls, so the last call on each object and host that the violation names is added.
+ * Returns the call that first wrote each value that the violation names, unless a `required` line of the same client
+ * already shows that value. A monitor's violation lists no calls, so for it this adds the last write that mentions each
+ * object and host that it names.
  */
 export function settingCallsOf(failed: Case, required: readonly Line[]): (Line | undefined)[] {
   const { recording, evidence, trace, before, focus } = failed;

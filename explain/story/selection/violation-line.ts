@@ -14,7 +14,7 @@ import type { Failure } from "./pipeline.ts";
 
 const OBJECTS_MAX = 4;
 
-/** Returns the line of the violation, and the focus extended by the objects and calls that this line adds. */
+/** Returns the line of the violation, and a copy of the focus `stated` with the objects and calls that it involves. */
 export function violationAmong(
   all: readonly Line[],
   before: readonly Line[],
@@ -34,8 +34,8 @@ export function violationAmong(
 }
 
 /**
- * Returns the step at the time that the evidence names. An overlap counts as a violation only after a tolerance, so
- * this is the step at which it began.
+ * Returns the step at the time that the evidence names. An overlap, such as of two holders of a lock, is reported only
+ * after a tolerance has passed, so this finds the earlier step at which it began.
  */
 function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients }: Failure): Line | undefined {
   if (evidence.timeUs === undefined || (evidence.about === undefined && evidence.sort !== "safety")) return;
@@ -44,9 +44,7 @@ function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients
   return timed ?? named.findLast(({ sentence, host }) => sentence && clients?.includes(host));
 }
 
-/**
- * Returns the lines up to the violation, omitting those that the line of a fault or a service's finding already covers.
- */
+/** Returns the lines up to the violation, except those that repeat a fault's line or a step of `failure.findings`. */
 export function linesBefore(
   all: readonly Line[],
   faults: readonly FaultLine[],
@@ -56,14 +54,14 @@ export function linesBefore(
   const { recording, end, findings } = failure;
   const last = end === null ? undefined : recording.outcome.trace[end]!;
   const isOwn = (line: Line): boolean => line.sort === "sentence" && isInEventOf(last, line);
-  // If no sentence of the violation's event precedes the violation, accept a later one: a system may summarize an event
-  // at its end.
+  // If the scenario describes the violation's event only after the violation, include those later lines too. A system
+  // may summarize an event at its end.
   const isSummedUp = !all.some((line) => line.at < until && isOwn(line));
   const covered = new Set([last?.event, ...faults.map(({ line }) => line.event)]);
   const isCovered = ({ sort, event, loses }: Line): boolean =>
     sort === "machine" && covered.has(event) && loses !== "memory" && (findings !== undefined || loses !== "data");
   const taken = new Set([...(findings?.steps ?? []).map(({ at }) => at), ...(findings?.hidden ?? [])]);
-  // For a service, the requests make the lines of operations and of successful connections redundant.
+  // For a service, the steps show requests, which makes the lines of operations and successful connections redundant.
   const isImplied = ({ at, sort, isTrouble }: Line): boolean =>
     findings !== undefined && (taken.has(at) || sort === "operation" || (sort === "connection" && !isTrouble));
   return all.filter((line) => (line.at < until || (isSummedUp && isOwn(line))) && !isCovered(line) && !isImplied(line));
@@ -98,8 +96,8 @@ export function layerOf({ kind }: Report): string {
 }
 
 /**
- * Returns the sentence line of the record that a monitor rejected. If it returns undefined, the monitor's own message
- * is shown instead.
+ * Returns the line with the scenario's description of the observation that a monitor rejected. If this returns
+ * undefined, the monitor's own message is shown instead.
  */
 export function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus, failure: Failure): Line | undefined {
   const { recording, evidence, end } = failure;
@@ -107,15 +105,15 @@ export function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus,
   const rejected = rejectedIn(failure);
   const sentences = ofEvent.filter(({ sort }) => sort === "sentence");
   const ofRejected = sentences.filter(({ origin }) => origin?.worded === rejected);
-  // If only one record of the event has sentences, use them. Otherwise use only those of the rejected record.
+  // If the scenario describes only one observation of the event, use that. Otherwise use only the rejected one.
   const lines = new Set(sentences.map(({ origin }) => origin?.worded)).size === 1 ? sentences : ofRejected;
   const named = ({ sentence }: Line): number =>
     sentence!.about.filter((name) => hosts.has(name) || values.some((value) => hasName(name, value))).length;
   const quoted = ({ sentence }: Line): number =>
     sentence!.about.filter((name) => hasName(evidence.sentence!.toLowerCase(), name.toLowerCase())).length;
   const best = lines.filter(named).sort((x, y) => named(x) - named(y) || quoted(x) - quoted(y));
-  // If the evidence names objects that no sentence has, choose no line: a missed deadline is noticed at an arbitrary,
-  // unrelated record.
+  // If the evidence names objects that none of these lines mentions, choose no line, because a missed deadline is
+  // noticed at an arbitrary, unrelated observation.
   const unnamed = evidence.about === undefined ? (ofRejected[0] ?? lines.at(-1)) : undefined;
   return ofRejected.findLast(({ sentence }) => sentence!.causes !== undefined) ?? best.at(-1) ?? unnamed;
 }
