@@ -45,7 +45,7 @@ export function controlText({ scenario, properties, disk, needsOverlap, reason =
     ].join("\n");
   if (disk === undefined)
     return [
-      `${scenario} fails without any fault ${what}`,
+      `${scenario} fails without any fault (${runLabel(run)} with its faults removed): ${properties.join(", ")}.`,
       ...reason.map((line) => `    ${escapeControls(line.trim().slice(0, REASON_LENGTH_MAX))}`),
       `  ${adviceOn(needsOverlap)}`,
       "  --set hasFaults=false runs the campaign without faults.",

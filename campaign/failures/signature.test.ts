@@ -39,6 +39,7 @@ test("a kind omits the colon that introduces the evidence's further lines, and k
   const run = judged([{ name: "kept", lines: ["2 entries are lost:", "e1", "e2"] }]);
   expect(formerKindsOf(run).formerKinds).toEqual({ "kept: … entries are lost": "kept: … entries are lost:" });
   expect(describeKinds(run)).toEqual(["kept: … entries are lost"]);
+  expect(describeKinds(judged([{ name: "kept", lines: ["see [a][b]"] }]))).toEqual(["kept: see …"]);
 });
 
 const event = (

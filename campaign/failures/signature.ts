@@ -74,8 +74,9 @@ function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[]
         former: anomaly === SAME_TERM ? SAME_TOKEN : (formerKind ?? anomaly),
       }));
     // Drop the colon from a sentence that introduces further lines, so that it is not part of the kind of failure.
-    const anomalies =
-      errors.length === 0 ? [former.replace(/:$/, "")] : errors.map((error) => errorKind(error, run.history));
+    // Adjacent masked values become one.
+    const tidied = former.replace(/:$/, "").replace(/…+/g, "…");
+    const anomalies = errors.length === 0 ? [tidied] : errors.map((error) => errorKind(error, run.history));
     return [...new Set(anomalies)].map((anomaly) => ({ property, anomaly, former }));
   });
 }

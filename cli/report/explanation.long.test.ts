@@ -168,6 +168,13 @@ test("a system that reports nothing is explained by its messages", async () => {
   expect(debugLine(explanation, "replay r.json")).toBe("Debug: replay r.json --break-at violation");
 });
 
+test("a heading that ends with a colon is followed by its details", async () => {
+  const outcome = await execute(lessonStaleRead, STALE_READ);
+  const verdict = { kind: "invalid", evidence: { property: "kept", lines: ["1 entry is lost:", "e76"], proof: [] } };
+  const lines = explanationLines({ wrong: null }, { ...outcome, verdicts: [{ name: "kept", verdict }] });
+  expect(lines).toEqual(["kept fails: 1 entry is lost:", "  e76"]);
+});
+
 test("the writes of one event are joined into lines", async () => {
   const node = async () => {
     for (const text of ["goroutine ", "1", "\n", "\n", "exit\n"]) process.stderr.write(text);

@@ -44,11 +44,13 @@ export function explanationLines(
   const earlier =
     first === sentenceOf(evidence) || !isOther
       ? []
-      : [`In the history up to the marked step: ${withClientNames(first, clients)}`];
+      : [`In the history up to the marked step: ${withClientNames(first.replace(/:$/, ""), clients)}`];
+  // The further lines of an invariant have its values, and a sentence that ends with a colon introduces its details.
+  const hasDetails = invariantIn(evidence) || sentenceOf(evidence).endsWith(":");
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
-    ...(invariantIn(evidence) ? evidence.lines.slice(1) : []).flatMap((line) => paragraph("  ", line)),
+    ...(hasDetails ? evidence.lines.slice(1) : []).flatMap((line) => paragraph("  ", line)),
     ...shownProof(evidence).flatMap((each) => operationParagraph(each, clients, evidence.named?.values ?? [])),
     ...[...earlier, ...noteLines(outcome.result)].flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
@@ -129,7 +131,7 @@ function printed({ part, text, step }: StoryLine, story: readonly StoryLine[], e
  */
 function sentenceOf({ lines }: Evidence): string {
   const frame = lines.findIndex((line) => /^\s*at /.test(line));
-  return [lines[0], ...(frame > 1 ? [lines[frame - 1]] : [])].join(" ").replace(/:$/, "");
+  return [lines[0], ...(frame > 1 ? [lines[frame - 1]] : [])].join(" ");
 }
 
 /**
