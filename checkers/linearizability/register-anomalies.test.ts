@@ -34,6 +34,10 @@ describe("the anomalies of a register", () => {
       [put(0, 1, 0, 1), put(0, 2, 2, 3), get(1, 1, 5, 6), get(2, 1, 7, 8)],
       "lost write: process 1 read 1, although process 0's write of 2 had completed 2 ms earlier. None of the 2 later reads saw that write",
     ],
+    [
+      [put(0, 1, 0, 5), put(1, 2, 1, 3), get(1, 1, 6, 7), get(1, null, 9, 10)],
+      "lost write: process 1 read null, although process 0's write of 1 had completed 4 ms earlier",
+    ],
     [[get(0, 7, 0, 1)], "value never written: process 0 read 7, which no completed or pending operation wrote"],
     [
       [get(0, 7, 0, 1), put(1, 7, 4, 5)],

@@ -81,8 +81,11 @@ const overwritten: Rule = (access, register) => {
   const isBetween = (each: Access): boolean =>
     each.operation.call > writtenBy && each.operation.return < operation.call && holdsOther(each, found);
   const between = register.accesses.filter(isBetween);
-  const newer = between.findLast((each) => each.wrote !== undefined) ?? between.at(-1);
-  if (newer === undefined) return undefined;
+  const latest = between.findLast((each) => each.wrote !== undefined) ?? between.at(-1);
+  if (latest === undefined) return undefined;
+  // A concurrent write may have replaced the latest one. If a read has shown that, name the write that the read saw.
+  const seen = between.findLast((each) => each.operation.call > latest.operation.return)?.found;
+  const newer = between.findLast((each) => is(each.wrote, seen)) ?? latest;
   const earlier = `${gap(newer.operation, operation)}earlier`;
   const value = left(newer)!; // defined, as holdsOther has checked
   const values = [found, value].some((each) => show(each).endsWith("..."))
@@ -103,11 +106,15 @@ const overwritten: Rule = (access, register) => {
   }
   const text = `${finding(access)}, although ${whose(newer, access)} ${what(newer)} had completed ${earlier}`;
   const after = register.accesses.filter(
-    (each) => each.found !== undefined && each.operation.call > newer.operation.return,
+    (each) => each.found !== undefined && each.operation.call > latest.operation.return,
   );
-  const isLost = after.length > 1 && !after.some((each) => is(each.found, value)) && is(after.at(-1)?.found, found);
+  const isLost =
+    after.length > 1 && !after.some((each) => is(each.found, left(latest))) && is(after.at(-1)?.found, found);
   if (!isLost) return anomaly("stale read", text);
-  return anomaly("lost write", `${text}. None of the ${after.length} later reads saw that write`);
+  return anomaly(
+    "lost write",
+    newer === latest ? `${text}. None of the ${after.length} later reads saw that write` : text,
+  );
 };
 
 /** Detects two reads that returned different values although no write was in progress during or between them. */

@@ -120,3 +120,20 @@ test("an uncaught error has its whole stack", async () => {
   const { text } = await explained(workload({ ...list, servers: { n1: server } }), [call("add", "i70")]);
   expect(text).toMatch(/^Its stack: inner \(\S+:\d+\) < middle .* < outer /);
 });
+
+test("a reply has its time of arrival if its caller has received another listed message before it", async () => {
+  const server = (host) => {
+    const items: string[] = [];
+    const add = async (item) => {
+      if (host.name === "n2") return api.client(host, "n1").ping();
+      items.push(item);
+      await api.client(host, "n2").add(item);
+    };
+    api.serve(host, { add, list: () => items, ping: () => void items.splice(0) });
+  };
+  const assert = (_, [{ result }]) => result.includes("i70");
+  const { text } = await explained(workload({ ...list, servers: { n1: server, n2: server }, assert }), [
+    call("add", "i70"),
+  ]);
+  expect(text).toMatch(/n1 to n2: add\("i70"\) -> \S+ \(the reply arrives at [\d.]+ ms\)\nn2 to n1: ping\(\) -> \S+\n/);
+});

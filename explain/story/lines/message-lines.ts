@@ -9,7 +9,7 @@ import { isRecord, recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import { lossReasons, overtakenAmong } from "../../trace/breaks.ts";
 import { type Message, messagesOf } from "../../trace/messages.ts";
-import { RPC_HELLO, withRpcCalls } from "../../trace/rpc-calls.ts";
+import { RPC_HELLO, UNNAMED_CALL, withRpcCalls } from "../../trace/rpc-calls.ts";
 import { brief } from "./brief.ts";
 import { changesNothing } from "../requests/exchanges.ts";
 import type { Focus } from "../focus/focus.ts";
@@ -114,7 +114,12 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
     if (first === undefined) return isLate(message, trace.length - 1) ? "lost" : null;
     return second !== undefined || isLate(message, first) ? "late" : null;
   };
-  const whyLost = lossReasons(trace);
+  const reasonOf = lossReasons(trace);
+  // An unnamed call has sent only its handshake, which the receiver may well have read.
+  const whyLost = (message: Message): string =>
+    message.text === UNNAMED_CALL
+      ? reasonOf(message).replace(/^is never read.*/, "its handshake does not complete")
+      : reasonOf(message);
   const overtaken = overtakenAmong(sent);
   const text: Fates["text"] = (message, length, subject = "") => {
     const times = listed(message.arrivals.map((each) => ms(trace[each]!.timeUs)));

@@ -2,6 +2,7 @@
  * Finds the steps that an explanation must show for a violation, by fixed rules. tests/explanations/rules.fixture.ts
  * checks them against the trace.
  */
+import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, isRecord, recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import { type CausalTrace, recordsBefore } from "../../trace/causes.ts";
@@ -79,6 +80,24 @@ export function latenessOf({ at, message }: Line, { wrong }: Focus): string {
     return !!replies?.length && replies.every((each) => each.at > call.to);
   };
   return wrong.some(misses) ? "arrives after the call returned" : "";
+}
+
+/**
+ * Returns a remark with the time at which a request's reply arrives, if the caller does or receives something else among
+ * the `shown` steps before then. The reply shares the request's line, so it would otherwise seem to come first.
+ */
+export function replyArrivalText(line: Line, shown: readonly Line[], trace: readonly TraceRecord[]): string {
+  const { host, event, message, repeats = [] } = line;
+  const arrival = message?.isRequest ? message.deliveries.find(({ to }) => to === host)?.at : undefined;
+  if (arrival === undefined || arrival === Infinity || repeats.length > 0 || message!.fates.length > 0) return "";
+  const isMeanwhile = (at: number): boolean => at > line.at && at < arrival;
+  const isOvertaking = (other: Line): boolean =>
+    (other.host === host && other.event > event && isMeanwhile(other.at)) ||
+    (other.message?.deliveries ?? []).some(({ from, to, sentAt, at }) =>
+      other.at > line.at ? to === host && isMeanwhile(at) : from === host && isMeanwhile(sentAt),
+    );
+  const isOvertaken = shown.some((other) => other !== line && isOvertaking(other));
+  return isOvertaken ? ` (the reply arrives at ${ms(trace[arrival]!.timeUs)})` : "";
 }
 
 function delivering(lines: readonly Line[], isWanted: (delivery: Delivery) => boolean): Line[] {

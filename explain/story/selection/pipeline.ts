@@ -13,7 +13,7 @@ import type { Suspect } from "../../reruns/without.ts";
 import { nodeRecordsBefore, type CausalTrace, causalTrace } from "../../trace/causes.ts";
 import { silenceNote } from "./blamed-call.ts";
 import { choose } from "./choose.ts";
-import { latenessOf } from "./deciding.ts";
+import { latenessOf, replyArrivalText } from "./deciding.ts";
 import { faultLinesOf, unmarkedNote } from "../lines/fault-lines.ts";
 import { KINDS_MAX } from "../lines/file-lines.ts";
 import { type Focus, focusOf } from "../focus/focus.ts";
@@ -84,7 +84,11 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const marked = (line: Line, shown?: readonly Line[]): TracedLine => {
     const marks = [line.isUnsynced && NOT_SYNCED, required.get(line), latenessOf(line, focus)];
     if (line.event > (outcome.trace[end ?? -1]?.event ?? Infinity)) marks.push("afterwards");
-    const pending = shown === undefined ? "" : pendingText(line, shown, all, focus, outcome.trace);
+    const pending =
+      shown === undefined
+        ? ""
+        : pendingText(line, shown, all, focus, outcome.trace) +
+          (latenessOf(line, focus) ? "" : replyArrivalText(line, shown, outcome.trace));
     return stepOf({ ...line, words: () => line.words() + pending }, outcome.trace, marks.filter(Boolean).join(", "));
   };
   if (hasAllSteps) return lines.map((line) => marked(line));
