@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { demandUnedited, prepare } from "./prepare.ts";
 
 const CHOICE = {
-  scenarios: ["crdt-merkle"],
+  scenarios: ["lsm-lying-disk"],
   all: false,
   grep: null,
   set: {},
