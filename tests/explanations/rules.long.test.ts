@@ -32,7 +32,9 @@ test("the reply that counted is shown, a later one is marked, and a delay names 
     forUs: 1,
   };
   const { text } = await explained(subject, [call("add", "i70"), call("add", "i70")]);
-  expect(text).toMatch(/to n1: list\(\) -> \["i70".*\]\n.*to n2: list\(\) -> \[\] <- arrives after the call returned/);
+  expect(text).toMatch(
+    /to n1: list\(\) -> \["i70".*\] \(the reply arrives at [\d.]+ ms\)\n.*to n2: list\(\) -> \[\] <- arrives after the call returned/,
+  );
   expect(variantOf(delay).remarks).toBe(' ("add" messages with their retries)');
 });
 
