@@ -44,8 +44,6 @@ type Waiter = { readonly sequence: number; readonly copies: number; readonly don
 const STATE_BYTES_MAX = 1 << 30;
 /** `Succession` tracks the peers' confirmations by part. A replica of one object has one part, with this name. */
 const WHOLE = "";
-/** The gossip rounds between checks for counter rights that a peer has transferred to an earlier boot of this host. */
-const INHERITING_ROUNDS = 20;
 
 /**
  * A replica of one CRDT on a host. It stores its updates on disk, and sends them to its peers as deltas.
@@ -268,7 +266,8 @@ export class Replica<S, O> {
     succession.endRound();
     const report = { type: "report", seen: this.seen.copy(), boots: this.#peers.boots(), time: 0 } as const;
     if (names.length > 0) this.#mode.send(names[succession.rounds % names.length]!, report);
-    if (succession.rounds % INHERITING_ROUNDS === 0) this.#inherit();
+    // A peer may still transfer rights to an earlier boot. Finding them visits the whole state, so the pauses double.
+    if (Number.isInteger(Math.log2(succession.rounds))) this.#inherit();
   }
 
   #takeReport(peer: string, report: Report): void {
