@@ -191,7 +191,7 @@ export class RestoreDrill {
       const view = await admin.group(name);
       return view?.configuration.voters.includes(view.member) || undefined;
     };
-    // Sometimes try this before the state shrinks. The member must then retry its failed snapshot later.
+    // Adding a member must fail while the state exceeds snapshotBytesMax. The leader must retry that snapshot later.
     if (host.random.chance(200_000))
       host.always(!(await tryToAdd()), PROPERTY, () => `${name} was added although the snapshot is too large`);
     await this.#insist(host, client, { f: "delete", key: "ballast" });

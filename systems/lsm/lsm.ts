@@ -42,7 +42,7 @@ export async function openLsm(
   options: LsmOptions = {},
   platform: Platform = {},
 ): Promise<Lsm> {
-  // The engine's rare situations are goals of its own scenarios, so a user's campaign must not list them as untested.
+  // Report only the `sometimes` assertions that are reached, so that a user's campaign does not list the others.
   const sometimes: LsmHost["sometimes"] = (isReached, name) => (isReached ? host.sometimes(true, name) : undefined);
   return (await openLsmParts({ ...host, sometimes }, directory, options, platform)).db;
 }

@@ -20,8 +20,8 @@ export type RequiredLines = {
   /** The lines that are always shown, each with its label. An empty string means no label. */
   readonly required: ReadonlyMap<Line, string>;
   /**
-   * The lines selected by the rules that have no limit (no `least`). choose.ts fills the rest of the explanation with
-   * lines that caused these, or are near them.
+   * The required lines that are shown however long the explanation gets. choose.ts fills the remaining room with lines
+   * that caused these, or are near them.
    */
   readonly anchors: readonly Line[];
   /** What the failure is about, extended by the objects of the sentence that a monitor rejected. */
@@ -62,7 +62,7 @@ export function requiredIn(
     const [line, mark = ""] = Array.isArray(found) ? found : [found];
     if (line === undefined) return;
     marks.set(line, [...new Set([...(marks.get(line)?.split(", ") ?? []), mark])].filter(Boolean).join(", "));
-    // If two rules would merge a line in different ways, the line is not merged.
+    // A rule says whether its lines may be merged with similar ones into one step. If two rules differ, they may not.
     const allowed = failure.hasAllSteps ? "none" : (rule.merging ?? "none");
     merging.set(line, (merging.get(line) ?? allowed) === allowed ? allowed : "none");
   };

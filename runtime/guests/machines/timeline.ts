@@ -327,8 +327,8 @@ export class Timeline implements CallScheduler {
 }
 
 /**
- * True if `conflict` is the earliest-made call in `later` whose result would change. Only then can a rerun reverse it.
- * `view` has the calls of `later` up to `conflict` applied.
+ * True if no call in `later` that was made before `conflict` would also get another result on `view`. Only then can a
+ * rerun reverse the order of the race with `conflict`. `view` has the calls of `later` up to `conflict` applied.
  */
 function isSoleConflict(conflict: Entry, later: readonly Entry[], view: Target): boolean {
   return later

@@ -85,7 +85,7 @@ export class Succession<S, O> {
     this.#wake();
   }
 
-  /** Resolves after the next confirmation or round. */
+  /** Resolves after the next call of `confirm`, or at the end of the next gossip round. */
   whenChanged(): Promise<void> {
     return new Promise((done) => this.#waiters.push(done));
   }

@@ -48,7 +48,7 @@ export class Divergence {
   doubtedAt = 0;
   /** The time at which `doubtedAt` was set. */
   #doubtedUs = 0;
-  /** The value of `doubtedAt` that was stored before the restart. The peers that disagreed may be down now. */
+  /** The command count at which a peer's hash differed before the restart. That peer may be down now. */
   #earlierDoubtAt = 0;
   readonly #host: Host;
   readonly #settings: Settings;
