@@ -66,11 +66,11 @@ test("seeds are added until a fault has an effect, the same with more workers an
 test("after 20 added seeds without effect, even a guided campaign is unknown", async () => {
   const { code, added, vacuous } = await campaign("-g idle|scripted --seeds 2 --base b --strategy coverage");
   expect([code, added]).toEqual([2, { idle: 20, scripted: 20 }]);
-  expect(vacuous).toEqual(
-    ["idle", "scripted"].map((name) =>
-      expect.stringContaining(`no fault had an effect in any of the 22 runs of ${name}`),
-    ),
-  );
+  expect(vacuous).toEqual([
+    expect.stringContaining("no fault had an effect in any of the 22 runs of idle"),
+    expect.stringContaining("(kill) of the plan was injected in no run of scripted"),
+    expect.stringContaining("no fault had an effect in any of the 22 runs of scripted"),
+  ]);
 });
 
 test.each(["--seeds 1..2", "--seeds 2 --set hasFaults=false"])("%s needs no fault", async (flags) => {
