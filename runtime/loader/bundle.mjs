@@ -67,8 +67,10 @@ export async function bundle({ root, entries, outdir, isShipped }) {
 function packages(isOwn) {
   const setup = ({ onLoad, onResolve }) => {
     // Replace string-width, which takes 0.1 s to load its Unicode tables. yargs uses it to lay out the help on every
-    // command, and the help has no wide characters.
-    onResolve({ filter: /^string-width$/ }, () => ({ path: "index", namespace: "width" }));
+    // command, and the help has no wide characters. Seedbed's own modules get the real package.
+    onResolve({ filter: /^string-width$/ }, ({ importer }) =>
+      isOwn(importer) ? undefined : { path: "index", namespace: "width" },
+    );
     onLoad({ filter: /^/, namespace: "width" }, () => ({
       contents: `import { stripVTControlCharacters as plain } from "node:util"; export default (text) => plain(text).length;`,
     }));
