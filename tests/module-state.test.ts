@@ -16,6 +16,7 @@ const CACHES = [
   /^crdt\/document\/signature.ts: const SIGNATURES /,
   /^crdt\/document\/any-clock.ts: const VARIANTS /,
   // These are keyed by a collection that one host owns, so no other host or boot can reach an entry.
+  /^crdt\/causal\/live-index.ts: const INDEXES /,
   /^crdt\/types\/(member-order|sorted-keys).ts: const ORDERS /,
 ];
 

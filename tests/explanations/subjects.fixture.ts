@@ -22,8 +22,8 @@ const PATCHED = "PUB-09 RAFT-2 RAFT-6 PUB-25 RCRDT-4 RCRDT-7 DECL-1 CTX-1 DUR-2 
 const REFUSAL = `--- a/systems/crdt/types/bounded-counter.ts
 +++ b/systems/crdt/types/bounded-counter.ts
 @@
--      if (rightsOf(joined, actor) < 0) {
-+      if (rightsOf(joined, actor) <= 0) {
+-      if (rights < 0) {
++      if (rights <= 0) {
 `;
 /** A list encodes a wrong right neighbour, and a keyed replica loads only the first record of each object. */
 const STORAGE = `--- a/systems/crdt/lists/origin-encoding.ts
