@@ -39,7 +39,8 @@ export function readEntryPatch(file: string, project: string): EntryPatch {
   const home = path.resolve(project);
   const ofProgram = parsePatch(text).filter(({ from, to }) => !OF_CORPUS.test(to === NO_FILE ? from : to));
   if (ofProgram.length === 0) throw new PatchError("it changes only the files of the corpus");
-  // Ignore deletions of whole files. Such a file is harmless, because the patch also removes its imports.
+  // Skip the diffs that delete a whole file. The file does no harm if it stays, because the patch also removes every
+  // import of it.
   const changes = ofProgram.filter(({ to }) => to !== NO_FILE);
   if (changes.length === 0) throw new PatchError("it only deletes files");
   const patched = new Map<string, string>();
@@ -63,7 +64,9 @@ export function readEntryPatch(file: string, project: string): EntryPatch {
   return { text: `${description}${sections.join("\n")}\n`, patched, isApplied: applied !== undefined };
 }
 
-/** Returns the file that a change is meant for, with its patched text, or with null if it already has the change. */
+/**
+ * Returns the file to which `change` applies, with its patched text. The text is null if the file is already patched.
+ */
 function targetOf(change: FilePatch, home: string, read: (file: string) => string): Target {
   const { hunks } = change;
   const files = filesNamedIn(change, home);
@@ -106,7 +109,10 @@ function filesNamedIn({ from, to }: FilePatch, home: string): string[] {
   throw new PatchError(`there is no file ${quoted(to.replace(/^[ab]\//, ""))} in the project`);
 }
 
-/** Returns `home` and the folders above it, up to the root of its repository, or else of its outermost package. */
+/**
+ * Returns `home` and its parent folders up to the root of its git repository. Outside a repository, the list ends at
+ * the outermost folder with a package.json.
+ */
 function foldersUpToRoot(home: string): string[] {
   const all = ancestorsOf(home);
   const repository = all.findIndex((folder) => fs.existsSync(path.join(folder, ".git")));

@@ -62,7 +62,7 @@ export type HuntStart = {
   readonly mismatch: ValidationMismatch | null;
   /** The first failing run, with its resolved input. Null if no run failed, or if its process was killed. */
   readonly failure: RunResult | null;
-  /** The outcome if monitors are ignored, so that the bug must be caught by the other checks. */
+  /** The outcome if the monitors' violations are ignored, so that only the other checks can catch the bug. */
   readonly client: { readonly caught: boolean; readonly seeds: number; readonly property: string | null };
 };
 

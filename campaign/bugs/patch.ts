@@ -25,7 +25,8 @@ export function parsePatch(text: string): FilePatch[] {
   const files: { from: string; to: string; hunks: Hunk[] }[] = [];
   const lines = text.split("\n");
   let hunk: string[] | null = null;
-  // Editors strip the space of an empty context line. Empty lines count only if the hunk continues after them.
+  // Treat an empty line as a context line whose leading space an editor has stripped, but only if the hunk continues
+  // after it. This counts the empty lines for which that is not known yet.
   let emptyLines = 0;
   for (let i = 0; i < lines.length; i++) {
     const line = lines[i]!;
@@ -74,7 +75,10 @@ export function applyPatch(text: string, read: (path: string) => string): Readon
   return result;
 }
 
-/** Applies hunks to the text of the file `path`. Throws PatchError unless each hunk matches whole, in one place. */
+/**
+ * Applies hunks to `text`, the content of the file `path`. Throws PatchError unless the context and removed lines of
+ * each hunk match in exactly one place.
+ */
 export function applyExactly(path: string, text: string, hunks: readonly Hunk[]): string {
   const lines = text.split("\n");
   for (const hunk of hunks) {
@@ -87,8 +91,9 @@ export function applyExactly(path: string, text: string, hunks: readonly Hunk[])
 }
 
 /**
- * Applies hunks to a text that may have been edited near them. Each block of changed lines is placed where its removed
- * lines match, and where the most context lines match. Indentation is ignored. Throws PatchError.
+ * Applies hunks to a text whose context lines may have been edited. Each block of changed lines is applied where its
+ * removed lines match. Among several such places, the one with the most matching context lines is chosen. Indentation
+ * is ignored. Throws PatchError if there is no single best place.
  */
 export function applyLoosely(path: string, text: string, hunks: readonly Hunk[]): string {
   const lines = text.split("\n");
@@ -132,7 +137,7 @@ function bestPlace(path: string, { above, removed, below, formerAt }: Change, li
     const end = context.findIndex((line, i) => line !== lines[from + i * step]);
     return end < 0 ? context : context.slice(0, end);
   };
-  // Brackets and empty lines occur everywhere, so they alone identify no place.
+  // Locate the change only by context lines that contain words, because brackets and empty lines occur everywhere.
   const landmarks = [...above, ...below].filter(hasWords);
   const isNearLandmark = (at: number): boolean =>
     lines

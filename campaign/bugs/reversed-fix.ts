@@ -10,7 +10,7 @@ import type { CodeVersion } from "../failures/repro.ts";
 /** A patch that undoes a change. `source` names the change for the user, and `files` are the files that it edited. */
 export type ReversedFix = { readonly patch: string; readonly source: string; readonly files: readonly string[] };
 
-/** Selects the code of the whole repository, apart from tests, which a run does not load. */
+/** Git pathspecs that select all source files of the repository except tests, which a run does not load. */
 const CODE = [
   ...["js", "mjs", "cjs", "jsx", "ts", "mts", "cts", "tsx", "sql"].map((extension) => `:(top)*.${extension}`),
   ...["*.test.*", "*.spec.*"].map((pattern) => `:(top,exclude)${pattern}`),
@@ -58,7 +58,7 @@ export function reversedFix(
     return isTaken ? null : { patch, source, files };
   };
   const uncommitted = reverseOf("your uncommitted change", "HEAD");
-  // Without the commit of a failure, it is unknown which commits are newer.
+  // Search the commits only if every failure has recorded its commit. Otherwise it is unknown which commits are newer.
   const failedAt = failures.map(({ commit }) => commit?.id ?? "");
   if (uncommitted !== null || !failedAt.every((id) => /^[\da-f]+$/.test(id))) return uncommitted;
   const newer = ["HEAD", ...failedAt.map((id) => `^${id}`)];

@@ -22,7 +22,7 @@ import { EntryVerifier, type Finding, type VerifyOptions } from "./verify-entry.
 
 export type Verification = { readonly entry: ListedEntry; readonly patch: string } & (
   | Finding
-  /** A run that finds the bug has replaced the entry's runs, and `corpusId` is the entry's new id. */
+  /** The entry's recorded runs were replaced by a run that finds the bug. `corpusId` is the entry's new id. */
   | { readonly status: "renewed"; readonly kind: string; readonly corpusId: string }
   /** The patch cannot be read or applied ("stale"), or the scenario cannot be run ("unusable"). */
   | { readonly status: "stale" | "unusable"; readonly reason: string }
@@ -103,9 +103,11 @@ async function scenarioOf({ repro, file }: ListedEntry): Promise<Cataloged | str
   }
 }
 
-/** Stores `repro` as the entry, marked as verified or not, and reports the verification. */
+/**
+ * Stores `repro` in place of the corpus entry, sets or clears its `verifiedWith`, and passes the result to `onResult`.
+ */
 function conclude(verification: Verification, repro: Repro, { signal, onResult }: CorpusVerifyOptions): void {
-  // An interruption cancels runs, which then seem to have found nothing.
+  // Record nothing after an interruption, because the cancelled runs would look as if they had missed the bug.
   if (signal.aborted) return;
   const { entry, status } = verification;
   const verifiedWith = status === "live" || status === "renewed" ? toolVersion() : undefined;

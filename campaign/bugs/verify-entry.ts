@@ -31,7 +31,7 @@ import { batchesOf } from "./batches.ts";
 type Found = { readonly kind: string; readonly details: FailureDetails };
 
 export type Finding =
-  /** A recorded run fails with the entry's kind of failure. `runs` says whether the full or the shrunk run does. */
+  /** A recorded run still fails with the entry's kind of failure. `runs` says which of the entry's runs fail. */
   | { readonly status: "live"; readonly kind: string; readonly runs: "full" | "shrunk" | "both" }
   /**
    * The bug is found only by a variation or a fresh seed, or with another kind of failure. `isCaught` is true if an
@@ -41,8 +41,8 @@ export type Finding =
   /** A recorded run also fails without the patch. */
   | { readonly status: "failing"; readonly kind: string }
   /**
-   * No run finds the bug. `isCut` is true if the time limit left some runs out. `others` are the errors and the unrelated
-   * kinds of failure that the runs had.
+   * No run finds the bug. `isCut` is true if the search was stopped before all runs were tried. `others` lists the
+   * errors and the unrelated kinds of failure that occurred.
    */
   | { readonly status: "dead"; readonly runs: number; readonly isCut: boolean; readonly others: readonly string[] };
 
@@ -51,12 +51,18 @@ export type VerifyOptions = {
   readonly patched: BatchRunner;
   readonly unpatched: BatchRunner;
   readonly seedsMax: number;
-  /** The time for variations and seeds. Shrinking gets the same time again. */
+  /**
+   * The time limit for searching variations and fresh seeds. Shrinking a run that finds the bug has a separate limit of
+   * the same length.
+   */
   readonly timeLimitMs: number;
   readonly signal: AbortSignal;
 };
 
-/** Matches the properties that any broken patch would violate, such as one that refers to a renamed variable. */
+/**
+ * Matches the properties that report a program's errors and crashes. A broken patch, such as one that refers to a
+ * renamed variable, also violates them, so such a violation alone does not show that the bug was found.
+ */
 const OF_ANY_ERROR = /error|crash-loop/;
 const RUNS_PER_WORKER = 2;
 
@@ -100,7 +106,10 @@ export class EntryVerifier {
     return finding ?? { status: "dead", runs: this.#runs, isCut: this.#isCut, others: [...this.#others] };
   }
 
-  /** Shrinks a run that finds the bug, and returns the entry that has both runs. */
+  /**
+   * Shrinks a run that finds the bug, and returns a new corpus entry with the full run and, if possible, the shrunk
+   * run.
+   */
   async renewed(found: Found): Promise<Repro> {
     const { patched, timeLimitMs } = this.#options;
     const provenance = new Provenance();
@@ -125,7 +134,7 @@ export class EntryVerifier {
     const { scenario } = this.#entry;
     if (origins.length === 0 || runsEpisodes(scenario, this.#repro.input.seed)) return null;
     const inputs = Array.from({ length: NEIGHBOURS_DEFAULT }, (_, number) => neighbourOf(origins, number, scenario));
-    // Leave half of the time to the seeds.
+    // Stop the variations halfway through the time limit, to leave the other half for fresh seeds.
     const { found, results } = await this.#search(inputs, this.#untilMs - this.#options.timeLimitMs / 2);
     if (found === null) return null;
     return { status: "moved", by: "variation", isCaught: results.length < neighboursWithin(origins, 0), ...found };
@@ -158,7 +167,7 @@ export class EntryVerifier {
     return null;
   }
 
-  /** Runs the inputs in their order until one finds the bug. `results` are those of the runs before it. */
+  /** Runs the inputs in order until one finds the bug. The returned `results` belong to the runs before that one. */
   async #search(
     inputs: readonly RunInput[],
     untilMs: number = this.#untilMs,
@@ -175,7 +184,7 @@ export class EntryVerifier {
     return { found: null, results };
   }
 
-  /** Returns true if there is time for the runs that are left. Otherwise notes that the search was cut short. */
+  /** Returns true if further runs may start. Otherwise it sets `#isCut`, to report that the search is incomplete. */
   #hasTime(untilMs: number): boolean {
     const hasTime = performance.now() < untilMs && !this.#options.signal.aborted;
     this.#isCut ||= !hasTime;

@@ -36,13 +36,15 @@ export type Search = Pick<PlacedEntry, "run"> & {
   isFinished?: true;
 };
 
-/** Returns the runs that an entry stores, beginning with that of its repro. */
+/** Returns the one or two runs that a corpus entry stores: the repro's own, then its shrunk or unshrunk counterpart. */
 export function recordedRunsOf({ input, kept, shrunk }: Repro): RecordedRun[] {
   const other = kept?.other === undefined ? [] : [{ input: kept.other, isShrunk: shrunk === undefined }];
   return [{ input, isShrunk: shrunk !== undefined }, ...other];
 }
 
-/** Returns the recorded runs with the costs of their replays. A run without a result has no cost. */
+/**
+ * Returns a corpus entry's recorded runs, each with the cost of its replay. The cost is 0 if the replay did not finish.
+ */
 export function originsOf({ recorded, attempts }: Search): Origin[] {
   return recorded.map((each, i) => {
     const { result } = attempts.get(i) ?? {};
@@ -51,9 +53,10 @@ export function originsOf({ recorded, attempts }: Search): Origin[] {
 }
 
 /**
- * Returns the fault kinds, message types and marks that occurred in the entry's original failure, but in none of its
- * runs now. Names that were removed from the sources are omitted. The list is empty if few variations ran, since they
- * may miss something by chance, or if the entry has a patch, since `corpus verify` then checks it exactly.
+ * Returns the fault kinds, message types and marks that occurred in a corpus entry's original failure, but in none of
+ * its replays and variations. Names that were removed from the sources are omitted. The list is empty if few variations
+ * ran, since they may miss something by chance, or if the entry has a patch, since `corpus verify` then checks the
+ * entry exactly.
  */
 export function lostIn({ run, recorded, attempts, reached, results }: Search): string[] {
   const { kept } = run.kept;

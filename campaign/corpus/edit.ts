@@ -160,7 +160,7 @@ function listFile(file: string): ListedEntry[] {
   return entriesIn(file).map((entry) => ({ ...entry, repro: { ...entry.repro, scenario: scenarioOf(file) }, file }));
 }
 
-/** Returns an id that names an entry even if another file has the same run. */
+/** Returns "FILE#ID", which identifies a corpus entry even if another corpus file has an entry with the same id. */
 export function fullId({ file, corpusId }: Pick<ListedEntry, "file" | "corpusId">): string {
   return `${file}#${corpusId}`;
 }

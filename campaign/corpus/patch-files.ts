@@ -1,4 +1,4 @@
-/** Keeps the files in corpus/bugs/: the patches that bring back the bugs of entries. Entries may share a patch. */
+/** Manages the patch files in corpus/bugs/. Each reintroduces the bug of one or more corpus entries. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { MIB, readTextFile, type TextFileOptions } from "../../runtime/files/text-file.ts";
@@ -9,7 +9,7 @@ import { corpusFiles, entriesIn, hasRepros, shortId, writing } from "./file.ts";
 const PATCHES_FOLDER = "bugs";
 const NAME_LENGTH_MAX = 80;
 
-/** The options for reading patches, and the files that they change. */
+/** The options for reading a patch, and for reading the source files that it changes. */
 export const PATCH_READING: TextFileOptions = { bytesMax: 64 * MIB, escapesInvalidBytes: true };
 
 /** Returns the path of the patch `name` of an entry in the file `corpus`. */

@@ -28,7 +28,7 @@ export function quotedIn(code: string, reached: readonly string[]): string[] {
   });
 }
 
-/** Returns those of the names in `quoted` that the sources of the scenario in `file` no longer have. */
+/** Returns the message and mark names in `quoted` that are no longer string literals in the scenario's sources. */
 export function removedOf(quoted: readonly string[], file: string | null): string[] {
   const left = quoted.length === 0 ? [] : quotedIn(userCodeOf(file), quoted);
   return quoted.filter((name) => !left.includes(name));

@@ -5,7 +5,10 @@
  */
 import type { RunResult } from "../../run/result.ts";
 
-/** Matches the simulator's own marks. They record the damage that a fault did, which a fix may well prevent. */
+/**
+ * Matches the marks that the simulator itself reports for a fault's damage. They are left out of the comparison,
+ * because a correct fix may prevent that damage.
+ */
 const OF_SIMULATOR = /^(disk|net|host)\./;
 /** Matches the name of a cost that counts one type of message. It excludes streams, which are counted by port. */
 const OF_MESSAGE = /^messages (?!unnamed$|port \d|dynamic port)(.+)/;
@@ -32,7 +35,7 @@ export function lostOf(
     (lists[0] ?? []).filter((name) => lists.every((list) => list.includes(name)) && !others.includes(name));
   const lost = onlyInAll(recorded, [...replayed.flat(), ...varied]);
   const gained = onlyInAll(replayed, recorded.flat());
-  // Messages or marks were presumably renamed if as many new ones have taken their place.
+  // Do not report lost message types or marks if at least as many new ones have appeared: they were presumably renamed.
   const count = (names: readonly string[], sort: string): number => names.filter((it) => it.startsWith(sort)).length;
   const renamed = ["message ", "mark "].filter((sort) => count(gained, sort) >= count(lost, sort));
   return lost.filter((name) => !renamed.some((sort) => name.startsWith(sort)));

@@ -35,8 +35,8 @@ export type CorpusReport = {
    */
   readonly verified?: number;
   /**
-   * The entries whose runs no longer reach a fault kind, message type or mark that their failure reached. `lost` lists
-   * those. Absent if there is no such entry.
+   * The corpus entries whose runs no longer reach a fault kind, message type or mark that their original failure
+   * reached. `lost` lists the missing names. Absent if there is no such entry.
    */
   readonly drifted?: readonly (EntryName & { readonly lost: readonly string[] })[];
   /** The number of variations of corpus entries that ran. `unknownRuns` is how many of them had no verdict. */
@@ -50,7 +50,8 @@ export type CorpusReport = {
   readonly failed: readonly (EntryName & Repair & { readonly isNear: boolean; readonly isOtherKind?: true })[];
   /**
    * The known failures that no longer reproduce, and so are no longer tolerated. If `kinds` is present, only those
-   * kinds of the entry no longer reproduce. `recordedBy` is the release that recorded the entry, if it is another one.
+   * kinds of failure no longer reproduce. `recordedBy` is the Seedbed version that recorded the entry, if it differs
+   * from the running version.
    */
   readonly gone: readonly (EntryName & Repair & { readonly kinds?: readonly string[]; readonly recordedBy?: string })[];
   /** The known failures whose variations were cut short before they reproduced. Absent if there are none. */

@@ -96,11 +96,13 @@ export type Kept = {
   readonly otherReached?: readonly string[];
   /** The name of the patch in corpus/bugs/ that brings back the entry's bug. */
   readonly bug?: string;
-  /** The version of Seedbed that last verified the entry. `corpus verify` removes it if the entry misses its bug. */
+  /**
+   * The Seedbed version with which `corpus verify` last found the entry's bug. Removed if a later verification fails.
+   */
   readonly verifiedWith?: string;
   /** For a known failure, the kinds of failure that also occurred without faults when the entry was kept. */
   readonly kindsWithoutFaults?: readonly string[];
-  /** For a known failure, maps each kind of failure to its frequency in the campaign that found the failure. */
+  /** For a known failure, how often each kind of failure occurred (`count` of `runs`) in the campaign that found it. */
   readonly shares?: { readonly [kind: string]: { readonly count: number; readonly runs: number } };
 };
 
@@ -209,7 +211,10 @@ export function makeRepro(
   return { ...repro, recorded: hashParts(repro) };
 }
 
-/** Creates the repro of a run like `makeRepro`, and adds its kinds of failure and its circumstances. */
+/**
+ * Like `makeRepro`, but also records the run's kinds of failure, the faults, messages and marks that it reached, its
+ * packages and variables, and its time limit.
+ */
 export function failureRepro(
   { scenario: ref, runMsMax }: { readonly scenario: ScenarioRef; readonly runMsMax?: number | undefined },
   run: JudgedRun & { readonly result: RunResult } & Pick<Repro, "packages" | "variables">,

@@ -73,8 +73,8 @@ function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[]
         anomaly,
         former: anomaly === SAME_TERM ? SAME_TOKEN : (formerKind ?? anomaly),
       }));
-    // Drop the colon from a sentence that introduces further lines, so that it is not part of the kind of failure.
-    // Adjacent masked values become one.
+    // Remove a trailing colon, which only introduces further lines, from the kind of failure. Also merge adjacent "…",
+    // each of which stands for a masked value.
     const tidied = former.replace(/:$/, "").replace(/…+/g, "…");
     const anomalies = errors.length === 0 ? [tidied] : errors.map((error) => errorKind(error, run.history));
     return [...new Set(anomalies)].map((anomaly) => ({ property, anomaly, former }));

@@ -97,9 +97,10 @@ function goalsOf(scenario: Scenario, covering: Covering): CoverageGoal[] {
 }
 
 /**
- * Returns the combinations of settings for the fault-free runs that every campaign of a ready workload should have.
- * `inRuns` gives these settings only to seeds that end in certain run numbers, which arbitrary seeds may lack. So this
- * asks for those that seeds numbered from 0 would get in a campaign of this size, and always for the first.
+ * Returns the combinations of settings for the fault-free runs that every campaign of a ready workload should have. A
+ * setting's `inRuns` fixes its value in certain numbered runs (seed `B/3` is run 3), but arbitrary seeds may have no
+ * such numbers. The result has the combinations that seeds numbered from 0 would get in a campaign of this size, and
+ * always that of the first fault-free run.
  */
 function faultFreeGoals(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
   const checksCalls = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);

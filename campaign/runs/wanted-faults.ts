@@ -9,12 +9,13 @@ import type { RunPlan } from "./run-plan.ts";
 export type WantedFaults = {
   /** The scenarios of the group. An effect in any of them counts, and seeds are added to the first. */
   readonly scenarios: readonly string[];
-  /** The families of fault kinds. In each, some kind should have an effect. */
+  /** Groups of related fault kinds. At least one kind of each group should have an effect. */
   readonly families: readonly (readonly string[])[];
 };
 
 /**
- * Returns the campaign's plan with the method `promising`, which picks the seeds to add. `plan.addable` must be set.
+ * Returns a copy of the campaign's plan with the method `promising`, which picks extra seeds that are likely to inject
+ * the wanted faults. `plan.addable` must be set.
  */
 export function withWantedFaults(plan: RunPlan, wanted: readonly WantedFaults[]): RunPlan {
   const planned = new Map<number, readonly string[]>();
@@ -31,7 +32,8 @@ export function withWantedFaults(plan: RunPlan, wanted: readonly WantedFaults[])
     wanted.flatMap(({ scenarios, families }) => {
       const lacking = families.filter((kinds) => !scenarios.some((name) => kinds.some((it) => hasEffect(name, it))));
       if (lacking.length === 0) return [];
-      // Score a seed mainly by how many of the missing families its plan has, and then by its faults in each, up to 3.
+      // A seed scores 3 for each lacking family that its plan contains, plus 1 for each of up to 3 faults of that
+      // family.
       const scoreOf = (index: number): number =>
         lacking
           .map((kinds) => kindsAt(index).filter((kind) => kinds.includes(kind)).length)

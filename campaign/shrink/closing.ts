@@ -25,8 +25,8 @@ export function closingCallsInProof({ input, details }: Failing): number {
 }
 
 /**
- * Returns the size of a run's input. If the violation may involve closing calls, which follow the chaos phase, the size
- * includes those made before the violation.
+ * Returns the size of a run's input. Closing calls are the calls that follow the chaos phase. If the violation may
+ * involve them, the size also counts the closing calls that were made before the violation.
  */
 export function sizeWithClosingCalls(failing: Failing): InputSize {
   // The violation of a monitor or an invariant names no calls, so any call before it may be involved.
@@ -50,7 +50,7 @@ export function adoptingClosingCalls(
     details.verdicts.every(({ name, verdict }) => verdict.kind !== "invalid" || checks.some((it) => it.name === name));
   const adopt = trying("closing calls", (failing) => {
     const applies = floors?.writes !== undefined && failing.input.hasClosingCalls !== false && isOfCheck(failing);
-    // A cold start waits for the final reads, so they cannot move into the chaos phase.
+    // Do not move the closing calls into the chaos phase if the plan has a cold start, which waits for the final reads.
     if (failing.input.plan.faults.some(isAfterReads)) return [];
     if (!applies || closingCallsInProof(failing) === 0 || !isNeeded(failing)) return [];
     const all = closingCallsIn(failing);

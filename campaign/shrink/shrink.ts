@@ -111,7 +111,8 @@ class Search {
     let isStopped = false;
     let reported = this.#first;
     while (!isStopped) {
-      // A provisional attempt may be rolled back. Report only confirmed runs, so that the size never rises.
+      // Report only runs whose failure is confirmed. An unconfirmed run may be rolled back, and the reported size would
+      // then grow again.
       const confirmed = this.#unconfirmed?.sinceProof ?? this.#sinceProof;
       if (confirmed[0] !== reported)
         onSmaller?.(this.#resultOf(withStoredTape((reported = confirmed[0]!)), kept, false));

@@ -73,7 +73,10 @@ export type UnknownReport = {
 export type PlansReport = {
   readonly faults: number;
   readonly unstruck: { readonly [code: string]: number };
-  /** The faults of a given plan, or of the scenario's own, that were injected in no run. Absent if there are none. */
+  /**
+   * The faults that no run injected, if the plan comes from `--plan` or from the scenario's own `plan`. An empty list
+   * is omitted.
+   */
   readonly missed?: RunResult["unstruck"];
 };
 

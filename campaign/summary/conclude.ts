@@ -173,8 +173,8 @@ function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioRe
 }
 
 /**
- * Adds to the report what the scenario declares: its description, the fault kinds that it allows, and those that the
- * user has explicitly listed in the workload's `faults`, each of which the summary shows.
+ * Adds to the report the scenario's description, the fault kinds that the scenario allows, and the fault kinds that the
+ * user has explicitly listed in the workload's `faults`.
  */
 function withDeclared(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
   const { faults, title: description } = entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};

@@ -243,7 +243,7 @@ function disks({ name, tested, scenario: { faults, nodesAreClients }, isReported
     return (isOnlyNode ? faults.kinds : allKindsOf(faults)).includes("power-loss");
   };
   const hosts = Object.keys(tested.disks).filter((host) => {
-    // A ready workload adds power losses by itself, if the host keeps data and syncs it.
+    // Report no gap for a host on which a ready workload enables power losses itself whenever the host syncs its data.
     if (faults.addedKinds?.[Object.hasOwn(tested.nodes ?? {}, host) ? host : CLIENTS]?.["power-loss"]) return false;
     if (tested.runsWithFaults < (mayLosePower(host) ? RUNS_FOR_KINDS_MIN : 1)) return false;
     return tested.disks[host] === 0 && isReported("crashes", host) && !isSpared(faults.spared, "power-loss", host);

@@ -4,7 +4,7 @@ import type { Unstruck } from "../../nemesis/index.ts";
 import type { RunLine } from "../store/run-line.ts";
 
 export class MissedFaults {
-  /** The faults that every run with a plan has missed. Null before the first such run. */
+  /** The planned faults that none of the runs so far has injected. Null until a run with planned faults is added. */
   #missed: readonly Unstruck[] | null = null;
 
   add({ isCorpus, planned = 0, missed = [] }: RunLine): void {
@@ -21,8 +21,8 @@ export class MissedFaults {
 }
 
 /**
- * Orders the reasons why a fault was not injected, the most informative first: those of runs that reached the trigger's
- * point, and then longer ones, which list more of the names that did occur.
+ * Orders the reasons why a fault was not injected, the most informative first. Reasons from runs that reached the
+ * trigger's point come first. Then a longer text wins, because it lists more of the points that did occur.
  */
 function compareReasons(x: Unstruck, y: Unstruck): number {
   const isFar = ({ code }: Unstruck): number => Number(code === "point-never-reached");

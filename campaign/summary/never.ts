@@ -28,7 +28,7 @@ export function missedFaults(
   { isPlanGiven, plan }: Conclusion,
   scenario?: Scenario,
 ): Gap[] {
-  // A failure ends its run, perhaps before the fault was due.
+  // Report nothing if a run has failed, because a failure may end the run before the fault is due.
   if (failed > 0) return [];
   const isOwn = scenario?.plan !== undefined && plan.entries?.some(({ ref }) => ref.name === name && ref.file !== null);
   const faults = missed.filter(({ code }) => isPlanGiven || (isOwn && code === "point-never-reached"));

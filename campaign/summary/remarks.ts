@@ -36,7 +36,7 @@ export class RemarkSum {
   }
 }
 
-/** Returns the engine that was the default Postgres of the runs with these remarks, if they had one. */
+/** Returns the name of the engine that simulated Postgres by default, if one of the runs' remarks reports it. */
 export function postgresEngineIn(remarks: readonly Remark[] = []): string | undefined {
   return remarks.find(({ kind }) => kind === "postgres-engine")?.subject;
 }

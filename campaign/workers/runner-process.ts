@@ -18,8 +18,8 @@ import type { Forgotten, FromRunner, ToRunner } from "./protocol.ts";
 export type Use = "seeds" | "repeats" | "any";
 
 /**
- * The folder of an overlay (runtime/loader/overlay.mjs). If it replaces files of Seedbed itself, a worker cannot use the
- * bundle of this process.
+ * An overlay is a `folder` of patched files that a worker loads instead of the real ones (runtime/loader/overlay.mjs).
+ * `changesSeedbed` is true if it patches Seedbed itself, so that the worker cannot load Seedbed from its bundle.
  */
 export type Overlay = { readonly folder: string; readonly changesSeedbed: boolean };
 

@@ -29,7 +29,10 @@ export type Knowledge = {
   readonly wholeScanMax: number;
 };
 
-/** The minimum score of a backend that has a pending attempt but no latency cost (docs/libraries/balancer.md). */
+/**
+ * The minimum score of a backend that has pending attempts but no latency cost. It exceeds the score of every backend
+ * that has a latency cost.
+ */
 const PENALTY = 68_719_476_736;
 
 /** The names of the priority classes of candidate backends, best first. */

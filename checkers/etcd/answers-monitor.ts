@@ -25,7 +25,10 @@ type Call = Omit<EtcdAskedRecord, "request"> & {
   readonly withinUs: number;
   /** True if the member proposed or forwarded a command when the request arrived. */
   isProposed?: true;
-  /** The time at which the member restored a snapshot, if it had applied no entry since it proposed this command. */
+  /**
+   * The time at which the member restored a snapshot that may contain this command. Set only if the member had applied
+   * no log entry between proposing the command and restoring the snapshot.
+   */
   overtakenUs?: number;
   /** For a streaming call, the revision in its latest response. */
   revision?: number;

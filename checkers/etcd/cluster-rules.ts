@@ -60,7 +60,10 @@ function hasUrlOf({ peerURLs = [] }: Fields, host: Host | undefined): boolean {
   return (peerURLs as readonly string[]).includes(peerUrlAt(host));
 }
 
-/** Returns the host of a member: that of its peer URL if it was added later, or else that of its founder's id. */
+/**
+ * Returns the host of a member. A member that was added later is found by its peer URL, and an initial member by its
+ * id.
+ */
 function hostOfMember(id: number, { states, limits }: Exchange): Host | undefined {
   const record = states.at(-1)!.members.get(String(id)) ?? {};
   return "peerURLs" in record ? limits.hosts.find((host) => hasUrlOf(record, host)) : limits.hosts[id - 1];
@@ -90,7 +93,7 @@ function listsMembers(exchange: Exchange, { members }: StoreState): boolean {
       const record = members.get(String(id)) ?? {};
       const isFounder = !("peerURLs" in record);
       const { peerURLs = [peerUrlAt(host)] } = record;
-      // A member publishes its name and client URLs once it runs. The name of a founder is known from the start.
+      // Expect a member's name and client URLs only after it has published them. An initial member always has its name.
       const name = isFounder || "name" in record ? (host?.host ?? "") : "";
       const clientURLs = "name" in record ? [`http://${host?.host}:${host?.clientPort}`] : [];
       return withoutZeros({ ID: String(id), peerURLs, isLearner: !votersIn(group).includes(id), name, clientURLs });

@@ -28,7 +28,10 @@ export type StoreState = Omit<StoreContents, "leases"> & {
   readonly leases: ReadonlyMap<string, LeaseState>;
   /** The active alarms, oldest first. */
   readonly alarms: readonly Fields[];
-  /** What the log has recorded about each member, by id. Only the record of an added member has `peerURLs`. */
+  /**
+   * The log's record of each member, by id. `peerURLs` is present only for a member that joined the initial cluster
+   * later.
+   */
   readonly members: ReadonlyMap<string, Fields>;
 };
 

@@ -5,7 +5,7 @@ import type { EtcdRecords } from "./record.ts";
 
 /** The settings of the etcd store that its correctness properties depend on. */
 export type EtcdLimits = {
-  /** The hosts that can run members. The founders have the ids 1, 2 and so on, in this order. */
+  /** The hosts that can run members. The cluster's initial members have the ids 1, 2 and so on, in this order. */
   readonly hosts: readonly { readonly host: string; readonly raftPort: number; readonly clientPort: number }[];
   readonly clusterId: string;
   readonly hasSessions: boolean;

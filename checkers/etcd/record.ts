@@ -58,7 +58,9 @@ export type EtcdAskedRecord = {
   readonly bytes: number;
 };
 
-/** A response or a refusal. `isRelayed` is true if the member passed the request on, and this is the leader's reply. */
+/**
+ * A member's response to a request, or its error. `isRelayed` is true if the member only passed on the leader's reply.
+ */
 export type EtcdAnsweredRecord = { readonly call: number; readonly isRelayed: boolean } & (
   | { readonly response: object }
   | { readonly error: string }

@@ -28,7 +28,7 @@ export type KvAppliedRecord = {
    * know whether it has already taken effect.
    */
   readonly result: { readonly isSwapped: boolean; readonly isRepeated: boolean } | null;
-  /** Copies the store's values. Call it before the store changes again. */
+  /** Returns a copy of the store's keys and values. A listener must call it before the store changes again. */
   readonly values?: () => ReadonlyMap<string, string>;
 };
 

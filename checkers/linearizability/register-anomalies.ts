@@ -83,7 +83,8 @@ const overwritten: Rule = (access, register) => {
   const between = register.accesses.filter(isBetween);
   const latest = between.findLast((each) => each.wrote !== undefined) ?? between.at(-1);
   if (latest === undefined) return undefined;
-  // A concurrent write may have replaced the latest one. If a read has shown that, name the write that the read saw.
+  // Choose the newer write that the report names. This is `latest`, unless a later read saw the value of a concurrent
+  // write, which must then have replaced `latest`.
   const seen = between.findLast((each) => each.operation.call > latest.operation.return)?.found;
   const newer = between.findLast((each) => is(each.wrote, seen)) ?? latest;
   const earlier = `${gap(newer.operation, operation)}earlier`;

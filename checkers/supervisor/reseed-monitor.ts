@@ -1,7 +1,7 @@
 /**
- * Checks the supervisor's reseeds, which start a new cluster from one survivor's data. A reseed may begin only after
- * the quorum has been lost for the timeout. It must keep the writes that survivors had, must not reuse a
- * revision, and must start from exactly one seed member.
+ * Checks the supervisor's reseeds, which start a new cluster from one surviving member's data. A reseed may begin only
+ * after the quorum has been lost for `reseedTimeoutUs`. The new cluster must keep the writes that survivors had, must
+ * not reuse a revision, and must start from exactly one seed member.
  */
 import type { Moment, Monitor, Violation } from "../monitor.ts";
 import type { Fleet } from "./fleet.ts";
