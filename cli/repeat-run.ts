@@ -37,8 +37,9 @@ export function runFlags({ set = [], plan, strategy, validate }: RunFlags): stri
 }
 
 /**
- * Returns a terminal whose `replayCommand` can also repeat a run without a repro, by including the campaign's flags.
- * `engineOf` returns the default engine of Postgres that a scenario's runs have had, which the command fixes too.
+ * Returns a terminal whose `replayCommand` includes the campaign's flags, so that it can repeat a run that has no
+ * repro. `engineOf` returns the Postgres engine that a scenario's runs used by default. The command selects it with
+ * `--set`.
  */
 export function campaignTerminal(
   terminal: Terminal,

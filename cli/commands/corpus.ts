@@ -75,8 +75,8 @@ async function keepWithBug(given: readonly string[], bug: string): Promise<strin
     const file = corpusFileFor(repro);
     demandNoOtherPatch(file, repro, bug, patches.get(file)!.text);
   }
-  // If the sources already contain the patch, either the bug is not fixed yet, or the user has passed the fix by
-  // mistake. Replay a failure to tell which.
+  // If the sources already contain the patch, either the bug is not fixed yet, or the user has passed the fix instead
+  // of the bug. Replay a failure to distinguish the two: it fails only if the bug is still present.
   const isUnfixed = [...patches.values()].some(({ isApplied }) => isApplied);
   if (isUnfixed) {
     const [first] = failures;
@@ -110,8 +110,8 @@ async function keepWithBug(given: readonly string[], bug: string): Promise<strin
 }
 
 /**
- * Throws UsageError if the failure's run is already an entry with another patch than `text`, the content of the file
- * `bug`. Two bugs can fail on the same input, and an entry has only one patch.
+ * Throws UsageError if the failure is already a corpus entry whose patch differs from `text`, the content of the file
+ * `bug`. Two bugs can fail on the same input, but an entry can store only one patch.
  */
 function demandNoOtherPatch(corpus: string, failure: Repro, bug: string, text: string): void {
   const entry = entryWith(corpus, failure);

@@ -131,8 +131,8 @@ export async function explainOutcome(
     if (story) onDraft?.([...explanationLines({ story, wrong: null }, outcome), ...pointers]);
     onDraft = undefined;
   };
-  // If the rerun that records state changes will be slow too, print a draft from the existing trace. It lacks the
-  // hosts' states and most contents of messages.
+  // If the rerun that records state changes will take longer than `DRAFT_MS`, first print a draft explanation from the
+  // existing trace. The draft lacks the hosts' states and most contents of messages.
   if (runMs * RECORDING_FACTOR > DRAFT_MS) draft({ outcome, reports: [] });
   const onProgress = (text: string): void => {
     if (recorded !== undefined && performance.now() > dueMs) draft(recorded);

@@ -49,7 +49,9 @@ export class LiveFolder {
     this.#eventsWritten += lines.length;
   }
 
-  /** Masks the declared secrets in the logs, which the nodes have written themselves. Call it once they have ended. */
+  /**
+   * Masks the declared secrets in the log files, which the nodes write directly. Call this after all nodes have exited.
+   */
   maskLogs(): void {
     if (loadedSecrets.size === 0 || !fs.existsSync(this.file("logs"))) return;
     for (const name of fs.readdirSync(this.file("logs"))) {

@@ -90,8 +90,8 @@ export function corpusConcerns(report: Report, command: Command): string[] {
 }
 
 /**
- * Returns a line for each fault kind, message type or mark that a corpus entry's failure reached, and its runs no
- * longer do. A last line suggests how to verify such entries.
+ * Returns a line for each fault kind, message type or mark that occurred in a corpus entry's original failure, but no
+ * longer occurs in the entry's runs. A last line suggests how to verify such entries.
  */
 export function decayLines({ corpus }: Pick<Report, "corpus">, command: Command): string[] {
   const needing = new Map<string, string[]>();

@@ -45,7 +45,8 @@ export function explanationLines(
     first === sentenceOf(evidence) || !isOther
       ? []
       : [`In the history up to the marked step: ${withClientNames(first.replace(/:$/, ""), clients)}`];
-  // The further lines of an invariant have its values, and a sentence that ends with a colon introduces its details.
+  // Print the evidence's remaining lines if they list the values that an invariant read, or if the first sentence ends
+  // with a colon and so introduces them.
   const hasDetails = invariantIn(evidence) || sentenceOf(evidence).endsWith(":");
   return [
     ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),

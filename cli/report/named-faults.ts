@@ -6,7 +6,7 @@ import { familyOf, isFaultKind } from "../../nemesis/kinds/registry.ts";
 import type { Plan } from "../../nemesis/plan.ts";
 import type { FaultWindow } from "../../run/result.ts";
 
-/** A fault with a text such as "kill (n2)". A fault that happens at one instant ends when it starts. */
+/** A fault with a label such as "kill (n2)". For an instantaneous fault, the window's end equals its start. */
 export type NamedFault = FaultWindow & { readonly text: string };
 
 export function namedFaults(windows: readonly FaultWindow[], plan: Plan | null | undefined): NamedFault[] {

@@ -55,7 +55,8 @@ function observedIn(records: readonly TraceRecord[]): NodeReport["observed"] {
     if (action !== "host.observe") continue;
     const { observed: kind, $removed, ...changed } = data!; // every observation record has data that names its kind
     const name = String(kind);
-    // Skip the nested values of an exposed state, which the trace records by path. `withNested` adds them more briefly.
+    // For a host's exposed state, skip the nested values, which the trace records as one field per path. `withNested`
+    // adds them in a shorter form.
     const isKept = ([field, value]: [string, unknown]): boolean =>
       name !== STATE || !(/[.[]/.test(field) || Object(value) === value || Object($removed).includes?.(field));
     const fields = Object.entries({ ...observed[name]?.fields, ...changed }).filter(isKept);

@@ -14,7 +14,7 @@ const MAIN_SETTINGS: readonly string[] = ["nodes", "clients", "chaosUs", "latenc
 /** If a scenario declares at most this many settings of its own, all of them are shown. */
 const OWN_SETTINGS_MAX = 6;
 
-/** `given` names the settings that the user has fixed. */
+/** Prints a run's main settings, operations, faults and output. The settings named in `given` are always printed. */
 export function printStory(
   terminal: Terminal,
   outcome: RunOutcome,
@@ -46,8 +46,9 @@ export function printStory(
 }
 
 /**
- * True if a setting is worth printing: it gives the run's size or timing, explains why the run has no faults or keeps
- * nodes down, or is one of the scenario's own that select which code is tested.
+ * True if a setting is worth printing: it gives the run's size or timing, or explains why the run has no faults or
+ * keeps nodes down. A setting that the scenario itself declares is printed if there are few of them, or if it has
+ * `isCovered` and is not false.
  */
 function matters(name: string, value: unknown, declared: SettingsSpec): boolean {
   if (name in COMMON_SETTINGS)

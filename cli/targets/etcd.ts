@@ -35,7 +35,7 @@ export const serveEtcd: LiveTarget = target({
     ...ownProgram("../main", import.meta.url),
     "serve",
     "etcd",
-    // The members are in network namespaces that only this run can reach.
+    // Open access is safe here, because the members are in network namespaces that only this run can reach.
     "--accept-open-access",
     ...memberFlags(node, context),
   ],

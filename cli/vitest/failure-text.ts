@@ -112,7 +112,7 @@ export function withinOneScreen(explanation: string, repro: string, linesMax: nu
   const [first = lines.length] = starts;
   const isStart = (line: string, i: number): boolean => i <= HEAD_LINES_MAX && !line.startsWith(" ");
   const head = lines.slice(0, first <= HEAD_LINES_MAX ? first : lines.findLastIndex(isStart) || HEAD_LINES_MAX);
-  // The notes below the last step are left out.
+  // Find the end of the last step, to drop the notes that follow it.
   const end = lines.findIndex((line, i) => i > (starts.at(-1) ?? 0) && !line.startsWith("    "));
   const steps = starts.length === 0 ? [] : lines.slice(0, end < 0 ? lines.length : end);
   const fitting = starts.find((start) => head.length + 1 + steps.length - start <= linesMax) ?? Infinity;

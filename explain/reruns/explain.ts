@@ -90,7 +90,7 @@ export type StoryLine = {
 
 /** Identifies the trace record that a step of the explanation describes. */
 export type StepRecord = {
-  /** The record's index in the trace. With `hasNoRecord`, it is the last record before the step. */
+  /** The record's index in the trace. If `hasNoRecord` is set, the index of the last record before the step. */
   readonly record: number;
   /** Set for a step that the trace does not record, such as a mark or the append of a journal. */
   readonly hasNoRecord?: true;

@@ -10,7 +10,7 @@ type Caller = { readonly host?: string; readonly source?: string | undefined; re
 /** When and where a file operation happened. It precedes the trace record at index `at`. */
 type Step = Caller & { readonly at: number; readonly event: number; readonly timeUs: number; readonly host: string };
 
-/** A read or change of a file. `disk` is the same for all processes of a machine. */
+/** A read or change of a file. `disk` identifies the file's disk, which all processes of one machine share. */
 export type FileChange = (Change | Read) & Step & { readonly boot: number; readonly disk: string };
 
 /**

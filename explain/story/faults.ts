@@ -168,7 +168,7 @@ export function otherFaultsSentence(
   const inconclusive = effective.filter((part) => !part.isNeeded && !isConclusive(part.with, part.without));
   const tried = inconclusive.filter((part) => part.failsWithout);
   const open = inconclusive.filter((part) => !part.failsWithout);
-  // Say "any one of", because the reruns did not remove all these faults together.
+  // The sentence says "without any one of", because the reruns did not remove all these faults at once.
   const anyOf = (parts: typeof others): string => `${parts.length > 1 ? "any one of" : "the"} ${named(parts)}`;
   const spare = effective.filter((part) => !needed.includes(part) && !inconclusive.includes(part));
   return [

@@ -78,7 +78,10 @@ export function storyOf(
   ];
 }
 
-/** Returns preliminary steps, for display before any rerun has shown which faults matter. They show the last faults. */
+/**
+ * Returns the steps of a preliminary explanation. No rerun has yet shown which faults matter, so it shows the last
+ * faults that had an effect.
+ */
 export function draftOf(recording: Recording, scenario: Scenario): readonly TracedLine[] {
   const { outcome } = recording;
   const faults = injectedBeforeFailure(outcome).filter((fault) => hasEffect(fault, outcome.trace));

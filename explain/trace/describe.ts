@@ -104,7 +104,10 @@ export function describeRecord(record: TraceRecord, length: number = CONTENT_MAX
   return `${record.action}${path === undefined ? "" : ` ${path}`}${outcome}${rest(others)}`;
 }
 
-/** Formats the details of a violation. For `host.agree`, it uses the ready-made text in their field `conflict`. */
+/**
+ * Formats the details of a violation as text. If the details have a string `conflict`, as from `host.agree`, returns
+ * that.
+ */
 export function detailsText(details: unknown): string {
   const { conflict = details } = Object(details) as { readonly conflict?: unknown };
   return typeof conflict === "string" ? conflict : JSON.stringify(details);

@@ -4,7 +4,9 @@ import type { Message } from "./messages.ts";
 /** The type of the first datagram of an RPC call. That datagram is sent from the caller's own stack. */
 export const RPC_HELLO = "rpc-hello";
 
-/** The text of a call that never got past its handshake, so that its name was not sent. */
+/**
+ * The text shown for an RPC call whose connection handshake never completed, so that the call's name was never sent.
+ */
 export const UNNAMED_CALL = "a call";
 
 const HANDSHAKE: readonly unknown[] = [RPC_HELLO, "rpc-ticket"];

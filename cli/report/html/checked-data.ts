@@ -30,7 +30,7 @@ export function leftOutLines(report: StoredReport): string[] {
     ...(hasRunsLeft(report) ? notRunLines(report) : []),
     ...skippedLines(report),
     ...gapRemarks(scenarios, true),
-    // A report of an earlier release has only the names of the conditions.
+    // A report of an earlier release lacks `unreached`, so fall back to the bare names in `sometimesMissed`.
     ...(unreached?.map(unreachedLine) ?? sometimesMissed.map((name) => `never reached: ${name}`)),
     ...scenarios.filter(({ runs }) => runs > 0).flatMap(untestedIn),
   ];

@@ -113,7 +113,10 @@ export type PageExplanation = {
       readonly timeUs: number;
       readonly mark: string;
       readonly source?: string;
-      /** The index of the step's record in the whole trace. With `hasNoRecord`, it is the last record before the step. */
+      /**
+       * The index of the step's record in the whole trace. If `hasNoRecord` is set, the index of the last record before
+       * the step.
+       */
       readonly record: number;
       readonly hasNoRecord?: boolean;
       readonly host?: string;

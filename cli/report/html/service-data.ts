@@ -59,7 +59,8 @@ export function serviceOf(
   const steps = (explanation?.lines ?? []).flatMap(({ text, step }): PageActivity[] => {
     if (step === null) return [];
     const { record: at, mark } = step;
-    // One write can carry several requests.
+    // Match the step's request by its text too, because one socket write, and so one record, can carry several
+    // requests.
     const exchange = exchanges.find(
       (each) => each.at === at && !stepRows.has(each) && text.includes(each.request.slice(0, REQUEST_START)),
     );

@@ -22,8 +22,8 @@ import { formatPage } from "./write-page.ts";
 type ReplayOf = (repro: string) => string;
 
 /**
- * Executes the repro in this file, and writes its page with `explainedMarker`. It may write nothing, for example
- * because the run has changed.
+ * Replays the repro in `file`, and writes a page that explains the run and ends with `explainedMarker`. It may write no
+ * page, for example because the run has changed.
  */
 export type Explainer = (file: string) => Promise<void>;
 

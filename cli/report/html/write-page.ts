@@ -16,8 +16,8 @@ export type PageDocument = {
 };
 
 /**
- * A script that detects a truncated file. The page's main script comes last, and sets `data-read` when it starts, so
- * that attribute is unset after any truncation.
+ * A script that shows an error message if the HTML file is truncated. The page's main script comes last in the file and
+ * sets `data-read` when it starts, so that attribute is missing after any truncation.
  */
 const IF_TRUNCATED = `addEventListener("load", () => {
   if (document.documentElement.dataset.read === undefined)

@@ -1,4 +1,4 @@
-/** Reads from the evidence of a violated invariant which values it compared. */
+/** Extracts from the evidence of a violated invariant the values that the invariant compared. */
 import type { Evidence } from "../../../checkers/verdict.ts";
 
 /** A value that an invariant read. `path` is its place in the host's state, and `value` is its text. */
@@ -12,7 +12,9 @@ export type Compared = {
 /** `call` is the position, among the run's invocations, of the last call that the invariant read. */
 type InvariantDetails = { readonly values: readonly Compared[]; readonly call?: number };
 
-/** Returns undefined if the evidence is not that of an invariant. */
+/**
+ * Returns the values and the call that a violated invariant read. Undefined if the evidence is not from an invariant.
+ */
 export function invariantIn({ details }: Evidence): InvariantDetails | undefined {
   return "invariant" in Object(details) ? (details as unknown as InvariantDetails) : undefined;
 }

@@ -117,7 +117,7 @@ function unsyncedOf(
   });
 }
 
-/** Gives a change the name that its file had at that time, instead of the name that it was opened with. */
+/** Sets a change's `path` to the file's name at the time of the change, since an open file may have been renamed. */
 function withPresentName(change: FileChange): FileChange & { readonly opened?: string } {
   return "present" in change && change.present ? { ...change, path: change.present, opened: change.path } : change;
 }

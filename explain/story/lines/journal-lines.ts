@@ -33,8 +33,8 @@ export function journalLines({ journal = [], outcome }: Recording, values: reado
       if (verb === "snapshot") {
         const loaded = reports[i - 1]?.fields["verb"] === "load" && reports[i - 1]!.fields["json"];
         // Skip the first boot's snapshot, which is the initial state, and a snapshot that equals what was just loaded.
-        // Any other changes no state, so it gets the sort "file", and is shown only if a rule of selection/rules.ts
-        // selects it.
+        // Other snapshots change no state either, so their lines get `sort: "file"`. Such a line is shown only if a
+        // rule of selection/rules.ts selects it.
         const snapshot = line("writes the snapshot", `over the records of ${folder}`);
         return loaded === json || i === 1 ? [] : { ...snapshot, sort: "file", changes: undefined };
       }
@@ -48,7 +48,10 @@ export function journalLines({ journal = [], outcome }: Recording, values: reado
   });
 }
 
-/** Returns when each appended record of one journal was applied, and what `apply` returned. Records apply in order. */
+/**
+ * Returns when each record appended to one journal was applied, and what `apply` returned for it. The journal applies
+ * records in the order in which they were appended.
+ */
 function outcomesOf(reports: readonly Report[]): Map<Report, { readonly doneAt: number; result?: string }> {
   const outcomes = new Map<Report, { readonly doneAt: number; result?: string }>();
   let waiting: Report[] = [];

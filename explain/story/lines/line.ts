@@ -119,8 +119,8 @@ export function placeOf({ at, event, timeUs, host }: Pick<Report, keyof Place | 
 export function recordOf({ at, event, host, file, origin }: Line, trace: readonly TraceRecord[]): StepRecord {
   const isOwn = (index: number, action: string): boolean =>
     trace[index]?.event === event && trace[index].host === host && trace[index].action.startsWith(action);
-  // An observation has a record only if it changed something, and is positioned just after that record. A file
-  // operation is positioned just before its record.
+  // Find the trace record of the line's observation, which is at `report.at - 1` and exists only if the observation
+  // changed something. The record of a file operation instead comes just after the line's position.
   const observed = [...(origin?.named ?? []), origin?.worded].findLast(
     (report) =>
       report && isOwn(report.at - 1, "host.observe") && trace[report.at - 1]!.data!["observed"] === report.kind,

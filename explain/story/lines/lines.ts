@@ -55,8 +55,8 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const isPlain = ({ kind }: Report): boolean =>
     !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !JOURNAL_MARK.test(kind);
-  // For a violated invariant, leave the exposed states to `stateLines`, which shows every change. `stepsOf` may omit
-  // one that the invariant has read.
+  // If an invariant was violated, the hosts' exposed states get their lines from `stateLines`, which shows every
+  // change. `stepsOf` might omit a change that the invariant has read.
   const { compared } = focus;
   const plain = reports.filter((report) => isPlain(report) && (compared === undefined || report.kind !== STATE));
   const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
@@ -69,9 +69,10 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
     ...steps.flatMap((step) => {
       const line = stepLine(step, focus.values);
       if (line === null || step.facts.some(({ report }) => report?.kind !== STATE)) return line ?? [];
-      // A host's initial state is the same in every run.
+      // Omit a host's initial state, because it is the same in every run.
       if (step.received === null && firstStates.get(step.host) === step.facts[0]!.report) return [];
-      // State is read at the end of an event. Show its change right after the delivery, before the replies.
+      // Place the state change right after the delivery that caused it. The state is read at the end of the event, so
+      // the change would otherwise appear after the replies.
       return step.received === null ? line : { ...line, at: deliveries.get(step.event)! + 0.5 };
     }),
     ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),

@@ -115,7 +115,8 @@ function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates
     return second !== undefined || isLate(message, first) ? "late" : null;
   };
   const reasonOf = lossReasons(trace);
-  // An unnamed call has sent only its handshake, which the receiver may well have read.
+  // A call with the text `UNNAMED_CALL` has sent only its handshake. The receiver may have read that handshake, so do
+  // not claim that the message "is never read".
   const whyLost = (message: Message): string =>
     message.text === UNNAMED_CALL
       ? reasonOf(message).replace(/^is never read.*/, "its handshake does not complete")
@@ -205,7 +206,7 @@ function sendingLine(
   };
 }
 
-/** Returns the text of a broadcast, with the ids of its copies in the order of their receivers. */
+/** Returns one text for all copies of a broadcast. Where their ids differ, it lists them all, separated by "|". */
 function withAllIds(group: readonly Message[]): string {
   const ids = group.map(({ text }) => text!.match(MESSAGE_ID) ?? []);
   let i = -1;
@@ -215,7 +216,10 @@ function withAllIds(group: readonly Message[]): string {
   });
 }
 
-/** Returns a request's function, command or route, or else the field that names a message's type, or else its form. */
+/**
+ * Returns the type of a message: a request's function, command or route, and the value of a field such as `type` or
+ * `op`. If the text has neither, it returns the words at the start of the text.
+ */
 function typeOf(text: string, isRequest: boolean): string {
   const ofRequest = isRequest ? /^\w+(?: \/[a-z_-]*)?/i.exec(text)?.[0] : undefined;
   const field = /\b(?:type|kind|op|cmd|method|action|name|t)\\?"?: ?\\?"?([a-z][\w.-]*)/i.exec(text)?.[1];

@@ -7,8 +7,8 @@ import type { LibraryCall } from "../../../runtime/guest-bridge/library-calls.ts
 import { groupedBy } from "../state/schemas.ts";
 
 /**
- * Identifies the call site of a step among the call sites of the step's event. An empty origin selects the event's
- * first call site.
+ * Hints for finding the call site that produced a step, among all call sites recorded in the step's event. An empty
+ * object selects the event's first call site.
  */
 export type Origin = {
   /** The report (an observation or a mark) that the step's sentence describes. */
@@ -57,7 +57,8 @@ export function withSources(
     return (site?.callers ?? sent?.code.split(" < ") ?? []).filter((place) => !place.includes("node_modules/"));
   };
   const stacks = story.map(callersOf);
-  // Ignore connection attempts, so that a source line does not count as a helper just because it connects and sends.
+  // Collect the kinds of call that each source line makes, since a line with several kinds counts as a helper function.
+  // Ignore connection attempts, so that a line is not a helper just because it connects and sends.
   const labels = kindsByPlace(
     sites.filter(({ label }) => label !== "connect").map(({ callers, label }) => [callers, label]),
   );

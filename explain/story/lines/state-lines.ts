@@ -21,10 +21,11 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
     if (action === "host.boot") booted.add(host);
     if (action !== "host.observe" || data.observed !== STATE) return [];
     const { observed: _, $removed = [], ...fields } = data as { [leaf: string]: unknown; $removed?: string[] };
-    // The first record of a boot has the whole state.
+    // The first state record after a boot has the whole state. Later records have only the changes.
     const isWhole = booted.delete(host);
     const isInitial = isWhole && !states.has(host);
-    // State is read at the end of an event, so the change may have preceded the messages that the event sent.
+    // The line says "has changed", because the state is read only at the end of an event. The change may have happened
+    // before the messages that the event sent.
     const later = isWhole ? "first reports its state after the restart, with the changes" : "has changed its state";
     const state = states.get(host) ?? new Map<string, string>();
     states.set(host, state);

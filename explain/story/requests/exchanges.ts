@@ -131,8 +131,8 @@ export function shapeOf({ record, protocol, request }: Exchange): string {
 }
 
 /**
- * Fills in a request's missing source position from other requests of the same shape, if they all have the same one.
- * The position is missing if a driver has queued or resent the request. If it lies in a helper function with several
+ * Fills in a request's missing source position from similar requests, if they all have the same position. The position
+ * is missing if a driver has queued or resent the request. If the position lies in a helper function with several
  * callers, the caller's position is used instead.
  */
 export function withCode(exchange: Exchange, all: readonly Exchange[]): Exchange {

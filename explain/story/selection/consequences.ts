@@ -19,8 +19,9 @@ const MESSAGES_MAX = 2000;
 const typeOf = ({ message }: Line): string => message!.type;
 
 /**
- * Returns messages that resulted from the actions (with `isOfActions`) or the other faults that the failure depends on.
- * Each comes with the like messages of other hosts. A message type is omitted if a `required` line already shows it.
+ * Returns the messages that resulted from the faults that the failure depends on, one of each type, together with
+ * similar messages that other hosts sent at about the same time. `isOfActions` selects whether only actions or only
+ * other faults are considered. A message type is omitted if a `required` line already shows it.
  */
 export function consequencesOf(failed: Case, required: readonly Line[], isOfActions: boolean): Line[] {
   const { before, focus, faults } = failed;

@@ -9,7 +9,7 @@ import { groupedBy } from "../state/schemas.ts";
 import { fateOf } from "./file-steps.ts";
 import type { Case, Found } from "./rules.ts";
 
-/** What one host did with the key: the steps that stored it, and those that discarded a stored copy (`drops`). */
+/** What one host did with the violation's key: the steps that stored it, and the steps that discarded a stored copy. */
 type History = { readonly host: string; readonly stores: readonly Line[]; readonly drops: readonly Drop[] };
 type Drop = readonly [discarding: Line, ...context: (Line | undefined)[]];
 
@@ -19,7 +19,7 @@ const DROPS_MAX = 2;
 const VALUES_MAX = 16;
 /** A file that is emptied and written again within this time counts as rewritten in place. */
 const REWRITE_US = 100_000;
-/** What a host writes within this time of the run's start is its initial state. */
+/** Writes within this time of the run's start count as a host's initial state, and not as a rewrite of its data. */
 const FIRST_BOOT_US = 50_000;
 
 /** Returns the first steps in which each host discarded the key or a lost value, with the writes around them. */
@@ -67,7 +67,7 @@ function isStoreOf(names: readonly string[], line: Line): boolean {
     const isStore = sort === "observation" ? changes !== undefined : (journalStepOf(line)?.verb ?? "load") !== "load";
     return isStore && names.some((name) => hasName(data, name));
   }
-  // A file that is named after a key holds that key.
+  // Search the path as well as the content, because a store may keep each key in a file that is named after it.
   const text = `${file.path} ${Buffer.from(file.bytes).toString()}`;
   return names.some((name) => (sort === "file" ? hasValue : hasName)(text, name));
 }
@@ -85,7 +85,7 @@ function dropsAfter(stores: readonly Line[], lines: readonly Line[]): Drop[] {
     if (drop.file === undefined || drop.file.verb === "write") return [[drop, write]];
     const isRewrite = ({ at, file, timeUs }: Line): boolean =>
       at > drop.at && file?.verb === "write" && file.path === drop.file!.path && timeUs <= drop.timeUs + REWRITE_US;
-    // A log is discarded after the file that replaces it has been written, and perhaps renamed.
+    // Also show the write and rename of the file that replaces the discarded one, as a snapshot replaces a log.
     const earlier = between.filter(({ at }) => at <= drop.at);
     const [written = earlier.findLast(({ file }) => file?.verb === "write" && file.path !== drop.file!.path), rename] =
       lastRewriteIn(earlier);

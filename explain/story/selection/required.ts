@@ -38,12 +38,12 @@ export type RequiredLines = {
 /** Maximum number of steps flagged as wrong that are shown. One wrong step may be harmless until a second occurs. */
 const FLAWS_MAX = 2;
 /**
- * The number of steps that an explanation may have beyond those of the rules without a `least`, as long as the total
- * stays within `TOTAL_MAX`.
+ * Steps are first chosen by the selection rules that have no `least`, whose lines are all shown. The explanation may
+ * have at least this many further steps, as long as the total stays within `TOTAL_MAX`.
  */
 const ROOM_MIN = 14;
 const TOTAL_MAX = 35;
-/** The number of steps that the rules with a `least` must leave free for the optional lines of choose.ts. */
+/** The number of steps reserved for the optional lines of choose.ts. A rule may use them only to reach its `least`. */
 const RANKED_MIN = 6;
 
 export function requiredIn(
@@ -62,7 +62,7 @@ export function requiredIn(
     const [line, mark = ""] = Array.isArray(found) ? found : [found];
     if (line === undefined) return;
     marks.set(line, [...new Set([...(marks.get(line)?.split(", ") ?? []), mark])].filter(Boolean).join(", "));
-    // A rule says whether its lines may be merged with similar ones into one step. If two rules differ, they may not.
+    // Several rules may select the same line. If their `merging` differs, the line is not merged with similar lines.
     const allowed = failure.hasAllSteps ? "none" : (rule.merging ?? "none");
     merging.set(line, (merging.get(line) ?? allowed) === allowed ? allowed : "none");
   };
@@ -84,8 +84,9 @@ export function requiredIn(
   }
   const required = stepsSoFar();
 
-  // choose.ts picks from the optional lines. A line of the sort "file" that has no `file` is the start of a file call,
-  // or a journal's snapshot. Such a line explains little by itself, so it is shown only if a rule selects it.
+  // choose.ts picks further steps from the optional lines. Exclude lines with `sort: "file"` but no `file`, which show
+  // the start of a file call or a journal's snapshot. They explain little, so they are shown only if a rule selects
+  // them.
   const isOptional = (line: Line): boolean => !marks.has(line) && (line.sort !== "file" || line.file !== undefined);
   const rest = before.filter((line) => required.has(line) || isOptional(line));
   const isLater = (line: Line): boolean => line.event > (last?.event ?? Infinity);

@@ -108,7 +108,7 @@ export const RULES: readonly Rule[] = [
   {
     name: "lost element",
     applies: isOpen,
-    // Use the evidence that ends at the first wrong result. The explanation's heading may name a later result.
+    // Use `evidence`, which ends at the first wrong result, and not `heading`, which may name a later result.
     lines: ({ evidence, recording, all, focus, end, violation }) =>
       lossLines(evidence, all, linksOf(recording.outcome, all), focus).map((line) =>
         line.at === end ? (violation ?? line) : line,

@@ -15,7 +15,7 @@ const CALLS_MAX = 4;
 export function settingChangesOf({ evidence, recording, before, traffic, causal, focus }: Case): (Line | undefined)[] {
   const changes = focus.compared!.map(({ host, path, isPrevious }) => {
     const own = before.filter((line) => line.host === host && line.leaves?.some((leaf) => isWithin(leaf, path)));
-    // A value from `previous` was set before the event that violated the invariant.
+    // If the invariant read the value from its `previous` states, skip the changes made in the violating event.
     return own.findLast(({ event }) => !isPrevious || event < causal.trace[focus.until]!.event);
   });
   const lines = [...new Set(changes)].filter((line) => line !== undefined).sort((x, y) => y.at - x.at);
@@ -26,8 +26,8 @@ export function settingChangesOf({ evidence, recording, before, traffic, causal,
 
 /**
  * Returns the call that first wrote each value that the violation names, unless a `required` line of the same client
- * already shows that value. A monitor's violation lists no calls, so for it this adds the last write that mentions each
- * object and host that it names.
+ * already shows that value. If the violation lists no calls, as with a monitor, the result also has the last write that
+ * mentions each object and host that the violation names.
  */
 export function settingCallsOf(failed: Case, required: readonly Line[]): (Line | undefined)[] {
   const { recording, evidence, trace, before, focus } = failed;

@@ -51,8 +51,8 @@ export function trailsOf(all: readonly Line[], focus: Focus, causal: CausalTrace
 }
 
 /**
- * Returns the first steps after the violation that contain a missing value, or the system's id for that value. There is
- * one step of each kind. They show whether the value was only late, or lost.
+ * Returns the steps after the violation that mention a value which was missing, or the system's id for that value. Of
+ * similar steps, only the first is returned. These steps show whether the value was only late, or lost.
  */
 export function laterLines(trails: readonly Trail[], all: readonly Line[], focus: Focus): Line[] {
   const value = trails.find(({ isMissing }) => isMissing)?.value;

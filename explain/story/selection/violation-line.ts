@@ -14,7 +14,10 @@ import type { Failure } from "./pipeline.ts";
 
 const OBJECTS_MAX = 4;
 
-/** Returns the line of the violation, and a copy of the focus `stated` with the objects and calls that it involves. */
+/**
+ * Returns the line that shows the violation. Also returns the focus (what the failure is about): a copy of `stated`,
+ * extended by the objects and calls that the violation involves.
+ */
 export function violationAmong(
   all: readonly Line[],
   before: readonly Line[],
@@ -34,8 +37,8 @@ export function violationAmong(
 }
 
 /**
- * Returns the step at the time that the evidence names. An overlap, such as of two holders of a lock, is reported only
- * after a tolerance has passed, so this finds the earlier step at which it began.
+ * Returns the step at the evidence's `timeUs`, which may precede the report of the violation. For example, two holders
+ * of a lock are reported only after their overlap has exceeded a tolerance.
  */
 function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients }: Failure): Line | undefined {
   if (evidence.timeUs === undefined || (evidence.about === undefined && evidence.sort !== "safety")) return;
@@ -54,8 +57,8 @@ export function linesBefore(
   const { recording, end, findings } = failure;
   const last = end === null ? undefined : recording.outcome.trace[end]!;
   const isOwn = (line: Line): boolean => line.sort === "sentence" && isInEventOf(last, line);
-  // If the scenario describes the violation's event only after the violation, include those later lines too. A system
-  // may summarize an event at its end.
+  // A system may report a summary at the end of an event, after the violation in that event. If the event has no
+  // earlier sentence from the scenario, include those later sentences.
   const isSummedUp = !all.some((line) => line.at < until && isOwn(line));
   const covered = new Set([last?.event, ...faults.map(({ line }) => line.event)]);
   const isCovered = ({ sort, event, loses }: Line): boolean =>
@@ -105,15 +108,16 @@ export function rejectedLine(ofEvent: readonly Line[], { values, hosts }: Focus,
   const rejected = rejectedIn(failure);
   const sentences = ofEvent.filter(({ sort }) => sort === "sentence");
   const ofRejected = sentences.filter(({ origin }) => origin?.worded === rejected);
-  // If the scenario describes only one observation of the event, use that. Otherwise use only the rejected one.
+  // If the scenario's sentences describe only one observation of this event, choose among all of them. Otherwise choose
+  // among the sentences on the observation that the monitor rejected.
   const lines = new Set(sentences.map(({ origin }) => origin?.worded)).size === 1 ? sentences : ofRejected;
   const named = ({ sentence }: Line): number =>
     sentence!.about.filter((name) => hosts.has(name) || values.some((value) => hasName(name, value))).length;
   const quoted = ({ sentence }: Line): number =>
     sentence!.about.filter((name) => hasName(evidence.sentence!.toLowerCase(), name.toLowerCase())).length;
   const best = lines.filter(named).sort((x, y) => named(x) - named(y) || quoted(x) - quoted(y));
-  // If the evidence names objects that none of these lines mentions, choose no line, because a missed deadline is
-  // noticed at an arbitrary, unrelated observation.
+  // Fall back to a line that mentions none of the evidence's objects only if the evidence names no objects. A monitor
+  // notices a missed deadline at an arbitrary observation, whose line would be unrelated to the failure.
   const unnamed = evidence.about === undefined ? (ofRejected[0] ?? lines.at(-1)) : undefined;
   return ofRejected.findLast(({ sentence }) => sentence!.causes !== undefined) ?? best.at(-1) ?? unnamed;
 }

@@ -11,7 +11,7 @@ const HOSTS_MAX = 4;
 const ONSETS_MAX = 2;
 const STATE_MAX = 4;
 
-/** Returns the steps in the second half of the period without progress, when the hosts only repeat themselves. */
+/** Returns the tail of a stalled run: the steps in the second half of its final period without progress. */
 export function tailOf(steps: readonly Step[], { result, history }: RunOutcome, healedUs: number): Step[] {
   const progressUs = Math.max(healedUs, history.findLast(({ type }) => type === "ok")?.timeUs ?? 0);
   const tailUs = (Math.min(progressUs, (healedUs + result.virtualUs) / 2) + result.virtualUs) / 2;

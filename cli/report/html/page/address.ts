@@ -1,6 +1,6 @@
 /**
- * Converts between a record and the fragment of the page's address, such as `#event=6&record=3` for the third record of
- * event 6. Without `record`, an address names the event's first record.
+ * Converts between a trace record and the fragment of the page's URL, such as `#event=6&record=3` for the third record
+ * of event 6. A fragment without `record` names the event's first record.
  */
 import type { RunModel } from "./model.ts";
 

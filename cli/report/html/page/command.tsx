@@ -7,7 +7,7 @@ export function Command({ text }: { readonly text: string }): JSX.Element {
   const [label, setLabel] = useState("Copy");
   const copy = (): void => {
     getSelection()!.selectAllChildren(code.current!);
-    // `navigator.clipboard` does not exist in a page that a CI server serves over plain HTTP.
+    // Copy with `execCommand`, because `navigator.clipboard` is missing if a CI server serves the page over plain HTTP.
     setLabel(document.execCommand("copy") ? "Copied" : "Press Ctrl+C");
   };
   return (

@@ -172,7 +172,8 @@ function recordAtPoint(
     const distanceUs = ({ startUs, endUs }: PageFault): number =>
       Math.max(startUs - timeUs, timeUs - (endUs ?? model.endUs), 0);
     const near = model.page.faults.filter((fault, i) => model.faultRows[i] === row && distanceUs(fault) <= reachUs / 2);
-    // Bars can overlap in the last row, where the later one is drawn on top.
+    // Pick the nearest fault bar. If bars overlap, as they can in the last row, prefer the later one, which is drawn on
+    // top.
     return near.reverse().sort((x, y) => distanceUs(x) - distanceUs(y))[0]?.record ?? null;
   }
   const { curve = [] } = model.page.explanation ?? {};

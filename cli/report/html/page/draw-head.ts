@@ -42,7 +42,9 @@ function drawFaults(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/** Draws the share of reruns that fail when everything up to each moment is kept the same. */
+/**
+ * Draws the failure-rate curve: for each moment, the share of reruns that fail if they match the failed run until then.
+ */
 function drawCurve({ context, model, picture, x }: Painter): void {
   const { curve } = model.page.explanation!;
   const { colors, width } = picture;
@@ -94,7 +96,7 @@ function drawAxis({ context, picture, x }: Painter): void {
       context.fillRect(x(at), AXIS - 5, 1, 5);
       context.fillStyle = colors.faint;
       const label = `${(at / 1000).toFixed(step < 1000 ? 2 : 0)} ms`;
-      // The label of a fold (a compressed idle period) can be wider than the fold, so leave room after it.
+      // Omit a tick's label right after a fold (a compressed idle period), because the fold's own label may overlap it.
       const isClear = i === 0 || x(at) > x(fromUs) + 10;
       if (isClear && x(at) + 56 < x(toUs)) context.fillText(label, x(at) + 4, AXIS / 2);
     }

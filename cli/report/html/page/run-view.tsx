@@ -242,7 +242,8 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
 
 /** A hook that installs the page's keyboard shortcuts. They are disabled while the search box has the focus. */
 function useKeys(keys: { readonly [key: string]: () => void }): void {
-  // An ordinary effect runs after the next frame, so a quick second key would still act on the previous selection.
+  // Use a layout effect. `useEffect` runs only after the next frame, so a quick second key press would still act on the
+  // previous selection.
   useLayoutEffect(() => {
     const listen = (event: KeyboardEvent): void => {
       if (event.target instanceof HTMLInputElement && event.target.type === "search") return;

@@ -12,7 +12,10 @@ type Searching = {
   readonly isComplete: boolean;
 };
 
-/** `read` increases when more record data has been unpacked. The matches then grow, one slice in each frame. */
+/**
+ * A hook that holds the search query and its matching records. It indexes one batch of records per frame. The caller
+ * increases `read` whenever more record data has been unpacked, which resumes the indexing.
+ */
 export function useSearch(model: RunModel, read: number): Searching {
   const search = useMemo(() => new Search(model), [model]);
   const [query, setQuery] = useState("");
@@ -31,7 +34,8 @@ export function SearchBox(
   const onKeyDown = (event: TargetedKeyboardEvent<HTMLInputElement>): void => {
     if (event.key === "Enter") onNext(event.shiftKey ? -1 : 1);
     if (event.key !== "Escape") return;
-    // Keep the query, which some browsers clear, so that n and N can go on with it.
+    // Some browsers clear a search box on Escape. Prevent that, so that the keys n and N can still step through the
+    // matches.
     event.preventDefault();
     event.currentTarget.blur();
   };

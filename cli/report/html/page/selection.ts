@@ -14,7 +14,7 @@ export function recordOf(model: RunModel, operation: number): number | null {
   for (let i = model.firstAt(wanted); i < model.count && model.timeUs[i] === wanted; i++) {
     const action = model.actionOf(i);
     const isOwnEnd = action.startsWith("client.") && (action === "client.invoke") === (returnUs === null);
-    // A client may have several operations open. The process tells them apart, once the record's data is unpacked.
+    // A client may have several open operations, so also compare the process number if the record's data is unpacked.
     if (model.host[i] === host && isOwnEnd && (model.dataOf(i)["process"] ?? process) === process) return i;
   }
   return null;
@@ -38,7 +38,10 @@ export function failureOf(model: RunModel): number | null {
   return model.timeUs[violated] === wrongUs ? violated : from;
 }
 
-/** Returns the record that the page's address names. Without an address, returns the cause or the failure. */
+/**
+ * Returns the record to select when the page opens: the one that the URL fragment `address` names, or without a
+ * fragment, the record of the failure's cause or of the failure itself.
+ */
 export function firstSelection(model: RunModel, address: string): number | null {
   return address === "" ? (causeOf(model)?.record ?? failureOf(model)) : recordAtAddress(model, address);
 }
@@ -98,7 +101,7 @@ export function moved(model: RunModel, view: View, share: number): View {
   return within(model, reframed(view, share, 1 + share));
 }
 
-/** Zooms so that the selected record keeps its position, or the middle of the view if that record is not visible. */
+/** Returns the view zoomed around the selected record, or around the view's middle if that record is not visible. */
 export function zoomed(model: RunModel, view: View, factor: number, selected: number | null): View {
   const share = selected === null ? -1 : shareOf(view, model.timeUs[selected]!);
   const at = share >= 0 && share <= 1 ? share : 0.5;

@@ -21,7 +21,7 @@ export function useSelectedInView<T extends HTMLElement>(selected: number | null
   return list;
 }
 
-/** Renders the steps of the explanation. Each has the same number in the diagram. */
+/** Renders the numbered list of the explanation's steps. The diagram labels the steps with the same numbers. */
 export function Steps({ model, selected, onSelect }: Props): JSX.Element {
   return (
     <section class="steps" ref={useSelectedInView(selected)}>
