@@ -35,8 +35,8 @@ export function withAddedKinds(policy: Adding, nodes: readonly string[]): Reach 
 
 /**
  * Restricts each fault of a kind in `addedKinds` to the nodes for which that kind is enabled. A target such as "one"
- * would be resolved only during the run, so it is replaced by such a node. `ofClients` lists the clients and their
- * targets.
+ * could resolve to any node during the run, so it is replaced by an enabled node. The client names and targets in
+ * `ofClients` are left unchanged.
  */
 export function onAddedHosts(plan: Plan, policy: Adding, nodes: readonly string[], ofClients: readonly string[]): Plan {
   const pinned = (fault: Fault, index: number): Fault => {

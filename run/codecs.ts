@@ -57,7 +57,10 @@ function addForms(forms: Set<number>, value: unknown, place: number, depth: numb
       addForms(forms, (value as Fields)[key], inner(place, key.length * 128 + key.charCodeAt(0)), depth - 1);
 }
 
-/** Returns the hash of the path of a field or item. `place` is that of its parent. */
+/**
+ * Returns the hash of the path to a field or array item. `place` is the hash of the parent's path, and `step` stands
+ * for the field's name or the item.
+ */
 function inner(place: number, step: number): number {
   return Math.imul(place + step, 0x9e37_79b1);
 }

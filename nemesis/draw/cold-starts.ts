@@ -12,15 +12,18 @@ import type { Draw, Stage } from "./stage.ts";
 export type Endings = {
   readonly hasColdStart: boolean;
   readonly endsSuddenly: boolean;
-  /** The nodes of which any minority may stay down after a cold start. Empty if all must run. */
+  /** The nodes that replicate the data. Any minority of them may stay down after a cold start. Empty if none may. */
   readonly replicas: readonly string[];
 };
 
-/** How long the hosts of a cold start are down, so that the messages in flight are lost. */
+/** How long the hosts stay down in a cold start. This is long enough for the messages in flight to be lost. */
 export const COLD_US = 300_000;
 /** The duration of the crash that keeps a minority down after a cold start. The next cold start ends it earlier. */
 const MINORITY_US = 3_600_000_000;
-/** `suddenEnd` crashes the hosts in the last `share` of the clients' working time, at most `usMax` before its end. */
+/**
+ * `suddenEnd` crashes the hosts shortly before the clients finish their work: within the last `share` of the clients'
+ * working time, and at most `usMax` before its end.
+ */
 const SUDDEN = { share: 1 / 3, usMax: 3_000_000 };
 /** `suddenEnd` draws no crash if the hosts would then be down for longer than this. */
 const OUTAGE_US_MAX = 30_000_000;

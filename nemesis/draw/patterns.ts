@@ -177,7 +177,8 @@ export const PATTERNS: readonly Pattern[] = [
   // `faults.episodes.lastLoss`. This row follows all patterns whose faults must end before the loss.
   { name: "last-loss", draw: drawLastLoss, endsEarlier: true },
 
-  // The crashes of `faults.coldStarts`. A sudden end is not drawn if it would cut a long run or a fault chain short.
+  // The next two patterns draw the crashes of `faults.coldStarts`. "sudden-end" keeps all hosts down until healing, so
+  // it is not drawn if that would cut a long chaos phase or a fault chain short.
   {
     name: "sudden-end",
     needs: (it) => it.endings?.endsSuddenly && !it.isLong && !it.isExtended && it.episodes?.lastLoss === undefined,

@@ -1,7 +1,7 @@
-/** Recognises the faults that follow the chaos phase. */
+/** Recognises the faults of cold starts, which are injected after the chaos phase and the final reads. */
 import type { Fault } from "../plan.ts";
 
-/** True if the fault is injected after the final reads, as part of a cold start. No time in the plan affects it. */
+/** True if the fault is part of a cold start. Such a fault is triggered by the final reads, and not by a time. */
 export function isAfterReads({ when }: Fault): boolean {
   return when?.on === "clients" && when.name === "final-reads";
 }

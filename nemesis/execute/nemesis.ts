@@ -118,7 +118,9 @@ export class Nemesis {
     });
   }
 
-  /** Reports to the triggers that a write of this client's boot was acknowledged. */
+  /**
+   * Notifies the triggers that a client's write was acknowledged, so that a fault which waits for a write can start.
+   */
   acknowledged(client: Incarnation | null): void {
     if (!this.#isOver) this.#triggers.offer("clients", "write", client, this.#stage.nowUs());
   }
@@ -128,7 +130,8 @@ export class Nemesis {
     for (const execution of this.#executions) {
       const { struck: _, ...fault } = execution.fault;
       if (!isAfterReads(fault) || fault.when?.count !== count) continue;
-      // Ignore the time and hosts that an earlier run recorded in `struck`, because they depend on all earlier events.
+      // Drop `struck`, the time and hosts that an earlier run recorded for this fault. Any change to an earlier event
+      // makes them wrong, so the hosts are selected again.
       execution.fault = fault;
       const where = this.#selector.at(execution, null);
       if (where === null) this.#miss(execution, { code: "no-target", reason: "its hosts were down" });

@@ -56,7 +56,7 @@ export type FaultStage = {
   revive(host: string): void;
   /** Kills a host for the rest of the run, or until `release`. */
   keepDown(host: string): void;
-  /** Allows `revive` to boot a host that was kept down. Absent where runs have no cold starts. */
+  /** Allows `revive` to boot a host that `keepDown` has killed. Absent if the runs cannot have cold starts. */
   release?(host: string): void;
   /** Drops everything that a host sends, for the rest of the run. */
   quarantine(host: string): void;

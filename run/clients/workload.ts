@@ -87,7 +87,7 @@ export class Workload {
     this.#offerShared();
   }
 
-  /** True if the client's host stays down. */
+  /** True if the client at index `place` was removed, because its host stays down. */
   isRetired(place: number): boolean {
     return this.#slots[place]!.isRetired === true;
   }

@@ -50,7 +50,7 @@ async function restart(run: Run, count: number): Promise<void> {
 
 /**
  * With `healing: core`, a minority of the nodes has stayed down since the chaos phase. If the scenario declares
- * `coldStarts.replicas`, this boots each such node that cold start number `count` restarts.
+ * `coldStarts.replicas`, this boots those of them that the plan restarts in cold start number `count`.
  */
 function releaseMinority(run: Run, count: number): void {
   const { control, input, keptDown, nemesis, scenario } = run;
@@ -66,7 +66,8 @@ function releaseMinority(run: Run, count: number): void {
 
 async function readAgain(run: Run, finalReads: () => Promise<void>): Promise<void> {
   await silence(run);
-  // A correct system may serve reads only after a write, so reads that stall are repeated after the liveness operations.
+  // With `readsFirst`, try the final reads at once. If they stall, repeat them after the liveness operations, because a
+  // correct system may serve reads only after a write.
   if (run.scenario.faults.coldStarts?.readsFirst && run.shouldContinue && (await tryFinalReads(run))) return;
   if (run.shouldContinue) await awaitRecovery(run);
   if (run.shouldContinue) await finalReads();

@@ -60,7 +60,7 @@ type Parts = {
   readonly faults: { readonly killsClients?: unknown; readonly clientKinds?: unknown };
 };
 
-/** True if the scenario has monitors or invariants. These check internal state, so they need no client operations. */
+/** True if the scenario has monitors or invariants, which can check a run even if it has no client operations. */
 export function isWatched({ watch, invariants = {} }: Pick<Parts, "watch" | "invariants">): boolean {
   return watch !== undefined || Object.keys(invariants).length > 0;
 }

@@ -17,8 +17,8 @@ export type RunClass = {
   readonly group?: string;
   /**
    * The inputs for estimating how many events a run of this class has. `size` is in percent of a usual run, and `load`
-   * multiplies the number of operations. At the largest size, `load` defaults to the mean of the settings that have
-   * `isLoad`, and otherwise to 1.
+   * multiplies the number of operations. Default of `load`: 1, but for the classes of the largest `size`, the mean of
+   * the settings that have `isLoad`.
    */
   readonly cost: { readonly size: number; readonly load?: number };
   /**

@@ -62,7 +62,10 @@ export function underGuards(given: Scenario, seed: string): Scenario {
   return { ...scenario, ...guarded, checks };
 }
 
-/** Returns the guarded globals for a function that runs outside of any event. `who` names it in messages. */
+/**
+ * Returns a deterministic clock and random source for a user's function that runs outside of any simulated event.
+ * Setting a timer throws. `who` names the function in error messages.
+ */
 export function globalsOf(who: string, seed: string, stream: string): HostGlobals {
   let random: Random | null = null;
   const globals: HostGlobals = {

@@ -13,10 +13,13 @@ import { costOf, meanLoad } from "./sizes.ts";
 
 type Values = { readonly [name: string]: unknown };
 
-/** A class with the estimated events of its run for one seed. With a longer chaos phase, `settings` has `chaosUs`. */
+/**
+ * A run class with the estimated number of events in its run for one seed. If the class has a longer chaos phase,
+ * `settings` includes that phase's length, `chaosUs`.
+ */
 type Candidate = RunClass & { readonly events: number };
 
-/** Scales the weights of classes to integers. */
+/** The factor by which the weights of run classes are multiplied before they are rounded to integers for the draw. */
 const RESOLUTION = 10_000;
 
 /**

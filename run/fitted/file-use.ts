@@ -8,7 +8,7 @@ export class FileUse {
   readonly #control: Control;
   readonly #accesses: Map<object, Access[]> = new Map();
 
-  /** Starts watching. Create it before the run's first event. */
+  /** Starts recording the file accesses of all hosts. Construct the watcher before the run's first event. */
   constructor(control: Control) {
     this.#control = control;
     for (const fileSystem of new Set(control.hosts.map(({ disk }) => disk.fileSystem))) {

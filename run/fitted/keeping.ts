@@ -11,8 +11,9 @@ import type { ScenarioContext } from "../scenario.ts";
 import type { FileUse } from "./file-use.ts";
 
 /**
- * The timing of the run that tests whether a host reads its files again. The host is killed `afterWrite` after one of
- * its writes, and stays down for `down`. The run ends `restart` after the last kill.
+ * The timing of the profiling run that tests whether a host reads its files after a restart, in microseconds.
+ * `afterWrite` is the time from a write to the host's kill, `down` is the host's downtime, and `restart` is how long
+ * the run continues after the last kill.
  */
 const TRIAL_US = { afterWrite: 200_000, down: 50_000, restart: 3_000_000 };
 
@@ -47,7 +48,9 @@ export async function crashesNeeded(
   return needs;
 }
 
-/** Returns a copy of the profile in which each host's `needs`, the fault kinds to inject on it, include those given. */
+/**
+ * Returns a copy of the profile with the given fault kinds added to each host's `needs` (the kinds to inject on it).
+ */
 export function withNeeds(profile: Profile, needs: ReadonlyMap<string, readonly FaultKind[]>): Profile {
   const hosts = Object.entries(profile.hosts).map(([name, host]) => [
     name,

@@ -1,7 +1,8 @@
 /**
  * Implements `faults.timing: "auto"`, which learns a scenario's profile from up to four kinds of run: one without
- * faults, a busy one for storms and load, one that calls the actions, and one that restarts the hosts which write files.
- * These runs have a fixed seed and fixed settings, so the profile depends only on the scenario, and is the same in every process.
+ * faults, a busy one for storms and load, one that calls the actions, and one that restarts the hosts which write
+ * files. These runs have a fixed seed and fixed settings, so the profile depends only on the scenario, and is the same
+ * in every process.
  */
 import { BUSIEST } from "../../nemesis/execute/busiest.ts";
 import { interrupt, interruptionsOf } from "../../nemesis/draw/chains.ts";

@@ -1,7 +1,7 @@
 /**
- * A program that asks whether a queue or bucket exists may create a missing one, or may rely on its being provisioned
- * elsewhere. So `aws()` first answers that an unknown name is missing. If no program then creates it, the run is
- * repeated as if every name were provisioned.
+ * Decides whether the AWS queues and buckets that a program asks about exist at the start of a run. A program may
+ * create a missing one, or may expect that it was provisioned elsewhere. So `aws()` first answers that an unknown name
+ * is missing. If no program then creates it, the run is repeated as if every name were provisioned.
  */
 import { guestUse } from "../../runtime/guest-bridge/guest-use.ts";
 import { noteProgress } from "../../runtime/processes/progress.ts";

@@ -5,10 +5,12 @@ import type { CallRecord } from "../clients/call-records.ts";
 import { Copier, valueIn } from "./copies.ts";
 import type { ClientCall } from "./definition.ts";
 
-/** The fields that `await` and `JSON.stringify` read on any object. */
+/** `await` and `JSON.stringify` read these fields on any object, so reading them on a call must not throw. */
 const PROBED = ["then", "toJSON"];
 
-/** The prototype of all calls. It makes the read of an unknown field throw, which would otherwise pass unnoticed. */
+/**
+ * The prototype of the call objects that invariants get. Reading an unknown field throws, so that a typo is noticed.
+ */
 const UNKNOWN_FIELDS = new Proxy(
   {},
   {
@@ -23,7 +25,10 @@ export class ClientCalls {
   readonly #copier: Copier = new Copier();
   readonly #calls: ClientCall[] = [];
   readonly #positions: Map<CallRecord, number> = new Map();
-  /** The entries of the history that `all` does not reflect yet. Many tests never read the calls. */
+  /**
+   * The history entries that are not yet applied to `all`. They are applied lazily, because many tests never read
+   * `all`.
+   */
   #pending: Parameters<ClientCalls["record"]>[] = [];
   #frozen: readonly ClientCall[] = Object.freeze([]);
 

@@ -16,7 +16,10 @@ import type { ClusterState } from "./definition.ts";
 import { HostStates } from "./host-states.ts";
 import { CALLS, type Invariant, type Moment } from "./invariant.ts";
 
-/** The budget for evaluations, in traversed values of the states: its initial amount, and what each event adds. */
+/**
+ * The budget for evaluating invariants, counted in values visited while the hosts' states are copied. It starts at
+ * `atStart`, and each event adds `perEvent`.
+ */
 const VISITS = { atStart: 30_000, perEvent: 50 };
 
 export class InvariantChecker {
@@ -50,7 +53,10 @@ export class InvariantChecker {
     if (change === "down" || change === "wiped") this.#hasFault = true;
   }
 
-  /** Forgets all states. Every host that has one must be down. */
+  /**
+   * Performs any postponed evaluation, and then forgets the hosts' states. Every host that exposes a state must be
+   * down.
+   */
   reset(): void {
     this.#check(null);
     this.states.latest.clear();
