@@ -1,12 +1,12 @@
 /**
- * Concerns the limits of the production host, such as the size of a datagram. A simulated run enforces them too, unless
- * its scenario has `hasProductionLimits: false`.
+ * Enforces the limits of the production host, such as the maximum size of a datagram, in a simulated run. A scenario
+ * turns this off with `hasProductionLimits: false`.
  */
 import type { Control } from "../sim/control.ts";
 import { DATAGRAM_BYTES_MAX } from "../sim/host.ts";
 import { OVERSIZED_MARK } from "../sim/net/datagrams.ts";
 
-/** The hint in an error about such a limit, for a system that never runs on a real network. */
+/** The advice in an error about an exceeded production limit. It suits a system that never runs on a real network. */
 export const ALLOWING = "hasProductionLimits: false allows that";
 
 export function enforceProductionLimits({ network, world }: Control): void {

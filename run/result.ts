@@ -51,8 +51,8 @@ export type RunInput = {
    */
   readonly hasClosingCalls?: false;
   /**
-   * What happens if a built-in system breaks a design rule, which checks how it works today rather than its
-   * correctness: the run fails ("current"), warns ("warn"), or ignores it ("off"). Default: "warn".
+   * What happens if a built-in system breaks a design rule: the run fails ("current"), prints a warning ("warn"), or
+   * ignores it ("off"). A design rule checks how the system works today, and not its correctness. Default: "warn".
    */
   readonly designRules?: "current" | "warn" | "off";
 };
@@ -233,7 +233,7 @@ export type Tested = {
  */
 export type Remark = {
   readonly kind: "untested-liveness" | "busy-timer" | "at-rest" | "uncaught-error" | "postgres-engine" | "added-fault";
-  /** The functions, the timer, the message, the host, the engine or the fault kind that the remark is about. */
+  /** What the remark is about: functions, a timer, a message, a host, an engine or a fault kind. */
   readonly subject: string;
   readonly remedy: string;
 };
@@ -364,7 +364,7 @@ export type FaultWindow = {
   readonly name?: string;
   /** The hosts that the fault targeted; none for a fault of links. */
   readonly hosts?: readonly string[];
-  /** For a fault of child processes, the children that it hit. */
+  /** If the fault targets child processes, the children that it affected. */
   readonly children?: readonly string[];
   /**
    * Set if this window stands for the hosts that `healing: core` kept down. Only a failed run lists it, and fault

@@ -256,8 +256,8 @@ export type WatchOptions = {
   /** Call this on a violation to stop the run after the current event. */
   readonly onViolation: () => void;
   /**
-   * How design rules, which check how a built-in system works today, are applied. "current" checks them, and "off"
-   * ignores them. Default: "current".
+   * Whether to check design rules ("current") or ignore them ("off"). A design rule checks how a built-in system works
+   * today, and not its correctness. Default: "current".
    */
   readonly designRules?: "current" | "off";
   /** If present, a broken design rule does not fail the run. This function receives a warning instead. */
@@ -341,8 +341,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly operations: (random: Random, context: ScenarioContext<S>) => readonly PlannedOperation[];
   /**
    * The operations that each client must complete after healing. If absent, liveness is not checked. With
-   * `faults.coldStarts` they may be repeated, and `round` then counts the cold starts so far, for values that must be
-   * unique.
+   * `faults.coldStarts`, this function may be called again after a cold start. `round` is the number of cold starts so
+   * far, which lets it generate unique values.
    */
   readonly livenessOperations?: (
     process: number,
@@ -426,13 +426,16 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   /** Returns the failure domains, such as racks or zones, of each node. Default: one rack for every two nodes. */
   readonly groups?: (context: ScenarioContext<S>) => { readonly [node: string]: readonly string[] };
   /**
-   * Makes hosts the processes of shared machines: `{ m1: ["n1", "n2"] }`. Each other host is a machine of its own, as
-   * all are by default. See docs/services/machines.md.
+   * Groups hosts into machines, whose processes they then are: `{ m1: ["n1", "n2"] }`. A host that is not listed runs
+   * on a machine of its own. See docs/services/machines.md.
    */
   readonly machines?: MachineLayout | ((context: ScenarioContext<S>) => MachineLayout | null);
   /** Whether an uncaught error fails the run. Default: true. Set to false if the system crashes by design. */
   readonly uncaughtIsFailure?: boolean;
-  /** If true (the default), a datagram that UDP or its codec cannot carry fails the run. If false, it causes a warning. */
+  /**
+   * If true (the default), the run fails when a datagram is too large for UDP, or when a codec alters or rejects a
+   * message. If false, the run only prints a warning.
+   */
   readonly hasProductionLimits?: boolean;
   /** @internal This field is accepted and has no effect: servers are strict in every scenario. */
   readonly hasStrictServers?: boolean;
@@ -464,8 +467,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
 type Optional = "client" | "operations" | "checks";
 
 /**
- * The argument of `scenario()`. It may omit `client`, `operations` and `checks` if it has `invariants`, or its `watch`
- * provides a property to check.
+ * The argument of `scenario()`. A definition may omit `client`, `operations` and `checks` if it has `invariants`, or if
+ * its `watch` provides a property to check.
  */
 export type ScenarioDefinition<S extends SettingsSpec = SettingsSpec> = Omit<Scenario<S>, Optional | "faults"> & {
   readonly faults: FaultsDefinition<S>;

@@ -6,7 +6,10 @@ import type { HistoryEvent } from "../checkers/history.ts";
 import { loadedSecrets, revealed, secretMask } from "../runtime/text/secrets.ts";
 import type { RunInput, RunOutcome } from "./result.ts";
 
-/** Changes a string, a number or bytes. `field` is the name of the property that holds the value. */
+/**
+ * Returns the replacement for a string, a number or bytes. `field` is the name of the property that holds the value, or
+ * null if the value is itself an object's key.
+ */
 type Change = (value: unknown, field: string | null) => unknown;
 
 /**
@@ -18,7 +21,10 @@ const NAMES: ReadonlySet<string> = new Set(
   routes missed effective writing failing leftOut`.split(/\s+/),
 );
 
-/** Returns the outcome with each secret replaced by its `{{SEEDBED_SECRET_…}}` reference. Its input can be replayed. */
+/**
+ * Replaces each secret in a run's outcome by its `{{SEEDBED_SECRET_…}}` reference. The run's input is masked
+ * reversibly, so that it can still be replayed.
+ */
 export function outcomeWithoutSecrets<Outcome extends RunOutcome>(outcome: Outcome): Outcome {
   if (loadedSecrets.size === 0) return outcome;
   const { input, ...result } = outcome.result;
@@ -30,17 +36,17 @@ export function eventWithoutSecrets(event: HistoryEvent): HistoryEvent {
   return loadedSecrets.size === 0 ? event : withoutSecrets(withoutSecretNumbers(event));
 }
 
-/** A number can be a secret only in what the program returned, and not in a time or a count. */
+/** Masks the numbers that equal a secret in an operation's result. Numbers elsewhere are times or counts, and stay. */
 function withoutSecretNumbers(event: HistoryEvent): HistoryEvent {
   return event.type === "invoke" ? event : { ...event, value: mapLeaves(event.value, withoutNumber) };
 }
 
-/** Returns a stored input with the values of the secrets that it refers to. */
+/** Returns a stored run input in which each `{{SEEDBED_SECRET_…}}` reference is replaced by the secret's value. */
 export function inputWithSecrets(input: RunInput): RunInput {
   return loadedSecrets.size === 0 ? input : mapInput(input, revealed);
 }
 
-/** Returns plain data with references in place of secrets. In byte arrays, a secret becomes asterisks of its length. */
+/** Replaces each secret in plain data by its reference. In a byte array, each byte of a secret becomes an asterisk. */
 export function withoutSecrets<T>(data: T): T {
   if (loadedSecrets.size === 0) return data;
   const inText = secretMask("all");
@@ -65,7 +71,8 @@ function mapInput<Input extends RunInput>(input: Input, change: (text: string) =
   const { workload, plan } = input;
   const inName = secretMask("distinct");
   const inArgument: Change = (value) => (typeof value === "string" ? change(value) : value);
-  // The strings in a plan are identifiers, so leave a secret unchanged if it could match one by coincidence.
+  // Change a string of the plan only if it holds a secret that is unlikely to occur by chance. These strings are
+  // identifiers, and could equal a short secret by coincidence.
   const inPlan: Change = (value) =>
     typeof value === "string" && inName(revealed(value)) !== revealed(value) ? change(value) : value;
   const operations = Array.isArray(workload)
@@ -79,8 +86,8 @@ function mapInput<Input extends RunInput>(input: Input, change: (text: string) =
 }
 
 /**
- * Applies `change` to the leaves of nested arrays, maps and plain objects, and to the objects' keys, whose field is
- * null. An object that occurs twice is copied once, so that it can still be compared by identity.
+ * Returns a deep copy of arrays, maps and plain objects, with `change` applied to each leaf and each object key. An
+ * object that occurs twice is copied once, so that both occurrences are still identical in the copy.
  */
 function mapLeaves<T>(data: T, change: Change): T {
   const copies = new Map<object, unknown>();

@@ -9,18 +9,21 @@ import { dataIn, describeLoss, type Loss } from "../../sim/plain-data.ts";
 
 type Shape = "Object" | "Array" | "Map" | "Set" | "Uint8Array";
 
-/** The copy of a container. `keys` is empty unless it is an object or a map. `value` is what an invariant gets. */
+/**
+ * The copy of a container. `keys` is empty unless the container is an object or a map. `value` is the read-only
+ * container that is passed to invariants.
+ */
 type Container = { readonly shape: Shape; readonly keys: Copies; readonly items: Copies; readonly value: unknown };
 
 export type Copy = Container | string | number | bigint | boolean | null | undefined;
 type Copies = readonly Copy[];
 
-/** Thrown for a state that is not plain data. The message is a predicate, which is shown after "the state". */
+/** Thrown for a state that is not plain data. The message completes a sentence that begins with "the state of n1". */
 export class NotData extends Error {}
 
 /** A state that is nested deeper than this is taken to contain a cycle. */
 const DEPTH_MAX = 200;
-/** The cost of copying one item of a changed container, as a number of `visits`. */
+/** The amount that is added to `Copier.visits`, the measure of cost, for each item of a container that is rebuilt. */
 const BUILD_VISITS = 8;
 const NONE: Copies = [];
 
@@ -30,7 +33,10 @@ export class Copier {
   /** The names of the fields of all objects that have been copied. */
   readonly fields: Set<string> = new Set();
 
-  /** Returns a copy of `given`, which is `before` itself if nothing has changed. Throws NotData. */
+  /**
+   * Returns a copy of `given`. If `given` still equals its previous copy `before`, returns `before` itself. Throws
+   * NotData if `given` is not plain data.
+   */
   copy(given: unknown, before?: Copy, depth = 0): Copy {
     if (typeof given !== "object" && typeof given !== "function" && typeof given !== "symbol") return given as Copy;
     if (this.#isSame(given, before)) return before;
@@ -50,8 +56,8 @@ export class Copier {
   }
 
   /**
-   * The fast path for the usual case, which allocates nothing: returns true if plain data equals its copy. It returns
-   * false for instances of other classes.
+   * Returns true if `given` still equals its earlier `copy`. This is a fast path that allocates nothing, and handles
+   * only plain objects, arrays, maps and sets. It returns false for instances of other classes.
    */
   #isSame(given: unknown, copy: Copy): boolean {
     this.visits++;
@@ -72,7 +78,7 @@ export class Copier {
     return i === items.length;
   }
 
-  /** Copies a list, and returns `before` itself if no item has changed. */
+  /** Copies each item of a list. Returns the list's previous copy `before` itself if no item has changed. */
   #copyAll(given: ArrayLike<unknown>, before: Copies, depth: number): Copies {
     this.visits += given.length;
     let copies: Copy[] | null = given.length === before.length ? null : [];
@@ -135,7 +141,7 @@ const BUILDERS: { readonly [shape in Shape]: (items: unknown[], keys: unknown[],
       clear: REFUSED,
     }),
   Set: (items) => Object.defineProperties(new Set(items), { add: REFUSED, delete: REFUSED, clear: REFUSED }),
-  // Copies a Buffer as a Buffer. `Buffer.prototype.slice` would share the memory instead.
+  // Use the `slice` of Uint8Array, which copies the bytes. A Buffer's own `slice` would share the original's memory.
   Uint8Array: (_items, _keys, original) => Uint8Array.prototype.slice.call(original),
 };
 

@@ -9,19 +9,22 @@ export type ClientCall = {
   readonly f: string;
   /** The key of the operation, in a workload that has keys, such as `keyValue`. */
   readonly key: string | undefined;
-  /** The argument. If a function of `workload` has several arguments, this is their list. */
+  /** The operation's argument. If a function of `workload` was called with several arguments, this is their list. */
   readonly input: Untyped;
   /** The result of a call that is `ok`, and otherwise null. */
   readonly output: Untyped;
-  /** Whether the call is still `open`, was acknowledged (`ok`), had no effect (`fail`), or may have one (`info`). */
+  /**
+   * The call is still in progress (`open`), was acknowledged (`ok`), had no effect (`fail`), or has an unknown outcome
+   * (`info`).
+   */
   readonly status: "open" | "ok" | "fail" | "info";
 };
 
 /** The argument of an invariant. All its values are read-only copies. `State` is the type of the hosts' states. */
 export type ClusterState<State = Untyped> = {
   /**
-   * The state of each host that has exposed one with `observe("state", …)`. A host that is down has its last state. If
-   * an invariant names a host that has no state yet, it is evaluated again once the host has one.
+   * The state of each host that has exposed its state with `observe("state", …)`. A host that is down keeps its last
+   * state. If an invariant reads a host that has no state yet, the evaluation is postponed until that host has a state.
    */
   readonly states: { readonly [host: string]: State };
   /**

@@ -13,7 +13,10 @@ const PROPERTY = "states-exposed";
 const NO_STATE = 'no host has exposed a state to the invariants: call observe("state", () => …) in each program';
 
 export function invariants({ invariants = {} }: Scenario): Extension {
-  /** The checker of each part of a composition, by its prefix. Any other scenario has only the empty prefix. */
+  /**
+   * The invariant checkers by name prefix. A composition of scenarios has one checker for each part. Any other scenario
+   * has a single checker, under the empty prefix.
+   */
   const checkers = new Map<string, InvariantChecker>();
   return {
     setUp(run) {
@@ -26,7 +29,8 @@ export function invariants({ invariants = {} }: Scenario): Extension {
         if (!checkers.has(prefix)) checkers.set(prefix, new InvariantChecker(control, prefix.slice(0, -1), onFailure));
         return checkers.get(prefix)!;
       };
-      // An operation in a run of episodes is a whole group of executions, and not a call that the system has received.
+      // Invariants cannot read the clients' calls in a run of episodes. There, an operation is a whole group of
+      // executions, and not a call that the system has received.
       const hasCalls = (): boolean => run.watch.episodes === undefined;
       for (const [name, holds] of checked) checkerOf(holds).invariants.push(new Invariant(name, holds, hasCalls));
       control.world.listen({

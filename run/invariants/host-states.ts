@@ -17,7 +17,7 @@ type Reader = {
   /** The guarded globals under which `read` runs. They have the host's clocks, but cannot affect the run. */
   readonly globals: HostGlobals;
   read: unknown;
-  /** True once this boot has given a state. Until then `read` may throw, because the program is still starting. */
+  /** True once `read` has returned a state. Until then it may throw, because the program is still starting. */
   hasState: boolean;
 };
 
@@ -25,13 +25,13 @@ export class HostStates {
   readonly copier: Copier = new Copier();
   /** The latest state of each host that has had one. */
   readonly latest: Map<string, Copy> = new Map();
-  /** The hosts whose state has changed. The caller empties this set. */
+  /** The hosts whose state has changed since the invariant checker last cleared this set. */
   readonly changed: Set<string> = new Set();
-  /** The hosts whose latest state is the first of a boot. The caller empties this set. */
+  /** The hosts that have exposed the first state of a new boot since the invariant checker last cleared this set. */
   readonly started: Set<string> = new Set();
-  /** For each host whose function has only thrown in its latest boot, a description of the error. */
+  /** Maps a host to the last error of its state function, if that function has thrown at every call in this boot. */
   readonly startErrors: Map<string, string> = new Map();
-  /** Why a state could not be read although its host had started, or null. */
+  /** The error message if a state was not plain data, or its function threw after it had once worked. Else null. */
   mistake: string | null = null;
   readonly #control: Control;
   /** The path under which the trace records the states: the name of a composition's part, or else empty. */
@@ -45,7 +45,7 @@ export class HostStates {
     this.#root = root;
   }
 
-  /** Makes `read` the source of this boot's state. It is a function, or the state itself. */
+  /** Registers the state that a boot exposes. `read` is a function that returns the state, or the state itself. */
   expose(boot: Incarnation, read: unknown): void {
     const known = this.#readers.get(boot.hostName);
     if (known?.boot === boot) {
@@ -58,8 +58,8 @@ export class HostStates {
   }
 
   /**
-   * Notes that the boot has executed an event. Returns true if the boot has exposed a state that was not yet read
-   * successfully. The caller must then read it without delay.
+   * Marks a boot's state as outdated, because the boot has executed an event. Returns true if that state has never been
+   * read successfully. The caller must then call `refresh` at once.
    */
   touch(boot: Incarnation): boolean {
     const reader = this.#readers.get(boot.hostName);
@@ -93,7 +93,7 @@ export class HostStates {
     return [...this.latest.keys()].filter((host) => this.#readers.get(host)?.hasState !== true);
   }
 
-  /** Reads one state. Returns a description of the mistake if that fails, and otherwise null. */
+  /** Reads one host's state into `latest`. Returns an error message for the user if that fails, and otherwise null. */
   #read(reader: Reader): string | null {
     const { boot, globals, read, hasState } = reader;
     const host = boot.hostName;

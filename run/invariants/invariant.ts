@@ -22,12 +22,12 @@ export type Moment = {
 
 type States = ClusterState["states"];
 
-/** A recognized error in an invariant's own code. The message is a predicate, which is shown after "the invariant". */
+/** An error in the user's invariant. The message completes a sentence that begins with "the invariant NAME". */
 class Mistake extends Error {}
 
-/** The name under which a change of the calls is reported to `Invariant.dependsOn`. No host can have it. */
+/** Stands for the clients' calls among an invariant's inputs, which are otherwise host names. */
 export const CALLS = "the calls";
-/** Thrown to abort an evaluation that reads a host which has no state yet, or the calls in a run without any. */
+/** Thrown to abort an invariant that reads a host without a state, or reads `calls` in a run that records no calls. */
 const TOO_EARLY = new Error("The host has no state yet.");
 /**
  * The most reads that are recorded when an invariant is evaluated again: to look for misspelt fields (`audit`), or to
@@ -38,7 +38,7 @@ const MUTATION = /read.only|not extensible|Cannot delete property|only a getter/
 
 export class Invariant {
   readonly name: string;
-  /** The number of complete evaluations that have read a state. */
+  /** How often the invariant has been evaluated and held. Evaluations that read no host's state do not count. */
   evaluations = 0;
   #nextAudit = 1;
   readonly #holds: Invariants[string];
@@ -49,12 +49,12 @@ export class Invariant {
   /** The missing input that aborted the latest evaluation: a host's name or `CALLS`. Null if it was not aborted. */
   #awaited: string | null = null;
   readonly #missing: Set<string> = new Set();
-  /** The inputs of the current or latest call of the user's function. */
+  /** The cluster state and the recorder of reads for the current or latest call of the user's invariant function. */
   #running: { readonly moment: Moment; readonly reads: Reads | null } | null = null;
-  /** The cached objects `states` and `previous` that the invariant gets, and the hosts that have a state in them. */
+  /** Caches the objects that the invariant gets as `states` and `previous`, until the `hosts` in them change. */
   #views: { readonly hosts: readonly string[]; readonly states: States; readonly previous: States } | null = null;
 
-  /** Where `hasCalls` returns false, an evaluation that reads the calls is abandoned. */
+  /** `hasCalls` returns false if the run records no client calls. An evaluation that reads `calls` is then aborted. */
   constructor(name: string, holds: Invariants[string], hasCalls: () => boolean) {
     this.#hasCalls = hasCalls;
     this.name = name;
@@ -62,7 +62,7 @@ export class Invariant {
     this.#globals = globalsOf(`the invariant ${name}`, "", "invariant");
   }
 
-  /** Whether the latest evaluation has read this input. If not, a change of the input cannot change the result. */
+  /** True if the latest evaluation has read `input`, a host name or `CALLS`. No other input can change the result. */
   dependsOn(input: string): boolean {
     return this.#inputs.has(input);
   }
@@ -93,7 +93,7 @@ export class Invariant {
     return null;
   }
 
-  /** Notes the fields that the invariant reads although the states lack them. */
+  /** Evaluates the invariant again to record the fields that it reads but the states lack, which may be misspelt. */
   audit(moment: Moment): void {
     for (const field of this.#follow(moment, READS_MAX.audit).missing) this.#missing.add(field);
   }
@@ -111,7 +111,7 @@ export class Invariant {
     return `${subject} reads a field "${field}" that no state has. ${advice}`;
   }
 
-  /** Calls the user's function. With `reads`, the function gets proxies that record what it reads. */
+  /** Calls the user's invariant. If `reads` is given, the invariant gets proxies that record its reads there. */
   #call(moment: Moment, reads: Reads | null): unknown {
     const { cluster, calls } = moment;
     this.#running = { moment, reads };
@@ -135,8 +135,8 @@ export class Invariant {
   }
 
   /**
-   * Returns the object `states` or `previous` for these hosts. It has getters, which are much faster than a proxy. Only
-   * the names that it lacks reach the proxy that is its prototype.
+   * Builds the object that the invariant gets as `states` or `previous`. Each host is a getter, which is much faster
+   * than a proxy. The object's prototype is a proxy, which handles reads of all other names.
    */
   #viewOf(hosts: readonly string[], isPrevious: boolean): States {
     const others = new Proxy(

@@ -15,15 +15,18 @@ export type Read = {
 
 type Place = Omit<Read, "value">;
 
-/** A list or a set of at most this many scalars counts as one value. */
+/** A list or a set of at most this many scalars is recorded as a single read, instead of one read for each element. */
 const SHORT_MAX = 8;
 const READS_SHOWN_MAX = 4;
 const STATES_SHOWN_MAX = 7;
 
 export class Reads {
-  /** The field names that were read on an object that lacks them. Names with digits are omitted, as likely map keys. */
+  /**
+   * The field names that the invariant has read on an object that lacks them. Names with digits are omitted, because
+   * they are probably the keys of a dictionary.
+   */
   readonly missing: Set<string> = new Set();
-  /** The index of the last call that was read, or -1. */
+  /** The index in `calls` of the last client call that the invariant has read, or -1 if it has read none. */
   lastCall = -1;
   readonly #all: Read[] = [];
   readonly #readsMax: number;
@@ -33,7 +36,7 @@ export class Reads {
     this.#readsMax = readsMax;
   }
 
-  /** Returns a value that behaves like `value`, and records the reads of its scalars. */
+  /** Wraps a part of a state, so that each scalar that the invariant reads in it is recorded with its path. */
   follow(value: unknown, place: Place): unknown {
     if (this.#all.length > this.#readsMax) throw new RangeError("The invariant has read too many values.");
     if (isShort(value)) {
@@ -72,8 +75,8 @@ export class Reads {
    */
   last(): Read[][] {
     const lastPath = this.#all.at(-1)?.path;
-    // An invariant that spreads a collection reads all its entries early. Treat the reads with the same path as the
-    // last read as the latest ones, because the invariant probably compared the states at that path.
+    // Move the reads with the same path as the last read to the end, because the invariant probably compared the states
+    // at that path. An invariant that spreads a collection has made those reads much earlier.
     const ordered = [...this.#all, ...this.#all.filter(({ path }) => path === lastPath)];
     const isPassedOver = passedOverIn(this.#all);
     const byState = new Map<string, Map<string, Read>>();

@@ -1,6 +1,6 @@
 /**
- * Makes every boot of a host a process of a machine (runtime/guests/machines/). A run in which
- * a process spins while it waits for another is unknown instead of failed, because the simulator cannot end that wait.
+ * Runs every boot of a host as a process of a simulated machine (runtime/guests/machines/). If a process busy-waits for
+ * another process, the run's verdict is unknown instead of failed, because the simulator cannot end that wait.
  */
 import type { Verdict } from "../../checkers/verdict.ts";
 import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
@@ -72,7 +72,7 @@ function untriedOrder({ irreversible }: OrderOptions): Verdict[] {
   return [unknownVerdict(FILE_RACE, 0, reason)];
 }
 
-/** `failure` is a line about the property that has failed after the wait, or empty. */
+/** Explains why a run with a busy-wait has no verdict. `failure` names a property that failed later, or is empty. */
 function undecidedBy(wait: string, failure: string): Undecided {
   return {
     property: BLOCKING_WAIT,

@@ -19,16 +19,23 @@ export type OrderOptions = SimulationOptions & {
   readonly irreversible?: Conflict;
 };
 
-/** The most kinds of conflict that one run reverses. The seed selects them, so a campaign tries the others too. */
+/**
+ * The maximum number of kinds of file conflict that one run retries in the opposite order. The seed selects the kinds,
+ * so other runs of a campaign try the remaining kinds.
+ */
 const KINDS_MAX = 2;
-/** The most reruns for one kind of conflict. Another conflict of the kind is tried only if a rerun was discarded. */
+/**
+ * The maximum number of reruns for one kind of file conflict. Each rerun reverses another conflict of that kind, and is
+ * made only if the rerun before it was discarded as an impossible execution.
+ */
 const ATTEMPTS_MAX = 3;
 
 export const tryOtherOrders: Confirm = async (simulate, scenario, input, options) => {
   const first = await simulate(scenario, input, options);
   const { untilUs, ...whole } = options;
   if (untilUs !== undefined && first.run !== null) {
-    // A run that stops at `untilUs` must be a prefix of the complete run, so first find which calls that run reverses.
+    // A run that stops at `untilUs` must be a prefix of the complete run. So if the run has ordered any file calls,
+    // simulate the complete run first, to learn which calls it reverses.
     if (!machinesOf(first.run.control)?.all.some(({ timeline }) => timeline !== null)) return first;
     const { run } = await tryOtherOrders(simulate, scenario, input, whole);
     const { reversed } = run!.options as OrderOptions; // `run` is set, as it was for `first` with this input.
@@ -44,9 +51,10 @@ export const tryOtherOrders: Confirm = async (simulate, scenario, input, options
       second = await simulate(scenario, input, { ...options, reversed });
       if (!isDiscarded(second)) break;
     }
-    // A kind has at least one conflict, so `second` is set.
+    // `second` is set, because `conflicts` is never empty and so the loop above has run.
     if (!isDiscarded(second!) && second!.outcome.result.verdict === "failed") return second!;
-    // A fault may have ended a process before its call. The two calls then cannot have the other order in this run.
+    // Report the conflict as irreversible only in a run without faults. A fault may have ended a process before its
+    // file call, and then the opposite order is impossible in this run anyway.
     if (isDiscarded(second!) && second!.run!.nemesis.windows().length === 0) irreversible ??= conflicts[0];
   }
   return irreversible === undefined ? first : simulate(scenario, input, { ...options, irreversible });
@@ -56,7 +64,10 @@ function isDiscarded({ run }: Simulation): boolean {
   return machinesOf(run!.control)!.reordering.isDiscarded; // `run` is set, as it was in the first simulation.
 }
 
-/** Returns some conflicts of a simulation, grouped by kind. A kind ignores the numbers in paths and host names. */
+/**
+ * Selects the file conflicts to reverse, grouped by kind. Two conflicts are of the same kind if their descriptions
+ * differ only in host names and path components that contain a digit.
+ */
 function selectedConflicts({ run }: Simulation, seed: string): Conflict[][] {
   const byKind = new Map<string, Conflict[]>();
   for (const conflict of (run && machinesOf(run.control)?.reordering.conflicts) ?? []) {

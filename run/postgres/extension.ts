@@ -1,4 +1,7 @@
-/** Records which engine was a run's default Postgres, and withholds a pass if PGlite has made a transaction wait. */
+/**
+ * Records which Postgres engine a run used by default. If a transaction had to wait because PGlite runs only one at a
+ * time, the run is unknown instead of passed, since races between transactions were not tested.
+ */
 import {
   bestPostgres,
   POSTGRES_ENGINE,
@@ -19,7 +22,10 @@ const WAITED =
   "a transaction had to wait for another one, because PGlite runs only one at a time, so their races cannot show\n" +
   "Leave out the engine, so that the installed Postgres or Seedbed's SQL engine serves the test.";
 
-/** Returns the Postgres engine that an input asks for. An input of an earlier release names none, and gets PGlite. */
+/**
+ * Returns the Postgres engine that a run's input asks for. An input that an earlier release has stored names no engine,
+ * and gets PGlite.
+ */
 export function postgresChoiceOf(scenario: Scenario, { settings = {} }: RunInput): PostgresChoice {
   const older = hasRetired(settings, settingsSpec(scenario)) ? "pglite" : undefined;
   return { wanted: (settings[POSTGRES_ENGINE] as PostgresEngine | undefined) ?? older, isUsed: false };

@@ -131,7 +131,10 @@ function departureUs({ verdict }: NamedVerdict): number {
   return verdict.kind === "invalid" && isDeparture(verdict) ? (verdict.evidence.timeUs ?? Number.MAX_VALUE) : -1;
 }
 
-/** Returns the time by which a safety property was violated. Infinity for other verdicts, and if that time is not known. */
+/**
+ * Returns the virtual time by which a safety property had been violated. Returns Infinity if the verdict is no safety
+ * violation, or if the time is unknown.
+ */
 function violationUs(verdict: Verdict, { history }: Evidence): number {
   if (verdict.kind !== "invalid" || verdict.evidence.sort === "liveness") return Infinity;
   const { timeUs, entry = -1, proof } = verdict.evidence;

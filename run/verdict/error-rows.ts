@@ -27,8 +27,8 @@ type ThrownErrors = {
 export function thrownErrors(run: Run, isDisturbed = false): ThrownErrors {
   const { context, workload, nemesis, input } = run;
   const hasFaults = isDisturbed || nemesis.windows().length + input.choices.length > 0;
-  // With `healing: core`, a minority of three or more nodes goes down after the chaos phase, even in a run without
-  // faults. That outage may explain an error, so such a run counts as free of faults only until healing.
+  // An error counts as fault-free only if no outage can explain it. With `healing: core` and at least three nodes, a
+  // minority is taken down at healing even in a run without faults, so later errors do not count.
   const isFaultFree = ({ endUs }: CallRecord): boolean =>
     !hasFaults &&
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));

@@ -272,7 +272,10 @@ function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }
   };
 }
 
-/** Adds the extensions' `idle` properties to `monitors`, which says whether each has checked anything in this run. */
+/**
+ * Records in `happened.monitors` whether each property in `idle` has checked anything in this run. For a property that
+ * has checked nothing, adds the reason to `happened.notes`.
+ */
 function withIdle(happened: Happened, idle: Facts["findings"]["idle"]): Happened {
   const entries = Object.entries(idle);
   if (entries.length === 0) return happened;
