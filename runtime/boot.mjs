@@ -6,7 +6,7 @@ import * as path from "node:path";
 import { buildOf, shippedOf } from "./loader/build.mjs";
 import { registerTypeScript } from "./loader/typescript.mjs";
 
-/** A copy of `EXIT.usage`, which cannot be imported without the packages. */
+/** The exit code for a usage error. It repeats `EXIT.usage`, which cannot be imported if node_modules is missing. */
 const EXIT_USAGE = 64;
 
 const root = path.dirname(import.meta.dirname);

@@ -1,6 +1,6 @@
 /**
- * Chooses the engine of a Postgres server for which the test names none. The choice depends on the machine, so a run
- * records it in its settings, and a run with that setting uses the same engine again.
+ * Chooses the engine of a Postgres server if the test does not name an engine. The choice depends on what is installed,
+ * so a run records it in its settings, and a replay with those settings uses the same engine.
  */
 import { runAs } from "../guards/guards.ts";
 import { installedPostgres } from "../packages/installed.ts";
@@ -20,10 +20,13 @@ export const ENGINE_NAMES: { readonly [engine in PostgresEngine]: string } = {
   pglite: "PGlite",
 };
 
-/** The name of the setting that records the choice. Every scenario accepts it, and none draws it. */
+/** The name of the setting that records a run's Postgres engine. Every scenario accepts it, but it is never drawn. */
 export const POSTGRES_ENGINE = "postgresEngine";
 
-/** The Postgres engine of one run. `wanted` comes from its input. `isUsed` becomes true once a server asks for it. */
+/**
+ * The default Postgres engine of one run. `wanted` is the engine that the run's input asks for, if any. `isUsed`
+ * becomes true once a server uses the default engine.
+ */
 export type PostgresChoice = { readonly wanted: PostgresEngine | undefined; isUsed: boolean };
 
 let current: PostgresChoice | null = null;
@@ -33,12 +36,12 @@ export function choosePostgres(choice: PostgresChoice | null): void {
   current = choice;
 }
 
-/** Returns the best engine that this machine has. */
+/** Returns "installed" if this computer has a Postgres server installed, and otherwise Seedbed's own SQL engine. */
 export function bestPostgres(): PostgresEngine {
   return runAs(null, installedPostgres) === null ? "seedbed" : "installed";
 }
 
-/** Returns the engine that the current run wants, or else the best one. It may not be installed. */
+/** Returns the engine that the current run's input asks for, even if it is not installed, or else `bestPostgres()`. */
 export function wantedPostgres(): PostgresEngine {
   if (current !== null) current.isUsed = true;
   return current?.wanted ?? bestPostgres();

@@ -1,11 +1,12 @@
 /**
- * Hooks that a simulated host can register for the end of its events, its boot or the run. Guests use them; a run
- * without guests pays one comparison per event.
+ * Hooks that a simulated host can register for the end of its events, its boot or the run. Only guests use them. In a
+ * run without guests, they cost one comparison per event.
  *
- * Node's HTTP/2 sends from native immediates, which run only when Node's event loop iterates. Those sends must belong
- * to the simulated event that caused them, so a host that uses HTTP/2 sets `needsTurn`. `finishEvent` then lets the
- * loop iterate until an iteration makes no callback of that host. Other work of the process in such an iteration must
- * see the real globals, so the host's simulated globals are switched on only at its first callback (`resumeEvent`).
+ * This file also makes HTTP/2 deterministic. Node's HTTP/2 sends data from native callbacks that run only when Node's
+ * real event loop iterates, but each send must belong to the simulated event that caused it. So a host that uses HTTP/2
+ * sets `needsTurn`, and `finishEvent` lets the loop iterate until an iteration runs no callback of that host. Unrelated
+ * work in those iterations must see the real globals, so the host's simulated globals are installed only when its first
+ * callback runs (`resumeEvent`).
  */
 import type { HostGlobals } from "../../sim/engine.ts";
 import type { Properties } from "../../sim/properties.ts";

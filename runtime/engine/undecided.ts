@@ -11,8 +11,8 @@ export type Undecided = {
   /** What the user can do to get a verdict. */
   readonly remedy: string;
   /**
-   * The time from which the run could not be judged. A safety violation before that time still fails the run. If this
-   * is absent, the run is unknown despite any violation.
+   * The virtual time from which the run's checks cannot be trusted. A safety violation before that time still fails the
+   * run. If this field is absent, the run is unknown despite any violation.
    */
   readonly sinceUs?: number | undefined;
 };
@@ -32,7 +32,7 @@ export const OUTSIDE = "outside";
 /** Name of the property that is reported as unknown if the installed Postgres or PGlite cannot serve the run. */
 export const POSTGRES = "postgres";
 
-/** The observation kind with which PGlite reports that a request waits for the end of another connection's transaction. */
+/** The kind of observation that PGlite publishes when a request must wait for another connection's transaction. */
 export const TRANSACTION_WAITS = "seedbed.transaction-waits";
 
 /** Key prefix in a result's list of programs. A git revision follows it, and the value is that revision's commit. */

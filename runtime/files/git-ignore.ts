@@ -1,4 +1,4 @@
-/** Keeps folders of results out of git, whatever the project's own .gitignore lists. */
+/** Makes git ignore Seedbed's output folders, even if the project's own .gitignore does not list them. */
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { ancestorsOf } from "./paths.ts";

@@ -27,7 +27,7 @@ export type Encoding = "utf-8" | "utf-16le" | "utf-16be";
 
 const MARK_BYTES_MAX = 4;
 
-/** The text of one chunk. If it had invalid bytes, it has a `flaw`, and U+FFFD in their place. */
+/** The decoded text of one chunk. Invalid bytes appear as U+FFFD in `raw`, and `flaw` then describes the problem. */
 type Decoded = { readonly raw: string; readonly flaw?: string };
 type Decode = (bytes: Uint8Array, isLast: boolean) => Decoded;
 
@@ -50,8 +50,8 @@ export function* decodeText(chunks: Iterable<Uint8Array>, options: DecodeOptions
 }
 
 /**
- * Decodes the chunks. It buffers them until it has enough bytes to detect a byte order mark, or until the end with
- * `escapesInvalidBytes`.
+ * Decodes chunks of bytes to text. The first chunks are buffered until there are enough bytes to detect a byte order
+ * mark. With `escapesInvalidBytes`, the whole input is buffered and decoded at the end.
  */
 function* decoded(chunks: Iterable<Uint8Array>, { escapesInvalidBytes }: DecodeOptions): Generator<Decoded> {
   const head: Uint8Array[] = [];
@@ -73,7 +73,8 @@ function* decoded(chunks: Iterable<Uint8Array>, { escapesInvalidBytes }: DecodeO
 }
 
 function decoderOf(encoding: Encoding): Decode {
-  // The strict decoder only says whether a chunk is invalid, and the lenient one shows where.
+  // Decode each chunk twice. The strict decoder detects invalid bytes, and the lenient decoder marks their position
+  // with U+FFFD.
   const lenient = new TextDecoder(encoding);
   const strict = new TextDecoder(encoding, { fatal: true });
   return (bytes, isLast) => {
@@ -100,7 +101,7 @@ function sequenceLength(leadByte: number): number {
   return leadByte < 0xf0 ? 3 : 4;
 }
 
-/** Decodes a run of bytes above 127, which are given as Latin-1 text. */
+/** Decodes non-ASCII bytes, given as Latin-1 text, as UTF-8. Each invalid byte becomes the surrogate U+DC00 + byte. */
 function escapeInvalid(run: string): string {
   const bytes = Buffer.from(run, "latin1");
   let text = "";

@@ -18,7 +18,8 @@ import {
 import { FORBIDDEN_MODULES, SURFACES, words } from "./surface.ts";
 
 /**
- * Matches the constructors that open files, resolve DNS names or reach the real process. The other classes of the forbidden modules do no I/O.
+ * Matches the constructors that open files, resolve DNS names or reach the real process. The other classes of the
+ * forbidden modules do no I/O.
  */
 const OPENING = /^(File)?(Read|Write)Stream$|^Utf8Stream$|^Resolver$|^DatabaseSync$|^Session$|^WASI$/;
 

@@ -495,7 +495,10 @@ export const SURFACES: readonly Surface[] = [
   },
 ];
 
-/** The modules that simulated code must not use at all, with advice. The guards forbid each of their functions. */
+/**
+ * The built-in modules that simulated code must not use, each with the advice for its error message. The guards forbid
+ * every function of these modules.
+ */
 export const FORBIDDEN_MODULES: readonly (readonly [names: string, instead: Advice])[] = [
   ["fs fs/promises node:sqlite", DISK],
   ["dns/promises", NET],
@@ -510,7 +513,10 @@ export const MODULES = {
   listed:
     "buffer timers timers/promises perf_hooks crypto process os util sys async_hooks vm worker_threads net dgram dns child_process tls http https http2 v8",
   forbidden: FORBIDDEN_MODULES.map(([names]) => names).join(" ") as string,
-  /** Tools that no program under test uses. They have no guards, because merely loading them changes the process. */
+  /**
+   * Modules of development tools, which no program under test uses. They have no guards, because installing a guard
+   * would load them, and that alone changes the process.
+   */
   unguarded: "node:test node:test/reporters repl",
   /** Modules that need no guards, because they build on guarded modules or use no time, randomness or I/O. */
   harmless:

@@ -1,11 +1,11 @@
 /**
- * Lets a workload offer functions to the child processes and threads of its participant. The participant gets such a
- * function as an argument, and cannot send it to a child. The child finds it in `globalThis.seedbed`.
+ * Lets a workload offer functions to the child processes and threads of a participant. The participant receives these
+ * functions as arguments, but a function cannot be sent to a child. So children find them in `globalThis.seedbed`.
  */
 import type { HostGlobals } from "../../sim/engine.ts";
 import type { Host } from "../../sim/host.ts";
 
-/** Returns the functions for a child that runs on `host`. */
+/** Returns the functions that a child process or thread on `host` finds in `globalThis.seedbed`. */
 export type ChildFunctions = (host: Host) => { readonly [name: string]: unknown };
 
 /** Maps a boot, identified by its globals, to the functions that its child processes and threads get. */

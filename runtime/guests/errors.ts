@@ -49,8 +49,8 @@ export function noteRefusal(what: string, instead: string): void {
 }
 
 /**
- * Records that an ordinary error, such as ENOENT, stems from a feature that is not simulated. If the program cannot do
- * without that feature, the run is unknown, as after a GuestError.
+ * Records that an ordinary error, such as ENOENT, stems from a feature that is not simulated. If the program fails
+ * because of this error, the run's verdict is unknown instead of failed, as after a GuestError.
  */
 export function markAsRefusal(error: Error, what: string, instead: string): void {
   refusals.set(error, refusals.get(new GuestError(what, instead, instead, true))!);

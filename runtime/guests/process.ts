@@ -105,7 +105,8 @@ export function makeProcess(boot: Boot, filename: string, files: () => Internal)
         const { code, syscall } = error as NodeJS.ErrnoException;
         throw syscall === undefined ? error : boot.systemError(code!, "chdir", cwd, folder);
       }
-      // The working directory is held by inode. First apply the pending file calls, which may create or replace it.
+      // Apply the pending file calls before looking up the directory, because they may create or replace it. The boot
+      // keeps a reference to the directory itself, and not just its path.
       self?.machine.settle();
       boot.directory = folderOf(host, cwd);
     },
@@ -358,7 +359,7 @@ function output({ print, process: self }: Boot, name: "stdout" | "stderr", fd: n
     write: (chunk: string | Uint8Array, _encoding, done) => {
       if (!print(name, chunk, done)) done();
     },
-    // As in Node, the stream stays usable after an error.
+    // Undo the destruction that an error causes, because Node's stdout and stderr stay usable after an error.
     destroy(error, done) {
       done(error);
       if (error) Reflect.get(this, "_undestroy").call(this);

@@ -21,8 +21,8 @@ export async function registerStripper() {
 }
 
 /**
- * Registers the loader hook of this process's overlay, if it has one. This must precede tsx and the stripper, so that
- * they compile the overlay's texts.
+ * Registers the loader hook that substitutes patched texts for source files (overlay.mjs), if this process has such an
+ * overlay. It must be registered before tsx and the type stripper, so that they compile the patched texts.
  */
 async function registerOverlay() {
   if (isOverlaid || overlayFolder() === null) return;

@@ -31,8 +31,9 @@ export type SpawnOptions = {
 };
 
 /**
- * Minimum number of runs per scenario and runner at which more aggressive JIT optimization pays off. Until the runs have
- * met all rare settings, V8 discards and recompiles much of its code, and the cost of that grows with the inlining.
+ * The minimum number of runs, per scenario and runner process, at which more aggressive JIT optimization pays off. V8
+ * discards and recompiles much of its code until the runs have exercised all rare settings, and more inlining makes
+ * each recompilation more expensive.
  */
 const LONG_RUNS_MIN = 500;
 export const LONG_MS_MIN = 120_000;

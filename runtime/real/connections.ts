@@ -130,8 +130,8 @@ export class RealConnection implements Connection {
 
   pause(): void {
     this.#isPaused = true;
-    // Pause only the stream, and not the socket's handle, which keeps reading until the stream's buffer is full.
-    // `close` and the handling of a reset rely on that.
+    // Call Duplex's `pause` instead of the socket's own, so that the socket keeps reading from the kernel until the
+    // stream's buffer is full. `close` and the handling of a connection reset rely on that continued reading.
     Duplex.prototype.pause.call(this.#socket);
   }
 

@@ -129,7 +129,7 @@ function entryOf(place: Place): Entry {
   return { ...place, ip: isIP(place.address) === 0 ? null : place.address, lookedUpMs: -LOOKUP_EVERY_MS };
 }
 
-/** True for an address of loopback. No DNS name but "localhost" counts, because it may resolve to any address. */
+/** True for a loopback IP address or "localhost". Other DNS names do not count, as they may resolve to anything. */
 export function isLoopback(host: string): boolean {
   return host === "localhost" || (isIP(host) !== 0 && /^(::1$|(::ffff:)?127\.)/i.test(host));
 }

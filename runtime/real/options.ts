@@ -45,8 +45,8 @@ export type HostOptions = {
    */
   readonly clusterKey?: string | undefined;
   /**
-   * If true, the host may listen beyond loopback without a `clusterKey`, as behind a firewall. Anyone who reaches its
-   * ports can then pose as a member. Default: false.
+   * If true, the host may listen on addresses other than loopback without a `clusterKey`, for example behind a
+   * firewall. Anyone who reaches its ports can then pose as a member. Default: false.
    */
   readonly acceptsOpenAccess?: boolean;
   /**
@@ -66,8 +66,8 @@ export type HostOptions = {
    */
   readonly incarnation?: number;
   /**
-   * Starts with an empty disk if the files in the directory have vanished. Otherwise a host without `peers` or
-   * `resolve` refuses to start, because it had the only copy. Default: false.
+   * If true, the host starts with an empty disk when the files in its directory have vanished. If false, a host without
+   * `peers` or `resolve` refuses to start in that case, because it had the only copy of the data. Default: false.
    */
   readonly acceptsDataLoss?: boolean;
   /**

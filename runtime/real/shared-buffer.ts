@@ -9,7 +9,7 @@ import { codeOf } from "./errors.ts";
 
 const SHARED: Buffer = Buffer.allocUnsafeSlow(1 << 18);
 
-/** Node's internal field for the libuv handle of a socket or server. On Windows, its descriptor is -1. */
+/** A socket or server with Node's internal field for its libuv handle. On Windows, the handle's `fd` is -1. */
 type Handled = { _handle?: { readonly fd?: number; onconnection?(status: number, handle: unknown): void } | null };
 
 /** True if `bytes` is a view of the shared read buffer, which the next read of any socket overwrites. */
@@ -46,7 +46,8 @@ export function bindSharing(ip: string, port: number, backlog?: number): Binding
 
 function sharingSocket(handle: unknown): Socket {
   const onread = sharedReads(() => socket);
-  // The last three options are Node's own values. If they are omitted, Node 20 creates V8 hidden classes per socket.
+  // The last three options only repeat Node's defaults. Without them, Node 20 creates new V8 hidden classes for each
+  // socket.
   const options = { handle, onread, allowHalfOpen: true, emitClose: false, autoDestroy: true, decodeStrings: false };
   const socket: Socket = new Socket(options);
   return socket;
@@ -56,7 +57,8 @@ function sharedReads(socketOf: () => Socket): OnReadOpts {
   const callback = (count: number): boolean => {
     const socket = socketOf();
     const bytes = SHARED.subarray(0, count);
-    // Bytes that must wait go into the stream's own buffer, which stops the reading when it is full.
+    // If the socket is paused or has a backlog, copy the bytes into the stream's own buffer. `push` returns false when
+    // that buffer is full, which stops the reading.
     if (!socket.readableFlowing || socket.readableLength > 0) return socket.push(Buffer.from(bytes));
     socket.emit("data", bytes);
     return true;
@@ -64,7 +66,7 @@ function sharedReads(socketOf: () => Socket): OnReadOpts {
   return { buffer: SHARED, callback };
 }
 
-/** Gives the kernel as many bytes as it takes without waiting, and returns the rest. */
+/** Writes as many bytes as the kernel accepts without blocking, and returns the bytes that were not written. */
 export function writeAtOnce(socket: Socket, bytes: Uint8Array): Uint8Array {
   const descriptor = descriptorOf(socket);
   // Never write to the descriptor of a TLS socket, because that would bypass the encryption.

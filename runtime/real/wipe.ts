@@ -11,7 +11,7 @@ export const DATA = "data";
  * `data` may be due to an interrupted first boot.
  */
 export const USED = "used";
-/** The prefix of the empty files next to `data` that hold the names in `Disk.markers`. */
+/** The prefix of marker files. Each name in `Disk.markers` is stored as an empty file next to the folder `data`. */
 const MARKER = "marker.";
 
 /**
@@ -46,7 +46,10 @@ export function noteUsed(directory: string): void {
   tryChange(() => fs.writeFileSync(join(directory, USED), "", { mode: 0o600 }));
 }
 
-/** Returns `Disk.markers` for a data directory. A change that fails is ignored, because the next boot repeats it. */
+/**
+ * Implements `Disk.markers` with files in a data directory. A failure to add or delete a marker is ignored, because the
+ * next boot repeats that change.
+ */
 export function markersOf(directory: string): Markers {
   const pathOf = (name: string): string => join(directory, MARKER + encodeURIComponent(name));
   return {

@@ -52,7 +52,7 @@ export function hashUserFile(file: string, base: string = path.dirname(file)): S
   return sources;
 }
 
-/** Returns the hash that `hashUserFile` gives to one file. */
+/** Returns the hash of a single file, without its imports. `hashUserFile` records this hash for each file. */
 export function hashFile(file: string): string {
   return hashFiles([file], path.dirname(file));
 }

@@ -30,7 +30,8 @@ const SLASHED_PASSWORD = /(:\/\/[^\s"\\/:[@]{0,256}:)(?!\d*\/)[^\s"\\@]{1,1024}(
 const QUERY_PASSWORD = /([?&](?:\w{0,16}password|passwd|pwd)=)[^\s"'\\&#]+/gi;
 
 /**
- * Makes text safe for a terminal or a CI log: escapes control characters and CI commands, and masks declared secrets and passwords in URLs.
+ * Makes text safe for a terminal or a CI log: escapes control characters and CI commands, and masks declared secrets
+ * and passwords in URLs.
  */
 export function printable(text: string): string {
   return escapeCommands(maskPasswords(text));

@@ -1,10 +1,11 @@
 /**
- * Replaces the values of declared secrets by their references, `{{SEEDBED_SECRET_NAME}}`. It also finds a value in the
- * encodings that protocols give it, and the part that is left where a text was shortened.
+ * Replaces the values of declared secrets by their references, such as `{{SEEDBED_SECRET_NAME}}`. It also recognizes a
+ * secret that is encoded (as JSON, a URL, hex or base64, for example), or that was truncated when a text was shortened.
  */
 
 /**
- * Matches the reference to a secret. With `.number`, a string that consists of this reference becomes a JSON number.
+ * Matches a reference to a secret, such as `{{SEEDBED_SECRET_PIN}}`. The suffix `.number` marks a secret that is a JSON
+ * number instead of a string.
  */
 export const SECRET: RegExp = /\{\{(SEEDBED_SECRET_\w+)(\.number)?\}\}/g;
 
@@ -19,15 +20,18 @@ export const loadedSecrets: Map<string, string> = new Map(
   ),
 );
 
-/** One encoding of a secret. If it could occur by chance (`isDistinct` is false), it matches only as a whole word. */
+/** One encoding of a secret. If `text` could occur by chance (`isDistinct` is false), only whole words are masked. */
 type Form = { readonly text: string; readonly reference: string; readonly isDistinct: boolean };
 type Match = { readonly start: number; readonly end: number; readonly reference: string };
 
-/** The minimum length at which a truncated secret is recognized: next to an ellipsis, or at the edge of a line. */
+/**
+ * The minimum number of characters by which a truncated secret is recognized: next to an ellipsis, or at the start or
+ * end of a line.
+ */
 const PART_MIN = { ellipsis: 4, edge: 8 };
 /** The minimum length of a secret's hexadecimal or base64 form that is masked. A shorter one could occur by chance. */
 const ENCODED_MIN = 6;
-/** Matches the end of a text after which a word can start: an escape such as \n or %20, or no letter or digit. */
+/** Matches the text before a word boundary: it is empty, or ends in an escape (\n, %20) or a non-alphanumeric. */
 const BEFORE_WORD = /(?:^|[^\p{L}\d]|\\[nrt]|%[\dA-F]{2})$/u;
 
 let cached: { readonly key: string; readonly forms: readonly Form[] } = { key: "", forms: [] };
@@ -43,9 +47,9 @@ export function revealed(text: string): string {
 }
 
 /**
- * Returns a function that masks the secrets loaded so far. "all" masks every encoding of every secret. "distinct" skips
- * those that may occur by chance, which suits text with Seedbed's own names and numbers. "exact" masks only whole,
- * unencoded values, so that `revealed` can undo it. `fill` returns the replacement of a match.
+ * Returns a function that masks the secrets loaded so far. With `which` set to "all", it masks every encoding of every
+ * secret. "distinct" skips the secrets that could occur by chance, and suits text with Seedbed's own names and numbers.
+ * "exact" masks only whole, unencoded values, so that `revealed` can undo it. `fill` returns a match's replacement.
  */
 export function secretMask(
   which: "all" | "distinct" | "exact",
@@ -93,11 +97,12 @@ function formsOf(name: string, secret: string): Form[] {
     new URLSearchParams({ a: secret }).toString().slice("a=".length),
     secret.replaceAll("'", "''"),
     secret.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;"),
-    // The lines of a multi-line key are often printed one by one. Skip the BEGIN and END lines that all PEM files have.
+    // Also mask each line of a multi-line key, because such lines are often printed one by one. Skip the BEGIN and END
+    // lines that all PEM files have.
     ...secret.split(/\r?\n/).filter((line) => line.length >= 2 * PART_MIN.edge && !line.startsWith("-----")),
   ];
-  // Base64 encodes groups of three bytes, so the text depends on where in a group the secret starts, as in Basic
-  // authentication. Only the digits that no neighbouring byte affects are known.
+  // Encode the secret at each of the three possible offsets in a base64 group, because other bytes may precede it, as
+  // in Basic authentication. Keep only the digits that do not depend on the neighbouring bytes.
   const inBase64 = [0, 1, 2].flatMap((before) =>
     (["base64", "base64url"] as const).map((encoding) =>
       Buffer.concat([Buffer.alloc(before), bytes])
@@ -127,7 +132,10 @@ function wholeMatches(text: string, form: Form): Match[] {
     .filter((match) => form.isDistinct || isWord(match));
 }
 
-/** Finds truncated secrets: a prefix before an ellipsis or a line's end, or a suffix after one or at a line's start. */
+/**
+ * Finds the remains of a truncated secret: its beginning before an ellipsis or the end of a line, or its end after an
+ * ellipsis or at the start of a line.
+ */
 function partMatches(text: string, { text: secret, reference }: Form): Match[] {
   const matches: Match[] = [];
   const isCut = (length: number, beside: string, ellipsis: RegExp, edge: RegExp): boolean =>

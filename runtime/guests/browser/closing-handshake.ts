@@ -13,8 +13,9 @@ const CLOSE_WAIT_US = 2_000_000;
 const CLOSE_OPCODE = 8;
 
 /**
- * Follows the connections of a boot's WebSockets. `channels` is the boot's `node:diagnostics_channel`. Call the returned
- * function when a WebSocket opens. It returns a function to call when the program has closed that WebSocket.
+ * Closes a WebSocket's TCP socket if its closing handshake takes too long. `channels` is the boot's
+ * `node:diagnostics_channel`. Call the returned function whenever a WebSocket opens. That call returns a second
+ * function, which must be called when the program closes this WebSocket.
  */
 export function limitClosingHandshakes({ host }: Boot, channels: Internal): () => () => void {
   const upgrading = new Set<Internal>();
@@ -22,7 +23,8 @@ export function limitClosingHandshakes({ host }: Boot, channels: Internal): () =
     if (request["upgrade"]) upgrading.add(socket["once"]("close", () => upgrading.delete(socket)));
   });
   return () => {
-    // The WebSocket's socket is the newest upgraded one with a "data" listener. Over HTTP/2, there is no such socket.
+    // Find the socket of the WebSocket that has just opened: the newest socket with an upgrade request and a "data"
+    // listener. A WebSocket over HTTP/2 has no such socket, and gets no time limit.
     const socket = [...upgrading].findLast((each) => each["listenerCount"]("data") > 0);
     if (socket === undefined) return () => {};
     upgrading.delete(socket);

@@ -122,7 +122,7 @@ export class Assets {
     return Buffer.from(readCache(node.data, 0, node.data.size)).toString();
   }
 
-  /** Resolves the guest's symbolic links in an absolute path. This is not a simulated disk operation. */
+  /** Resolves the guest's symbolic links in an absolute path, without making a simulated disk operation. */
   resolve(file: string): string {
     const onDisk = { firstLink: (each: string) => firstLinkIn(this.#disk.names, each) };
     return resolveLinks(this.#process?.machine.timeline ?? onDisk, file, true);

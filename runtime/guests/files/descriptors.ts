@@ -68,7 +68,7 @@ export class Descriptors {
     return isSynchronous && is !== undefined && "file" in is ? { file: is.file, isDataOnly } : null;
   }
 
-  /** Like `get`, but returns null for a standard stream. */
+  /** Returns the descriptor with this number, as `get` does, but returns null for stdin, stdout and stderr. */
   find(number: number): Descriptor | null {
     return number < FIRST ? null : this.get(number);
   }

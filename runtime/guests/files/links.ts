@@ -39,8 +39,8 @@ function link(files: SystemFiles, boot: FilesOfBoot, from: string, to: string): 
   const { isDirectory, times } = files.status(from);
   if (isDirectory && isMissing(files, to)) throw new LinuxError("EPERM", `${from} is a directory`);
   files.link(from, to);
-  // A file that comes from the project has no stored inode number, and uses the hash of its path. Store that number, so
-  // that the new link has the same inode.
+  // Store the file's inode number, so that both hard links report the same number. A file of the project has none
+  // stored yet, and its number is the hash of its original path.
   files.touch(to, { changedMs: boot.nowMs(), inode: times?.inode ?? hashText(from).lo >>> 0 });
   modified(files, boot, parentOf(to));
 }
@@ -65,7 +65,7 @@ function readlink(files: SystemFiles, boot: FilesOfBoot, path: string, encoding?
 
 export const LINK_OPERATIONS: { readonly [name: string]: FileOperation } = {
   link: { name: "open", arity: 2, paths: 2, follows: () => false, work: link },
-  // Unlike in Node's binding, the path of the link comes before its target.
+  // This operation takes the link's path first and its target second. binding.ts swaps Node's arguments accordingly.
   symlink: { name: "open", arity: 3, paths: 1, follows: () => false, work: symlink },
   readlink: { name: "size", arity: 2, paths: 1, follows: () => false, work: readlink },
 };

@@ -1,6 +1,6 @@
 /**
  * Reads and changes the metadata of files as Linux does: their times, modes and owners. The user is always root, so a
- * mode forbids nothing but execution.
+ * file's mode can forbid executing it, but never reading or writing it.
  */
 import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
 import type { DiskError } from "../../../sim/host.ts";
@@ -16,12 +16,15 @@ type Subject = Parameters<SystemFiles["touch"]>[0];
 const MODE_BITS = 0o7777;
 const EXECUTE_BITS = 0o111;
 
-/** Returns the contents of a device that can be opened like a file, or undefined for any other path. */
+/** Returns the bytes that a program reads from the null device or from standard input. Undefined for any other path. */
 export function deviceBytes({ stdin }: FilesOfBoot, path: string): Uint8Array | undefined {
   return path === NULL_PATH ? new Uint8Array(0) : path === STDIN_PATH ? stdin : undefined;
 }
 
-/** Returns the status of a file on the disk, a device or an installed file. Throws DiskError if there is none. */
+/**
+ * Returns the status of a file on the simulated disk, of a device, or of a read-only file of the guest's project or
+ * packages. Throws DiskError if the path does not exist.
+ */
 export function statusOf(files: SystemFiles, boot: FilesOfBoot, path: string): FileStatus {
   try {
     return files.status(path);
@@ -42,7 +45,10 @@ export function isMissing(files: SystemFiles, path: string): boolean {
   }
 }
 
-/** Copies an installed file to the disk, so that it can be changed. A directory is created without its entries. */
+/**
+ * Copies a read-only file of the guest's project or packages to the simulated disk, so that the guest can change it. A
+ * directory is created without its entries.
+ */
 export function putOnDisk({ assets }: Pick<FilesOfBoot, "assets">, path: string): void {
   if (assets.status(path)?.isDirectory) assets.copyParents(`${path}/.`);
   else assets.copy(path);
@@ -73,7 +79,7 @@ export function modified(files: SystemFiles, boot: FilesOfBoot, of: Subject): vo
 export function access(files: SystemFiles, boot: FilesOfBoot, path: string, wanted = 0): void {
   const status = statusOf(files, boot, path);
   if ((wanted & constants.X_OK) === 0 || status.isDirectory) return;
-  // The modes of installed files are not known.
+  // Treat a file without a stored mode, such as a file of the guest's project or packages, as executable.
   if (((status.times?.mode ?? EXECUTE_BITS) & EXECUTE_BITS) === 0)
     throw new LinuxError("EACCES", `${path} is not executable`);
 }
@@ -93,7 +99,7 @@ const utimes: FileOperation["work"] = (files, boot, of, accessed, modified) =>
 
 const chmod: FileOperation["work"] = (files, boot, of, mode) => change(files, boot, of, { mode: mode & MODE_BITS });
 
-/** An ID of -1 leaves the owner or the group unchanged. */
+/** Implements `chown`. A `uid` or `gid` of -1 leaves the owner or the group unchanged. */
 const chown: FileOperation["work"] = (files, boot, of, uid, gid) =>
   change(files, boot, of, { ...((uid | 0) !== -1 && { uid }), ...((gid | 0) !== -1 && { gid }) });
 

@@ -1,6 +1,7 @@
 /**
- * The handles behind `fs.watch` and `fs.watchFile`. They report changes on a machine, which every host of a scenario
- * has by default. Elsewhere they never fire, and the run lists file changes as untested.
+ * Implements the handles behind `fs.watch` and `fs.watchFile`. They report changes only if the host is a process of a
+ * simulated machine, which is the default in a scenario. On other hosts they never fire, and the run lists file changes
+ * as untested.
  */
 import { systemCallsOf } from "../../../sim/disk/system-calls.ts";
 import { DiskError, type Timer } from "../../../sim/host.ts";
@@ -13,7 +14,7 @@ import type { Assets } from "./assets.ts";
 import { putOnDisk } from "./metadata.ts";
 import { canonical } from "./paths.ts";
 
-/** The report's entry for untested behaviour, if a guest watches files on a host that is no process of a machine. */
+/** The text that the report lists as untested if a guest watches files on a host that is not on a simulated machine. */
 const SILENT_WATCH = "file changes, because fs.watch and fs.watchFile never fire on a host without a machine";
 
 /** The number of fields in the result of `stat`, and the indexes of the time of access, which libuv does not compare. */

@@ -20,13 +20,13 @@ export type FileWatch = {
   readonly report: (event: FileEvent, name: string) => void;
 };
 
-/** What has changed about a file. inotify has a type of event for each, and `fs.watch` reports both as "change". */
+/** What has changed about a file. inotify has separate events for the two, but `fs.watch` reports both as "change". */
 type Change = "contents" | "metadata";
 
 export class FileEvents {
   readonly watches: Set<FileWatch> = new Set();
   readonly #machine: SharedMachine;
-  /** For each watch, the latest event, as long as its process has not read it. */
+  /** For each file watch, the latest event that its process has not read yet. A repeat of that event is dropped. */
   readonly #unread: WeakMap<FileWatch, { readonly name: string; readonly change: Change | undefined }> = new WeakMap();
 
   constructor(machine: SharedMachine) {
@@ -75,7 +75,8 @@ export class FileEvents {
       },
       touch: (of, times) => {
         disk.touch(of, times);
-        // Report only `utimes`, `chmod` and `chown`. The other calls that change metadata are reported above.
+        // Report a change of metadata only if the program asked for it with `utimes`, `chmod` or `chown`. Other calls,
+        // such as `write`, set timestamps too, but report their own events above.
         const isAsked =
           (times.accessedMs ?? times.mode ?? times.uid ?? times.gid) !== undefined && !("bornMs" in times);
         if (isAsked) this.#changed(typeof of === "string" ? names.node("stat", of) : of.node, "metadata");

@@ -3,8 +3,8 @@ import { type Address, type Connection, type ConnectionHandlers, NetError } from
 import { currentProcess, type MachineProcess } from "./process.ts";
 
 /**
- * The limits of the unread bytes that the kernel holds for one direction of a stream. They are Linux's defaults for a
- * pipe and for a Unix socket, and the seed chooses between them for each stream.
+ * The range from which each stream draws the size of its kernel buffer, which holds the unread bytes of one direction.
+ * The bounds are Linux's defaults for a pipe and for a Unix socket.
  */
 const BUFFER_BYTES = { min: 64 * 1024, max: 208 * 1024 };
 /** The size of the buffer with which Node reads. A longer message arrives in parts. */
@@ -23,7 +23,7 @@ type Data = { readonly bytes: Uint8Array; readonly attachment: object | undefine
  */
 type Input = Data | "end" | "reset";
 
-/** The part of a write that the buffer has not taken yet. It is in the memory of the writing process. */
+/** The part of a write that does not fit into the stream's kernel buffer yet, and waits in the writing process. */
 type Pending = {
   bytes: Uint8Array;
   attachment: object | undefined;
@@ -112,9 +112,9 @@ export class LocalEnd implements Connection {
   }
 
   /**
-   * Sends as many bytes as the buffer takes, and returns true if those are all. Otherwise the rest waits in the running
-   * process, and is lost if that process ends or closes the stream. `onDone` is then called in an event of that process,
-   * when the rest has been sent or the other end has closed.
+   * Writes as many bytes as fit into the kernel buffer, and returns true if all of them fit. Otherwise the rest waits
+   * in the writing process, and is lost if that process ends or closes the stream. `onDone` is then called in an event
+   * of that process, when the rest has been sent or the other end has closed.
    */
   offer(bytes: Uint8Array, onDone: (isSent: boolean) => void, attachment?: object): boolean {
     if (bytes.length === 0 || this.isBroken) return true;
@@ -125,7 +125,7 @@ export class LocalEnd implements Connection {
     return false;
   }
 
-  /** Sends all bytes at once, beyond the limit of the buffer. It stands for a call that blocks until they are read. */
+  /** Simulates a blocking write: sends all bytes at once, even if they exceed the size of the kernel buffer. */
   writeBlocking(bytes: Uint8Array): void {
     this.#unreadBytes += bytes.length;
     if (bytes.length > 0) this.#send({ bytes, attachment: undefined });
@@ -195,7 +195,7 @@ export class LocalEnd implements Connection {
     return part.length === bytes.length;
   }
 
-  /** Lets each process with a backlog go on writing. A process that is paused or busy does so only later. */
+  /** Resumes the writes that wait for space in the buffer. A paused or busy process resumes only when it runs again. */
   #wakeWriters(): void {
     for (const process of new Set(this.#backlog.map(({ writer }) => writer)))
       process.receive(() => {

@@ -70,8 +70,8 @@ export class SharedMachine {
   readonly #hosts: Machine[] = [];
   readonly #preemptPerMillion: number;
   /**
-   * The random stream for preemptions before file calls. It is separate, so that additional file calls in a rerun do
-   * not change the delays of messages.
+   * The random stream that decides whether a process is preempted before a file call. It is separate from the machine's
+   * other randomness, so that additional file calls in a rerun do not change the delays of messages.
    */
   readonly #fileRandom: Random;
   readonly #reordering: Reordering;
@@ -108,8 +108,8 @@ export class SharedMachine {
   }
 
   /**
-   * Returns the first of 2^32 inode numbers that no file has had. The lowest such range is left out, because the
-   * project's files use 32-bit hashes of their paths as inode numbers.
+   * Reserves a range of 2^32 unused inode numbers, and returns its first number. The range below 2^32 is never used,
+   * because the project's files have 32-bit hashes of their paths as inode numbers.
    */
   newInode(): number {
     return 2 ** 32 * this.#nextInode++;
@@ -239,7 +239,8 @@ export class SharedMachine {
     host.sharing = {
       isSystemUp: () => this.#hosts.length > 1 && this.#cut === null,
       delaysExit: (exit) => this.processOn(host)?.delaysExit(exit) === true,
-      // In a rerun, delay a crash while file calls that were inserted in advance (reordering.ts) are still to be made.
+      // A rerun that reverses two file calls inserts calls into the timeline before their programs make them
+      // (reordering.ts). Postpone a crash while such calls are outstanding.
       delaysCrash: (crash) => this.timeline?.isForeseen() === true && this.processOn(host)?.delaysExit(crash) === true,
       suspends: (forUs) => {
         if (this.timeline !== null) this.processOn(host)?.waitUntil(this.control.nowUs + forUs);

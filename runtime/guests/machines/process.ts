@@ -25,7 +25,7 @@ const MESSAGE: EventKind = { name: "machine.message", sync: false, run: (take: (
 
 const processes: WeakMap<HostGlobals, MachineProcess> = new WeakMap();
 
-/** Returns the process whose event is running. Undefined in a test without `machines`. */
+/** Returns the simulated process whose event is running. Undefined if the current host is not on a machine. */
 export function currentProcess(): MachineProcess | undefined {
   return processes.get(current()!); // A WeakMap has no entry for null.
 }
@@ -286,8 +286,8 @@ export class MachineProcess {
   }
 
   /**
-   * Queues a signal. Linux drops a signal if the same one is still pending. That is certain for a stopped process. For
-   * a running one it depends on scheduling, so the seed decides.
+   * Queues a signal for this process. Linux drops a signal if the same signal is still pending. A stopped process
+   * always drops the duplicate. In a running process that depends on scheduling, so the seed decides.
    */
   #queue(signal: string): void {
     if (this.#pendingSignals.has(signal) && (this.incarnation.isPaused || this.machine.random.chance(500_000))) return;

@@ -12,7 +12,10 @@
 import type { OpenFile } from "../../../sim/disk/file-system.ts";
 import { type Cell, isPromised, type Step } from "./steps.ts";
 
-/** A file call with its place in a timeline. `id` counts the calls of one boot, so it is the same in a rerun. */
+/**
+ * A file call with its time in the machine's timeline. `id` names the host, the boot, and the call's number within that
+ * boot, so the call has the same id in a rerun.
+ */
 export type Placement = {
   readonly id: string;
   readonly host: string;
@@ -21,30 +24,34 @@ export type Placement = {
 };
 
 export type Conflict = {
-  /** The call whose result would have changed. */
+  /** The file call that would have returned another result if the `overtaking` calls had taken effect before it. */
   readonly overtaken: Pick<Placement, "id" | "atUs">;
-  /** The calls that were made after the overtaken call, but take effect before it. The last one changes its result. */
+  /**
+   * The file calls that were made after the overtaken call, but that a rerun applies before it. The last of them
+   * changes the overtaken call's result.
+   */
   readonly overtaking: readonly Placement[];
-  /** Names both calls, for the user. */
+  /** A text for the user that names the two conflicting file calls. */
   readonly description: string;
 };
 
-/** The most conflicts that one simulation notes. */
+/** The maximum number of conflicts between file calls that one simulation records. */
 const CONFLICTS_MAX = 1_000;
 
 export class Reordering {
-  /** The conflicts that this simulation has resolved by delaying a call. A rerun can reverse one of them. */
+  /** The conflicts between file calls that this simulation has avoided by delaying a call. A rerun can reverse one. */
   readonly conflicts: Conflict[] = [];
   /** In a rerun, the conflict whose calls are to be executed in the opposite order. Null in a first simulation. */
   readonly wanted: Conflict | null;
   /**
-   * True once the programs have made other calls than those recorded in `wanted`. The rerun's outcome is then ignored.
+   * True if this rerun is abandoned, because its programs did not make the file calls that are recorded in `wanted`.
+   * The rerun's outcome is then ignored.
    */
   isDiscarded = false;
   readonly #onDiscard: () => void;
   /**
-   * In a rerun, the placeholder of each file handle, by id. A call that was inserted in advance and the program's
-   * actual call must refer to the same placeholder.
+   * In a rerun, the placeholders for the handles of files that are not yet open on the disk, by id. A file call that
+   * was inserted in advance must share its placeholder with the call that the program later makes.
    */
   readonly #cells: Map<string, Cell> = new Map();
 

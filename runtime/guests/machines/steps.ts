@@ -67,7 +67,7 @@ export function diskTarget(disk: SystemFiles): Target {
     // A sync in progress keeps its file open, even if the program has closed the descriptor.
     const subject = verb === "sync" ? { ...(real as Handle), isOpen: true } : real;
     const result: unknown = Reflect.apply(disk[verb], disk, [subject, ...rest]);
-    // Both handles use the same `names` object, so that the process sees a later rename of its file.
+    // Give the real handle the placeholder's `names` object, so that the process sees a later rename of its file.
     if (opened !== undefined) opened.cell.real = Object.assign(result as Handle, { names: opened.cell.names ?? {} });
     return result;
   };
@@ -133,7 +133,7 @@ export function firstDifference(steps: readonly Step[], target: Target): Step | 
   });
 }
 
-/** Returns the operations of a system call without those that only resolve its path or accompany another operation. */
+/** Returns the file operations of a system call, except lookups of symbolic links and automatic timestamp updates. */
 export function mainSteps(steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ verb }) => verb !== "firstLink" && verb !== "stamp");
 }
@@ -173,7 +173,7 @@ export function findingOf(path: string, all: readonly Step[]): string | null {
   return isReplacing ? `opens ${path}, which exists, to overwrite it` : null;
 }
 
-/** Returns the size and the times that a program got for a file, under their names in Node. Empty if it read neither. */
+/** Formats the file size and timestamps that a program has read, with Node's field names. Empty if it read neither. */
 function statusText(seen: Step["seen"]): string {
   const times = seen.get("times") as FileTimes | null | undefined;
   const parts = [

@@ -42,15 +42,18 @@ const WAITING_MAX = 128;
 type Entry = Placement & {
   /** The name of the call and its path, for messages. */
   readonly call: string;
-  /** The position of the call in the order in which the programs have made their calls. */
+  /** The sequence number of this file call, in the order in which the programs made their calls. */
   readonly order: number;
   /** The time at which the callback that made this call first changed a file. Infinity if it had not yet done so. */
   readonly changedUs: number;
-  /** The calls that were made after this one, but take effect before it. */
+  /** The file calls that programs made after this call, but that are placed before it in the timeline. */
   readonly overtaking: Placement[];
   /** An upper bound on the pages of the disk that the call can occupy. */
   readonly pages: number;
-  /** Null for a call that a rerun has added in advance, and that its program has not made yet. */
+  /**
+   * Performs the call's operations on the disk, and returns the first whose result differs from the predicted one. Null
+   * for a call that a rerun has inserted in advance, and that its program has not made yet.
+   */
   readonly perform: ((steps: readonly Step[]) => Step | undefined) | null;
 };
 
@@ -156,7 +159,8 @@ export class Timeline implements CallScheduler {
     const waiting = this.#waiting;
     while (waiting.length > WAITING_MAX || (waiting.length > 0 && waiting[0]!.atUs <= untilUs)) {
       const { atUs, host, steps, perform } = waiting[0]!;
-      // A rerun inserted this call in advance. If its time has passed and the program has not made it, give up.
+      // Stop at a call that a rerun has inserted in advance, and that its program has not made yet. If the call's time
+      // has already passed, the program has taken another path, so discard the rerun.
       if (perform === null) return void (atUs === untilUs || this.#discard());
       waiting.shift();
       this.doneUs = atUs;
@@ -180,7 +184,7 @@ export class Timeline implements CallScheduler {
     }
   }
 
-  /** Returns the first symbolic link that a path will have after all waiting calls, or null. */
+  /** Returns the first symbolic link that `path` will contain once all pending file calls are applied, or null. */
   firstLink(path: string): SymbolicLink | null {
     return this.#viewAfterAll()({ verb: "firstLink", args: [path] }) as SymbolicLink | null;
   }
@@ -229,8 +233,8 @@ export class Timeline implements CallScheduler {
       const conflict = later.find((entry) => firstDifference(entry.steps, view) !== undefined);
       if (foreseen.index !== null && (conflict !== undefined || atUs !== foreseen.atUs)) throw this.#discard();
       if (conflict !== undefined) {
-        // Record the conflict for a rerun only if the other callback has already changed a file. Otherwise another
-        // seed, which simply runs that callback later, shows the opposite order.
+        // Record the conflict for a rerun only if the callback that made the conflicting call has already changed a
+        // file. Otherwise no rerun is needed: another seed can show the opposite order by running that callback later.
         if (conflict.changedUs <= atUs && isSoleConflict(conflict, later, view)) {
           const overtaking = [...conflict.overtaking, placement];
           const overtaken = { id: conflict.id, atUs: conflict.atUs };
@@ -286,7 +290,7 @@ export class Timeline implements CallScheduler {
     return { atUs: waiting.splice(index, 1)[0]!.atUs, index };
   }
 
-  /** Gives up a rerun. Returns the error with which all file calls fail until the running callback has ended. */
+  /** Abandons a rerun that is not a possible execution. Returns the error with which file calls then fail. */
   #discard(): DiskError {
     this.#waiting.length = 0;
     this.#parts.reordering.discard();
@@ -327,8 +331,9 @@ export class Timeline implements CallScheduler {
 }
 
 /**
- * True if no call in `later` that was made before `conflict` would also get another result on `view`. Only then can a
- * rerun reverse the order of the race with `conflict`. `view` has the calls of `later` up to `conflict` applied.
+ * True if `conflict` is the only pending call whose result the new call changes, apart from calls that were made after
+ * `conflict`. Only then can a rerun reverse the two calls. `later` lists the pending calls behind the new call, and
+ * `view` is the disk with the new call and the calls of `later` up to `conflict` applied.
  */
 function isSoleConflict(conflict: Entry, later: readonly Entry[], view: Target): boolean {
   return later

@@ -102,8 +102,8 @@ export class Waits {
 
   /**
    * Called when the running callback has exceeded a limit of steps or time. Returns true, and calls `onEndless`, if
-   * another process might end the loop in a real run: the callback was busy-waiting for one, or it belongs to a child
-   * process or thread, which its parent can terminate. `place` is the function with the loop.
+   * another process might end the loop in a real run. That is so if the callback was busy-waiting for another process,
+   * or runs in a child that its parent can terminate. `place` is the function with the loop.
    */
   explainsLoop({ host, parent }: MachineProcess, place: string): boolean {
     this.#forgetEarlierEvents();

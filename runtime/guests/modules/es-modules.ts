@@ -1,7 +1,7 @@
 /** Links and evaluates the ES modules of one boot, which transform.ts has turned into `System.register` calls. */
 import type { Internal } from "../internals.ts";
 
-/** Matches the error for a variable that only CommonJS modules have. Like Node, the loader adds the reason to it. */
+/** Matches the ReferenceError of an ES module that uses a CommonJS variable. As in Node, a hint is appended to it. */
 const COMMONJS_GLOBAL = /^(require|module|exports|__dirname|__filename) is not defined$/;
 
 export type Setter = (namespace: Internal) => void;
