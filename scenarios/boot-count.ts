@@ -5,8 +5,9 @@ import { makeFolder, orExit } from "../systems/kit/files.ts";
 const PREFIX = "boot-";
 
 /**
- * Returns a view of the host whose `boot.incarnation` is counted on its disk. A rollback or a wipe of the disk then
- * repeats the number, as in production when a data directory is restored or lost. Only `boot.id` stays unique.
+ * Returns a view of the host that counts `boot.incarnation` on the host's disk. After a rollback or a wipe of the disk,
+ * a boot then gets a number that was used before, as in production when a data directory is restored or lost. Only
+ * `boot.id` stays unique.
  */
 export function withBootCountOnDisk(host: Host): Promise<Host> {
   return orExit(host, async () => {
@@ -16,7 +17,7 @@ export function withBootCountOnDisk(host: Host): Promise<Host> {
   });
 }
 
-/** The setting that selects `withBootCountOnDisk`. */
+/** The Boolean setting that makes the nodes of a run count their boots with `withBootCountOnDisk`. */
 export const COUNTS_BOOTS_ON_DISK = {
   kind: "boolean",
   inOlderRepros: false,

@@ -52,8 +52,8 @@ function report(observer: Host, step: Step): void {
 }
 
 /**
- * Flips one bit in the sealed part of the journal or its snapshot, where the damage cannot be mistaken for a write that
- * a crash has torn. Returns the file's name, or null if it flipped nothing.
+ * Flips one bit in the store's journal or snapshot. The bit is in the part that a seal marks as durable, so the store
+ * cannot mistake the damage for a torn write. Returns the file's name, or null if no bit was flipped.
  */
 async function flipBit<Store>(observer: Host, { host, folder }: OnlyCopy<Store>): Promise<string | null> {
   const pair = await readPair(host, folder, (await listFolder(host.disk, folder)) ?? []);
@@ -63,7 +63,7 @@ async function flipBit<Store>(observer: Host, { host, folder }: OnlyCopy<Store>)
   if (bytes === null || length <= 0) return null;
   const offset = host.random.below(length);
   const file = await host.disk.open(`${folder}/${name}`);
-  // The last seal may still be in the page cache only.
+  // Sync first, so that the seal which marks these bytes as durable is itself on the disk before they are damaged.
   await file.sync();
   report(observer, { step: "flips" });
   await writeAt(host, file, offset, Uint8Array.of(bytes[offset]! ^ (1 << host.random.below(8))));
@@ -72,7 +72,7 @@ async function flipBit<Store>(observer: Host, { host, folder }: OnlyCopy<Store>)
   return name;
 }
 
-/** Returns `watch` with the monitor "only-copy", for a run in which at most one host has such a store. */
+/** Adds the monitor "only-copy" to `watch`. The monitor assumes that at most one host runs a store without peers. */
 export function withOnlyCopyMonitor(watch: Watch, control: Control, options: WatchOptions): Watch {
   if (!options.hasMonitors) return watch;
   const violations: Violation[] = [];
@@ -85,8 +85,8 @@ export function withOnlyCopyMonitor(watch: Watch, control: Control, options: Wat
     else if (record.step === "started") {
       const lost = [...acknowledged].find((value) => !record.values.includes(value));
       isFlipped = false;
-      // Skip the check after other disk faults, whose damage may look like that of a crash. A wipe is always
-      // detectable.
+      // Skip these checks after a simulated disk fault, because the store may be unable to distinguish its damage from
+      // a torn write. A wipe is the exception, since the store can always detect it.
       if (disk.hasFalseClaims || disk.lastingHarm.some(({ kind }) => kind !== "wipe")) return null;
       if (lost !== undefined) return `starts without the acknowledged value "${lost}", and was not refused`;
       if (record.erased !== null) return `has erased the damaged file ${record.erased}`;

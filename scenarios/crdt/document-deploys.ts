@@ -1,7 +1,7 @@
 /**
- * Tests schema changes with an extra document on each node of the scenario `crdt-document`. Each
- * node is upgraded and rolled back at random among three versions of the document's record type. It sometimes makes
- * more offline edits than the document's log of recent updates can hold.
+ * Tests schema changes with an extra document on each node of the scenario `crdt-document`. Each node is upgraded and
+ * rolled back at random among three versions of the document's record type. A node sometimes makes more offline edits
+ * than the document's log of recent updates can hold.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
@@ -104,7 +104,8 @@ export class DeployedDevice {
    */
   #check(): void {
     const whole = crdt.CrdtDocument.load(ALL_FIELDS, this.#document.save(), NEVER_WRITES);
-    // A save also holds buffered updates, which may contain deleted content. So check only what a new peer would get.
+    // Look for deleted content only in the changes that a new peer would be sent. The saved document also holds
+    // buffered updates, which may still contain deleted content.
     this.#withoutErased(whole.changesSince(crdt.CrdtDocument.open(undefined, NEVER_WRITES).version()));
     const { actual, expected } = tallyOf(whole);
     reject(this.#host, "document-deploys", mismatch("the save of the notes", actual, expected));

@@ -86,7 +86,8 @@ function checkOrders(events: readonly Change[], create: Create): Violation[] {
           const lacking = past.find((each) => !shown.has(each));
           if (shown.has(news[0]!) && lacking) throw new Error(`shows ${news} without ${lacking}, which its writer had`);
         }
-        // The receiver may buffer an event only while it lacks something that the sender had before that event.
+        // Check that an event is still unapplied only if the receiver lacks an edit that the sender had before the
+        // event.
         waiting = [...waiting, event].filter(({ news }) => !news.every(isShown));
         for (const { news, past } of waiting) if (past.every(isShown)) throw new Error(`still holds back ${news}`);
         // Occasionally check `changesSince` too, because arrival order also affects the log from which a document

@@ -17,8 +17,8 @@ export function diverge({ own, peer }: Pair, target: Target): void {
 }
 
 /**
- * Checks that synchronization is incremental. For a peer that lacks one edit, the changes that it is
- * sent and the event that it emits must be much smaller than the whole saved document.
+ * Checks that synchronization is incremental. When a peer lacks only one edit, the changes that `changesSince` returns
+ * for it, and the event that it emits on catching up, must be much smaller than the whole saved document.
  */
 export function catchUp({ own, peer }: Pair, target: Target): void {
   own.update({ ...target, field: "score" }, undefined, 1);
@@ -92,7 +92,8 @@ export function eraseSecret({ own, peer, exchange }: Pair, { random }: Target): 
 
 /**
  * Checks that deleted content does not leak. One user writes a secret, as text or as a map's key, and then removes it:
- * in the same update, in a nested or a later one, or by an undo. The other user gets these events in any order.
+ * in the same update, in a nested update, in a later update, or by an undo. The other user gets the events in any
+ * order.
  */
 export function removeSecret({ own, peer }: Pair, { random }: Target): void {
   const [secret, version] = [`secret ${random.uint32()}`, own.document.version()];
@@ -131,7 +132,7 @@ export function removeSecret({ own, peer }: Pair, { random }: Target): void {
   expectGone(peer, secret, version, peer.unsent.slice(seenCount).slice(-1));
 }
 
-/** Checks that the secret is not in the user's save, in its changes since `version`, or in one of the `events`. */
+/** Checks that the secret is not in the user's saved document, its changes since `version`, or any of `events`. */
 function expectGone(user: CheckedDocument, secret: string, version: Uint8Array, events: readonly Uint8Array[]): void {
   const has = (bytes: Uint8Array): boolean => bytesOfArray(bytes).includes(secret);
   const results = {

@@ -32,7 +32,7 @@ export const crdtEditors: Scenario = documentScenario("crdt-editors", { start })
 
 async function start(host: Host, { nodes, logBytesMax, streamOf }: NodeOptions): Promise<DocumentNode> {
   const create = (random: Random): Document => {
-    // The last-writer-wins clocks are random, and so jump back and forth.
+    // Give the last-writer-wins fields a clock that returns random times, to test a clock that jumps back and forth.
     return new crdt.CrdtDocument(
       recordOf(() => random.below(1000)),
       { logBytesMax, random },
@@ -107,7 +107,8 @@ function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): v
   else if (way < 10) for (const bytes of random.shuffle(events)) to.receive("an event", bytes);
   else if (way === 10) receive("a save", source.save(), true);
   else if (way === 11) {
-    // A relay server gets all events but the first, and so must buffer them. `to` gets them only in its save.
+    // Test that a saved document includes buffered events. A relay server gets all events but the first, so it must
+    // buffer them. The user `to` gets those events only through the server's saved document.
     const server = crdt.CrdtDocument.open(undefined, { random });
     for (const bytes of events.slice(1)) server.receive(bytes);
     receive("a save with waiting changes", server.save(), true);

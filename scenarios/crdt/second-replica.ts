@@ -1,6 +1,7 @@
 /**
- * A second application that runs on a store's host and misuses its own replica. The store's monitors detect it if this
- * damages the store's files. The replica has no peers, so it also tests disk damage that no peer can repair.
+ * Runs a second CRDT application on the host of the store under test. This application misuses its own replica, and the
+ * store's monitors detect any damage that this does to the store's files. The second replica has no peers, so it also
+ * tests disk damage that no peer can repair.
  */
 import type { Host } from "../../sim/host.ts";
 import { KeyedReplica, orSet, Replica, textCodec } from "../../systems/crdt/index.ts";
@@ -14,7 +15,10 @@ type Prepare = (state: Tags, actor: string) => Operation | null;
 
 type Store = {
   readonly isKeyed: boolean;
-  /** The host as the store sees it. Folders are locked by boot number, which may differ from the simulator's number. */
+  /**
+   * The view of the host on which the store under test runs. A folder's lock depends on the boot number, and this
+   * view's boot number may differ from the simulator's.
+   */
   readonly host: Host;
 };
 

@@ -161,8 +161,8 @@ export function undoTogether({ own, peer, exchange }: Pair, target: Target): voi
 }
 
 /**
- * Lets one user create a card, and the other type into it. The first user's undo must keep that text, even if it has not
- * arrived yet. The card must disappear with the second user's undo.
+ * Checks the undo of a creation. One user creates a card, and a second user types into it. The first user's undo must
+ * keep that text, even if the text has not reached that user yet. The second user's undo must then remove the card.
  */
 export function undoCreation({ own, peer, exchange }: Pair, { random }: Target): void {
   const before = own.value.cards;

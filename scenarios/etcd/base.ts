@@ -61,7 +61,7 @@ export type EtcdVariant = {
   readonly plan?: EtcdScenario["plan"];
   /** The program of each node, which must run `etcdMember`. Default: `runMember`. */
   readonly node?: (host: Host, context: EtcdContext) => Promise<void>;
-  /** The longest pause before TCP retransmits, for a variant whose links must work soon after they are healed. */
+  /** A fixed delay for TCP retransmissions, for a variant whose links must work again soon after they are healed. */
   readonly retryUs?: number;
   /** Replaces `watchEtcd`, so that a variant can call it and add further monitors. */
   readonly watch?: EtcdScenario["watch"];
@@ -110,7 +110,8 @@ export function etcdScenario(variant: EtcdVariant): Scenario {
       selfQuarantined: ["wipe"],
       intensityPerMille: 1500,
       points: {
-        // Fault triggers see only the data of connections, so they cannot distinguish kinds of Raft messages.
+        // Offer "stream" as the only message type for fault triggers. They see just the bytes of TCP connections, and
+        // cannot distinguish kinds of Raft messages.
         message: ["stream"],
         mark: ["raft.segment-changed", ...STORAGE_MARKS, ...ETCD_MARKS],
         state: RAFT_STATES,

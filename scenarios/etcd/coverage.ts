@@ -15,8 +15,8 @@ const NEAR_US = 100_000;
 /** The refusals after which clients retry. They appear only as marks, not in the history, so their time is unknown. */
 const REPEATED = ["not-the-leader", "timeout", "too-many-requests", "no-session"];
 /**
- * The errors that only the operator in the scenario kv-operator receives. They appear only as marks, not in the
- * history, so their time is unknown.
+ * The errors of membership changes, which only the operator in the scenario kv-operator receives. They appear only as
+ * marks, not in the history, so their time is unknown.
  */
 const OF_MEMBERS = ["urls-exist", "too-many-learners", "learner-lags"];
 const UNTIMED: ReadonlySet<string> = new Set([...REPEATED, ...OF_MEMBERS]);
@@ -28,8 +28,9 @@ const methods = [...asked.map(([method]) => method), "watch", "follow", "keep-al
 const messages = asked.map(([, [request]]): MessageName => request);
 const options = [...expectedOf([...messages, "WatchRequest"])];
 /**
- * The errors that no client of the workloads receives. "no-quorum" is rare, because the operator adds a member before
- * it removes one. A member retries instead of returning "leader-changed", and only a joining host gets "member-exists".
+ * The errors that coverage does not require, because the workloads' clients do not receive them. "no-quorum" is rare,
+ * because the operator adds a member before it removes another. A member retries instead of returning "leader-changed",
+ * and only a joining host gets "member-exists".
  */
 const UNREACHED = ["no-quorum", "leader-changed", "member-exists"];
 const refusals = ERROR_NAMES.filter((name) => !UNREACHED.includes(name)).map((name) => `refusal ${name}`);

@@ -1,4 +1,4 @@
-/** The program of a node in the scenarios of the etcd store whose members an operator replaces. */
+/** The program that each node runs in the etcd scenarios in which an operator replaces members. */
 import type { Host } from "../../sim/host.ts";
 import { eraseMember, MemberError } from "../../systems/etcd/open/identity.ts";
 import { serveMember } from "../../systems/etcd/open/member.ts";
@@ -14,14 +14,14 @@ const SNAPSHOT_BYTES = 6_000;
 
 /**
  * Runs a member on the host, following the procedure in docs/systems/serve-etcd.md: if the member is lost or removed,
- * the host erases its disk and waits to be added again. It therefore calls the body of `etcdMember`, which would exit
- * instead.
+ * the host erases its disk and waits to be added again. This calls `serveMember` directly, because `etcdMember` would
+ * exit in those cases.
  */
 export async function runOperatedHost(host: Host, context: EtcdContext): Promise<void> {
   const founding = memberOptions(host, context);
   const isJoining = !host.boot.isClusterFirst || context.nodes.indexOf(host.name) >= VOTERS;
   const settings = serverSettings(context.settings, host);
-  // The checks of Raft's inputs do not model these options, so only runs without `hasInputChecks` get them.
+  // These Raft options apply only in runs without `hasInputChecks`, because those checks do not model them.
   const served = { hasCommitNotices: true, snapshotThresholdBytes: SNAPSHOT_BYTES, hasEagerBacklog: true };
   const options = {
     ...founding,

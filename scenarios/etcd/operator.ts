@@ -26,7 +26,10 @@ export const kvOperator: Scenario = etcdScenario({
   ...operatedVariant({ movesMembers: false }),
 });
 
-/** Returns the common parts of the scenarios with an operator. With `movesMembers`, it also changes members' URLs. */
+/**
+ * Returns the options that the etcd scenarios with an operator share. With `movesMembers`, the operator also changes
+ * the members' URLs.
+ */
 export function operatedVariant({
   movesMembers,
 }: {

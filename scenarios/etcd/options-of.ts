@@ -33,7 +33,10 @@ export const SMALL_LSM: LsmOptions = {
   cacheBytes: 16_384,
 };
 
-/** A host that can run a member. `id` is its position from 1, which is also the id of a founding member. */
+/**
+ * A host that can run an etcd member. `id` is the host's position among the nodes, counted from 1. An initial member of
+ * the cluster has that number as its member id.
+ */
 export type EtcdHost = {
   readonly id: number;
   readonly host: string;

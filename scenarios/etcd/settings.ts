@@ -95,7 +95,7 @@ const OWN_SETTINGS = {
   hasLeases: { kind: "boolean", about: "some keys have leases, which clients renew or let expire" },
 } as const;
 
-/** Settings that stored repros have. They are accepted with any of their values, and have no effect. */
+/** Obsolete settings that stored repros still contain. All their values are accepted, and have no effect. */
 const RETIRED_SETTINGS = {
   transport: {
     kind: "choice",

@@ -7,8 +7,8 @@ import { raftSpecification, withRepairs } from "../raft/specification.ts";
 const FIRST = { index: 1, term: 1 };
 
 /**
- * Returns the TLA+ specification of a run. If the membership changes, `founders` is the number of initial members.
- * Otherwise it is undefined, and the specification allows for repairs of damaged disks instead.
+ * Returns the TLA+ specification that a run is validated against. In a run with membership changes, `founders` is the
+ * number of initial members. In other runs it is undefined, and the specification allows repairs of damaged disks.
  */
 export function etcdSpecification(founders: number | undefined): Specification {
   return founders === undefined

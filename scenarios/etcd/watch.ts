@@ -33,8 +33,9 @@ const EXPIRED_US_MAX = 20_000_000;
 const AWAITED_TTL_MAX = 1;
 
 /**
- * Creates the monitors of a run. `founders` is the number of initial members if the membership changes, or else null.
- * `hasFixedUrls` is true if no member's URLs change, which the monitors of requests require.
+ * Creates the monitors of an etcd run. In a run with membership changes, `founders` is the number of initial members,
+ * and otherwise null. The monitors of client requests are added only with `hasFixedUrls`, because they assume that no
+ * member's URLs change.
  */
 export function watchEtcd(
   control: Control,

@@ -47,7 +47,7 @@ export const CLIENT_PORT = 7001;
 const LOYAL_CLIENTS = 2;
 /**
  * Minimum time for which a fault chain cuts the leader off from its peers. Clients that stick to one server keep trying
- * it for as long. It exceeds a lease, a quorum check and a read timeout.
+ * that server for the same time. The time is longer than a lease, a quorum check and a read timeout.
  */
 const DEPOSED_US = 1_500_000;
 /**
@@ -55,7 +55,7 @@ const DEPOSED_US = 1_500_000;
  * follower has missed.
  */
 const STALLED_US = 1_000_000;
-/** The marks in the middle of encoding, writing, sending and restoring a snapshot that is longer than a block. */
+/** The marks that a member reaches while it encodes, writes, sends or restores a snapshot of more than one block. */
 const SNAPSHOT_STEPS = [
   "raft.snapshot-slice",
   "raft.snapshot-block-written",

@@ -13,20 +13,21 @@ import { bootUsOf } from "../untidy.ts";
 import type { KvContext } from "./settings.ts";
 import { asKv } from "./workload.ts";
 
-/** Divisor of a client's lifetime in runs with short-lived sessions. */
+/** With `sessions: "short-lived"`, a client is replaced after the session TTL divided by this number. */
 const SHORT_LIVED_DIVISOR = 12;
 /** Number of calls after which a client is replaced in runs with `sessions: "few"`. */
 const FEW_CALLS = 20;
 const SIDE_PAUSE_US_MAX = 80_000;
-/** The number of callers in a burst. It exceeds the 64 calls that a client has in flight. */
+/** The number of concurrent callers in a burst of calls. It exceeds a client's limit of 64 calls in flight. */
 const BURST_CALLERS = 80;
 /**
- * The number of callers in a burst that write. Each write may register a session, which enlarges every later snapshot.
+ * How many callers of a burst write, while the others only read. The number is small, because each write may register a
+ * session, which enlarges every later snapshot.
  */
 const BURST_WRITERS = 4;
 /**
- * A call must end within this many sleeps of `GRACE_STEP_US` after its timeout. Sleeps are counted instead of time, so
- * that a long pause of the host uses up only one.
+ * After its timeout, a call must end within this many sleeps of `GRACE_STEP_US`. The check counts sleeps instead of
+ * elapsed time, so that a long pause of the host uses up only one sleep.
  */
 const GRACE_STEPS = 6;
 const GRACE_STEP_US = 50_000;
@@ -67,13 +68,14 @@ export function storeClient(host: Host, context: KvContext, store: KvOptions, re
   };
 }
 
-/** Returns the options of a client that knows one server, and makes about one attempt. */
+/** Returns options for a KV client that contacts only the server `name`, and times out after about one attempt. */
 function onlyAt({ founders: _, ...store }: KvOptions, name: string): KvOptions {
   return { ...store, members: [name], timeoutUs: store.attemptTimeoutUs! };
 }
 
 /**
- * Makes extra calls on the workload's client, concurrently with its own. The client may be closed during such a call.
+ * Writes and reads an extra key through the workload's KV client, concurrently with the workload's calls. This also
+ * tests closing a client during a call, because the workload replaces its client from time to time.
  */
 async function makeSideCalls(host: Host, { settings }: KvContext, invoke: Invoke): Promise<void> {
   const own = ownKey(host, `side/${host.boot.incarnation}`, invoke);
@@ -84,7 +86,7 @@ async function makeSideCalls(host: Host, { settings }: KvContext, invoke: Invoke
   }
 }
 
-/** Opens more calls on one client than it can have in flight, and adds further ones as they end. All must end in time. */
+/** Makes a burst of more concurrent calls than one client can have in flight, and checks that all end in time. */
 async function makeBurst(host: Host, { settings }: KvContext, store: KvOptions): Promise<void> {
   await host.timers.sleep(host.random.between(1, settings.chaosUs));
   if (host.clock.monotonicUs() - bootUsOf(settings) >= chaosEndUs(settings)) return;
@@ -99,7 +101,7 @@ async function makeBurst(host: Host, { settings }: KvContext, store: KvOptions):
       await own.read();
     });
   }
-  // Each caller makes two calls, one after the other.
+  // Wait for two timeouts, each with its grace period, because each caller makes two calls in a row.
   for (let call = 0; call < 2; call++) {
     await host.timers.sleep(timeoutUs);
     for (let step = 0; step < GRACE_STEPS; step++) await host.timers.sleep(GRACE_STEP_US);

@@ -85,7 +85,7 @@ export const DATA_FEATURES: { readonly [name in "hasUntidyData" | "hasOldLog" | 
   }),
 };
 
-/** The settings of the drill that restores a backup (restore-drill.ts), which only the scenario `kv` draws. */
+/** The settings of the test that restores a backup (restore-drill.ts). Only the scenario `kv` draws them. */
 export const RESTORE_SETTINGS: { readonly [name in "hasRestores" | "restoresNear"]: Setting } = {
   hasRestores: feature(150_000, "a backup is restored as a second store on three nodes", {
     isReplica: [false],

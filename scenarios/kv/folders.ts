@@ -1,6 +1,6 @@
 /**
- * Changes the folder of a KV server before the server starts, as an operator would: it puts a folder of release 0.11.0
- * there, erases the folder, or replaces it with an older copy or with one of another store.
+ * Changes the data folder of a KV server before the server starts, as an operator would. It can create a folder in the
+ * format of release 0.11.0, erase the folder, or replace it with an older copy or with the folder of another store.
  */
 import type { RaftTurnRecord } from "../../checkers/raft/record.ts";
 import type { Channel, Host } from "../../sim/host.ts";
@@ -21,12 +21,12 @@ export type FolderChange =
   | {
       readonly kind: "older-copy";
       readonly files: FolderCopy;
-      /** If set, the server runs only for `forUs`, and then gets the change `next`. */
+      /** If set, the server runs on the older copy only for `forUs`. It then restarts with the folder change `next`. */
       readonly brief?: { readonly forUs: number; readonly next: FolderChange };
     }
   | { readonly kind: "other-store"; readonly founders: readonly string[] };
 
-/** Formats the folder of an empty store of release 0.11.0, whose log begins at `firstPosition`. */
+/** Creates the data folder of an empty store in the format of release 0.11.0. Its log begins at `firstPosition`. */
 export async function formatOldFolder(
   host: Host,
   nodes: readonly string[],
@@ -45,7 +45,7 @@ export async function formatOldFolder(
   await storage.close();
 }
 
-/** Changes the folder, and returns the host on which the server must then run. */
+/** Applies `change` to the server's data folder, and returns the view of the host on which the server must then run. */
 export async function changeFolder(host: Host, change: FolderChange): Promise<Host> {
   if (change.kind === "other-store") {
     const group = { origin: FROM_INITIAL, nonce: 1 };

@@ -24,22 +24,22 @@ import { has, type KvContext } from "./settings.ts";
 
 const PAUSE_US_MAX = 120_000;
 const EAGER_PAUSE_US_MAX = 20_000;
-/** The polling interval of each server's host, for a pending change of its folder, and of the operator. */
+/** The interval at which a server's host polls for a change of its folder, and the operator polls for progress. */
 const POLL_US = 50_000;
-/** The timeout of the operator's calls. A change takes several heartbeat intervals. */
+/** The timeout of the operator's admin calls. It allows for a membership change, which takes several heartbeats. */
 const TIMEOUT_US = 700_000;
 const MISTAKE_PER_MILLION = 120_000;
 const ERASE_PER_MILLION = 600_000;
 const PATIENCE_PER_MILLION = 800_000;
 const VOTERS_WANTED = 5;
 const BACKUP_PER_MILLION = 100_000;
-/** Highest member id that may be assigned during the faults. Trace validation supports 16 members. */
+/** The highest member id that may be assigned during the faults. TLA+ trace validation supports only 16 members. */
 const IDS_MAX = 10;
 const REPAIR_US_MAX = 40_000_000;
 const EXIT_REASON = "The operator changes the folder.";
 /**
- * How often a server boots from an older copy of its folder while it can reach only candidates with outdated logs.
- * Several boots are needed, because not every boot coincides with an election.
+ * The number of times that a server boots from an older copy of its folder while it can reach only candidates with
+ * outdated logs. Several boots are needed, because not every boot coincides with an election.
  */
 const CONTESTED_BOOTS = 4;
 
@@ -54,10 +54,13 @@ export class GroupOperator {
   readonly ledger: Ledger;
   readonly #control: Control;
   readonly #context: KvContext;
-  /** True if the operator may erase or replace folders. That restarts the host, so it must run no other system. */
+  /**
+   * True if the operator may erase or replace data folders. That restarts the host, so it is allowed only if the host
+   * runs nothing but the KV server.
+   */
   readonly #changesFolders: boolean;
   readonly #folderChanges: Map<string, FolderChange> = new Map();
-  /** What the operator waits for after the faults. */
+  /** Describes what the operator is waiting for after the faults. It is reported if the deadline passes. */
   #step = "the operator has not begun";
 
   constructor(control: Control, context: KvContext, changesFolders: boolean) {
@@ -73,7 +76,10 @@ export class GroupOperator {
     return this.#changesFolders && this.#context.settings.healing === "all";
   }
 
-  /** Adds the condition that the operator completes its work after the faults. Its first evaluation starts that work. */
+  /**
+   * Adds a liveness condition to `watch`: the operator must finish repairing the group after the faults. The first
+   * evaluation of that condition starts the repair.
+   */
   withRepair(watch: Watch): Watch {
     const pending = (): string | null => {
       if (this.ledger.phase === "faults") this.ledger.phase = "repair";
@@ -149,7 +155,8 @@ export class GroupOperator {
       return void this.#folderChanges.set(name, { kind: "erase" });
     // Do not add a member on a host whose folder is about to be erased.
     if (this.#folderChanges.has(name)) return;
-    // Usually let a change complete first, because a removal in every iteration would keep the group small.
+    // Until the group has its wanted voters and no member lacks its disk, usually skip the removal of a working member.
+    // A removal in every iteration would keep the group small.
     const isSettled = ledger.voters.length >= VOTERS_WANTED && !ledger.staying.some((it) => ledger.isSpare(it.name));
     if (isMember(name) && role !== "waiting" && !isSettled && random.chance(PATIENCE_PER_MILLION)) return;
     const sensible = isMember(name) ? (role === "waiting" ? "replace" : "remove") : "add";
@@ -159,9 +166,9 @@ export class GroupOperator {
   }
 
   /**
-   * Chooses the server for the next membership change. Only the replacement of a disk uses joint consensus, and a disk
-   * may be erased only in a group of five voters. So this prefers members with a lost disk, then non-members until the
-   * group has five, and then members.
+   * Chooses the server for the next membership change. It prefers members with a lost disk, then non-members until the
+   * group has five members, and then any member. The aim is to test joint consensus, which occurs only when a lost disk
+   * is replaced, and the operator erases disks only in a group of five voters.
    */
   #chooseServer(random: Random): string {
     const { ledger } = this;
@@ -186,7 +193,8 @@ export class GroupOperator {
       call.code = error.code;
       host.mark("kv.change-refused");
     }
-    // A request whose outcome is unknown may still be on its way.
+    // Record that this request can cause no further membership change, unless its outcome is unknown. Such a request
+    // may still be in flight.
     if (call.code !== "indeterminate") attempt.versionMax = -1;
   }
 
@@ -200,8 +208,8 @@ export class GroupOperator {
   }
 
   /**
-   * Replaces each member whose role is "waiting", and repeats that until every member with an undamaged disk is a
-   * voter. Members with damaged disks get only one attempt.
+   * Replaces each member that has lost its data and so has the role "waiting". Repeats that until every member with an
+   * undamaged disk is a voter. Members with damaged disks get only one attempt.
    */
   async #replaceLostDisks(host: Host, admin: KvAdmin): Promise<void> {
     const { ledger } = this;
@@ -225,7 +233,8 @@ export class GroupOperator {
   async #swapFolder(host: Host, admin: KvAdmin, store: KvOptions, random: Random): Promise<void> {
     const { ledger } = this;
     const { voters, founders } = ledger;
-    // The group must tolerate the loss of one member, so no member may already be lost, catching up or leaving.
+    // Skip the swap if any member is already damaged, catching up or leaving, because the swap costs the group a
+    // member.
     const count = Math.max(ledger.staying.length, membersOf(ledger.newest.configuration).length);
     if (voters.length < count || !voters.every((name) => ledger.isSound(name))) return;
     const leader = (await admin.status(voters[0]!))?.leader ?? null;
@@ -246,7 +255,8 @@ export class GroupOperator {
       do await host.timers.sleep(POLL_US);
       while (this.#folderChanges.has(name) || (await admin.status(name))?.role !== role);
     };
-    // Two quorums can overlap in this member alone only if the number of voters is odd.
+    // Sometimes test that the member with the older copy does not help to elect a candidate that lacks a committed
+    // entry. That needs an odd number of voters, because only then can two quorums share just this one member.
     if (voters.length % 2 === 1 && random.chance(600_000)) {
       const stale = voters.filter((voter) => voter !== leader && voter !== name).slice(0, (voters.length - 1) / 2);
       const informed = ledger.nodes.filter((node) => node !== name && !stale.includes(node));

@@ -17,7 +17,8 @@ const underAllFaults = kvScenario({
     losesLeader: losesLeader(120_000, {
       ...KV_FEATURES.hasMembershipChanges.requires,
       hasMembershipChanges: [true],
-      // Joint consensus is used only to replace a lost disk. Losing the leader at that time too needs five voters.
+      // Require five nodes or more. Joint consensus occurs only while a member with a lost disk is replaced, and a
+      // smaller group cannot survive the loss of its leader in addition to that member.
       nodes: [5, 6, 7],
       storm: ["none"],
     }),

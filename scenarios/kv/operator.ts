@@ -16,7 +16,7 @@ import type { KvContext } from "./settings.ts";
  */
 const TRANSFERS_MAX = 30;
 
-/** Starts the operator that transfers the leadership, in the runs that have transfers. */
+/** Starts a task that transfers the leadership to random members during the faults, unless `transferEveryUs` is 0. */
 export function operate(host: Host, { settings, nodes }: KvContext, admin: KvAdmin): void {
   const everyUs = settings.transferEveryUs;
   if (everyUs === 0 || nodes.length === 1) return;
@@ -28,7 +28,7 @@ export function operate(host: Host, { settings, nodes }: KvContext, admin: KvAdm
       await host.timers.sleep(random.between(1, 2 * everyUs));
       if (host.clock.monotonicUs() - bootUsOf(settings) >= chaosEndUs(settings)) return;
       const position = random.below(nodes.length);
-      // The chosen member may lead already. Choose the next then, so that most iterations request a real transfer.
+      // If the chosen member is already the leader, choose the next node, so that most iterations request a transfer.
       if ((await transfer(position)) === false) await transfer(position + 1);
     }
   });

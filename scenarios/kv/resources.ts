@@ -9,7 +9,10 @@ import { has } from "./settings.ts";
  */
 const CONNECTIONS_PER_CLIENT = 4;
 
-/** Returns the limits of one node for the leak check. Raft has a connection to each peer, and one from each. */
+/**
+ * Returns the files, sockets and timers that the leak check allows one node. The sockets include two Raft connections
+ * for each peer, one in each direction.
+ */
 export function kvResources({ nodes, clients, settings }: ScenarioContext, hasProxies: boolean): ResourceBounds {
   const connectedClients = hasProxies || settings["transport"] === "connections" ? clients.length : 1;
   const ofClients = has(settings, "isReplica") ? 0 : 1 + CONNECTIONS_PER_CLIENT * connectedClients;

@@ -30,13 +30,16 @@ import type { KvContext } from "./settings.ts";
 type Write = { readonly index: number; readonly key: string; readonly value: string | null };
 type Values = Map<string, string | null>;
 
-/** The drill's deadline after the faults. A member retries an oversized snapshot only every 30 s. */
+/**
+ * The time after the faults within which the restore test must end. It is long because a member retries an oversized
+ * snapshot only every 30 s.
+ */
 const WITHIN_US = 60_000_000;
-/** The number of calls that a client has in flight, each with its own session. */
+/** The number of calls that a KV client can have in flight. Each of these calls uses its own session. */
 const SESSIONS_PER_CLIENT = 64;
 /**
- * The number of sessions that are added to a backup. Together with those of four clients, they exceed the 112,500
- * sessions at which the store evicts the oldest.
+ * The number of synthetic sessions that are added to a backup. The store evicts its oldest sessions when it has more
+ * than 112,500, and the sessions of four real clients take it over that limit.
  */
 const CROWD_SESSIONS = 112_500 - 3 * SESSIONS_PER_CLIENT;
 const BALLAST_BYTES = 8_000;
@@ -44,7 +47,7 @@ const PROPERTY = "kv.restores-backup";
 
 const drills: WeakMap<KvContext, RestoreDrill> = new WeakMap();
 
-/** Returns the drill of a run, or undefined if the run restores no backup. */
+/** Returns the run's test of backup and restore, or undefined if the run restores no backup. */
 export function restoreDrillOf(context: KvContext): RestoreDrill | undefined {
   return drills.get(context);
 }
@@ -53,7 +56,7 @@ export class RestoreDrill {
   readonly servers: RestoredServers;
   readonly #control: Control;
   readonly #context: KvContext;
-  /** The writes that have changed the first store, in the order of its log. */
+  /** The writes that have changed the original store, from which the backup is taken, in the order of its log. */
   readonly #writes: Write[] = [];
   #isSilenceOver = false;
   /** The message to report if the drill is stuck in its current step, or null once the drill has ended. */
@@ -73,7 +76,10 @@ export class RestoreDrill {
     });
   }
 
-  /** Adds a check to `watch` that the drill ends after the faults, unless a disk that the drill needs is damaged. */
+  /**
+   * Adds a liveness condition to `watch`: the restore test must end after the faults. The test is abandoned instead if
+   * a disk of the restored store's hosts is damaged.
+   */
   withDeadline(watch: Watch): Watch {
     const pending = (): string | null => {
       this.#isSilenceOver = true;
@@ -89,7 +95,7 @@ export class RestoreDrill {
     return !this.#control.host(name).disk.hasLastingHarm && !this.#control.quarantined.has(name);
   }
 
-  /** Starts the drill on a client's host. `first` describes the store that the run tests. */
+  /** Starts the restore test on a client's host. `first` has the options of the original store, which is backed up. */
   start(host: Host, first: KvOptions): void {
     const { settings } = this.#context;
     const { transport, heartbeatUs, electionTimeoutUsMin, electionTimeoutUsMax } = settingsOf(first).raft;
@@ -114,7 +120,10 @@ export class RestoreDrill {
     });
   }
 
-  /** Repeats `attempt` until it returns a result. The returned promise never settles if the drill is given up. */
+  /**
+   * Repeats `attempt` until it returns a value other than undefined. `step` is the message to report if it never does.
+   * The returned promise never settles if the restore test is abandoned.
+   */
   async #until<T>(host: Host, step: string, attempt: () => Promise<T | undefined>): Promise<T> {
     while (this.#step !== null) {
       this.#step = step;
@@ -128,7 +137,8 @@ export class RestoreDrill {
   #backUp(host: Host, store: KvOptions): Promise<ReplicaBackup> {
     const admin = createKvAdmin(host, store);
     return this.#until(host, "no server has sent a backup", async () => {
-      // Take no backup just after the faults end. It is a read, and the first store must recover without requests.
+      // Take no backup in the silent period after the faults, in which the run checks that the original store recovers
+      // without any client request. A backup would be such a request.
       if (this.#control.nowUs >= chaosEndUs(this.#context.settings) && !this.#isSilenceOver) return undefined;
       const name = host.random.pick(store.members);
       const backup = await admin.backup(name).catch(ignoreReplicaError);
@@ -191,7 +201,8 @@ export class RestoreDrill {
       const view = await admin.group(name);
       return view?.configuration.voters.includes(view.member) || undefined;
     };
-    // Adding a member must fail while the state exceeds snapshotBytesMax. The leader must retry that snapshot later.
+    // In some runs, check that adding a member fails while the state exceeds `snapshotBytesMax`. The leader must then
+    // retry the snapshot after the state has shrunk.
     if (host.random.chance(200_000))
       host.always(!(await tryToAdd()), PROPERTY, () => `${name} was added although the snapshot is too large`);
     await this.#insist(host, client, { f: "delete", key: "ballast" });

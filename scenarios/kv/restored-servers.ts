@@ -1,11 +1,11 @@
-/** Runs the servers of a restored KV store on the first three nodes, beside those of the store that a run tests. */
+/** Runs the servers of a restored KV store on the first three nodes, next to the servers of the original store. */
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { stoppableHost } from "../../systems/kit/nested-host.ts";
 import { type KvOptions, kvServer } from "../../systems/kv/index.ts";
 import { hiddenHosts } from "../raft/hidden-host.ts";
 
-/** A restored store, and the hosts that have formatted a folder for it. */
+/** The options of a restored store, and the hosts on which its server has started at least once. */
 type Founded = { readonly options: KvOptions; readonly started: Set<string> };
 
 /** The interval at which the restore drill's client and servers poll for their next step. */
@@ -14,10 +14,13 @@ export const POLL_US = 50_000;
 export class RestoredServers {
   readonly names: readonly string[];
   readonly #control: Control;
-  /** The store whose servers should run. It is "retired" once no further store follows. */
+  /**
+   * The restored store whose servers should run. "stopped" means none for now, and "retired" none for the rest of the
+   * run.
+   */
   #store: Founded | "stopped" | "retired" = "stopped";
   #count = 0;
-  /** For each host that has started a server and not stopped it, the number of that boot. */
+  /** Maps each host with a restored server that has not been stopped to the boot in which that server started. */
   readonly #running: Map<string, number> = new Map();
 
   constructor(control: Control, nodes: readonly string[]) {
@@ -46,7 +49,7 @@ export class RestoredServers {
     );
   }
 
-  /** Starts the task that runs this host's server of the current store. Call it at each boot of a node. */
+  /** Starts the task that runs this host's server of the current restored store. Call it at each boot of a node. */
   operate(host: Host): void {
     if (!this.names.includes(host.name)) return;
     host.spawn("restored-server", async () => {

@@ -79,7 +79,8 @@ export const FREQUENT_INPUT_CHECKS = {
 } as const;
 
 /**
- * Settings under which no client is replaced. Used by scenarios that require writes to complete.
+ * Settings under which no KV client is closed and replaced during a run. Scenarios that require writes to complete use
+ * them.
  */
 export const LASTING_SESSIONS = {
   sessions: { kind: "choice", of: ["ample"], about: "each client makes one call at a time" },

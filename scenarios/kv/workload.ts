@@ -96,8 +96,9 @@ function valueNamed(name: string, random: Random, { settings }: KvContext): stri
 }
 
 /**
- * Returns what a client stores before a compare-and-set, and what it then expects. Both are normally `name`. With
- * `hasUntidyData`, they may be any two values that careless code confuses, where null is an absent key.
+ * Draws the value that a client stores before a compare-and-set, and the value that the compare-and-set expects. Both
+ * are normally `name`. With `hasUntidyData`, they may be any two values that careless code confuses. Null stands for an
+ * absent key.
  */
 function drawComparison(
   name: string,

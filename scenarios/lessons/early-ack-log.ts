@@ -59,7 +59,7 @@ function acknowledgedKept(history: readonly HistoryEvent[]): Verdict {
     .slice(0, 5)
     .map(({ value, timeUs }) => `entry ${JSON.stringify(value)} was acknowledged at ${(timeUs / 1000).toFixed(3)} ms`);
   const missing = `${lost.length} acknowledged ${lost.length === 1 ? "entry is" : "entries are"} not in the final read:`;
-  // The signature is always plural, so that the loss of one entry and of several are the same kind of failure.
+  // Failures are grouped by this line. It is always plural, so that one lost entry and several are grouped together.
   const signatureLine = `${lost.length} acknowledged entries are not in the final read:`;
   const evidence = { property: "acknowledged-entries-kept", lines: [missing, ...lines], proof: [], signatureLine };
   return { kind: "invalid", checker: evidence.property, operations: history.length, evidence };

@@ -160,7 +160,8 @@ function programOf(variant: MembershipVariant, name: string, context: Membership
     // Add reentrant listeners only without the protocol monitor, which would attribute a listener's write to the
     // current client request.
     if (variant.hasReentrantListeners) listenReentrantly(host, membership, options.kv.flushUs);
-    // `mirror` checks the change notifications against all records, which would dominate the cost in a large cluster.
+    // Check change notifications with `mirror` only in small clusters. It compares them against all records, which
+    // would dominate the cost of a large run.
     if (context.nodes.length <= 20) mirror(host, membership);
   });
 }

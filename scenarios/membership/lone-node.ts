@@ -1,4 +1,7 @@
-/** Runs a second, single-node membership cluster on a host. Within one boot, it is stopped, damaged and restarted. */
+/**
+ * Runs a second, single-node membership cluster on a host. Within one boot of the host, that node is stopped, its files
+ * may be damaged, and it is started again.
+ */
 import type { Host } from "../../sim/host.ts";
 import { onSinglePort } from "../../systems/kit/single-port.ts";
 import { SWIM_DEFAULTS } from "../../systems/membership/detector/options.ts";
@@ -33,7 +36,7 @@ export async function runLoneNode(real: Host): Promise<void> {
     };
     const key = `${real.boot.incarnation}.${start}`;
     await write(`${key} before`);
-    // A write that is in progress when the node stops must complete.
+    // Stop the node while a write is in progress. That write must still complete.
     await Promise.all([write(`${key} during`), stop()]);
   }
 }

@@ -13,9 +13,9 @@ import { LOSSES } from "../../nemesis/draw/last-loss.ts";
 import { lossFeatures, lossesInModes } from "../last-losses.ts";
 
 /**
- * The main membership scenario, with all features and fault kinds but one. If clocks may exceed their drift bound, the
- * time to detect a crash is measured but not checked. `disk-latent` is excluded: an unreadable sector makes every boot
- * of its node fail (docs/libraries/membership.md), so nothing could be checked after healing.
+ * The main membership scenario, with all features, and all fault kinds except `disk-latent`. An unreadable sector makes
+ * every boot of its node fail (docs/libraries/membership.md), so nothing could be checked after healing. If clocks may
+ * exceed their drift bound, the time to detect a crash is measured but not checked.
  */
 const withAllFeatures = withOtherProgram(
   membershipScenario({

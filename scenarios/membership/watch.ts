@@ -253,7 +253,7 @@ class MembershipWatch {
     this.#setQuiet(null);
   }
 
-  /** Sets the start of the quiet period, or null if it has not begun. */
+  /** Tells the monitors when the quiet period, in which no fault is active, began. Null means that it has not begun. */
   #setQuiet(startUs: number | null): void {
     this.#quietUs = startUs;
     for (const monitor of [this.#half, this.#detection, this.#multicast]) monitor.quiet(startUs ?? Infinity);

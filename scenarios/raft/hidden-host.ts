@@ -5,8 +5,8 @@ import type { Disk, Host } from "../../sim/host.ts";
 const PREFIX = "hidden-";
 
 /**
- * Returns a function that makes a view of the host for one start of a member. The view publishes nothing to monitors,
- * and `label` begins its log records.
+ * Returns a function that creates a view of the host for each start of a member of the second Raft group. The view
+ * publishes nothing to monitors, and prefixes its log messages with `label`.
  */
 export function hiddenHosts(host: Host, label: string): (isClusterFirst: boolean) => Host {
   const nothing = (): void => undefined;

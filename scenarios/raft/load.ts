@@ -35,7 +35,7 @@ type Message = {
   readonly amount?: number;
   readonly outcome?: Outcome;
 };
-/** The times at which the load's commands have succeeded, and whether the load has ended. */
+/** The state of the background load: the times at which its commands have succeeded, and whether it has ended. */
 type Load = { readonly control: Control; readonly successesUs: number[]; isOver: boolean };
 
 const RAFT_PORT = 7000;
@@ -72,7 +72,7 @@ export const kvLoad: Scenario = scenario({
   faults: { kinds: ["pause", "kill", "power-loss", "partition", "delay", "loss"] },
   network: ({ settings }) => ({
     link: { ...linkOf(settings), bytesPerSecond: settings.capacity * settings.commandBytes },
-    // The buffers resemble those of the production host.
+    // Make the TCP buffers about as large as those of the production host.
     stream: { sendBufferBytes: 2_000_000, receiveBufferBytes: 2_000_000 },
   }),
   watch: (control, context) => {
@@ -143,7 +143,8 @@ function offeredRate({ settings }: Context): number {
 }
 
 /**
- * The liveness condition that the group's throughput returns to `SHARE_MIN` of what is possible. The load then ends.
+ * Returns the liveness condition that the group's throughput recovers to `SHARE_MIN` of the offered load or of the
+ * links' capacity, whichever is lower. The background load ends once the condition is met.
  */
 function throughputReturns(load: Load, context: Context): Eventually {
   const wanted = Math.floor(

@@ -83,7 +83,8 @@ function observeMembers(
       // Ignore a host that boots in quarantine after undetectable disk damage, because its messages are dropped. A
       // wiped host needs no such exception, since it rejoins as a new member.
       if (step.name === "boot" && control.quarantined.has(host)) silent.add(host);
-      // The first snapshot is the specification's empty log, so a new member that installs it changes nothing there.
+      // Do not report the installation of the group's first snapshot. That snapshot corresponds to the specification's
+      // empty log, so installing it is no step of the specification.
       const isFirstInstall = step.name === "install" && step.args[0] === first?.index;
       if (!silent.has(host) && !isFirstInstall) read(countedFrom(first, step));
     },

@@ -124,7 +124,10 @@ export function raftConfig(name: string, count: number, more: readonly string[] 
 /** The index and term of the snapshot with which a group's log starts. */
 export type FirstPosition = { readonly index: number; readonly term: number };
 
-/** Returns the specification of a group with fixed members. By default, the run's settings say where its log starts. */
+/**
+ * Returns the TLA+ specification of a Raft group with fixed members. `first` is the position at which the group's log
+ * starts. By default it is derived from the run's settings.
+ */
 export function raftSpecification(first?: FirstPosition): Specification {
   return {
     folder: "raft",

@@ -16,8 +16,8 @@ type Leadership = {
   /** For each follower, the highest log index in any append that was sent to it. */
   readonly highestSent: Map<number, number>;
   /**
-   * The number of commands that the leader has accepted since its last append, and that have not yet been counted in
-   * "raft.command-held-back".
+   * The number of commands that the leader has accepted since it last sent an append. At the leader's next wake-up,
+   * they are added to the count "raft.command-held-back".
    */
   unsent: number;
   round: number;
@@ -64,7 +64,8 @@ function countAppends({ input, sent, after }: RaftTurnRecord, leadership: Leader
   const isAccepted = input.kind === "propose" && input.index !== 0;
   if (isAccepted && sentUpTo.size > 0) leadership.unsent += 1;
   if (sent.some(({ kind }) => kind === "append")) leadership.unsent = 0;
-  // A busy leader sends the commands of one turn of the event loop together, when it wakes.
+  // Count a command as held back only if it is still unsent after a wake-up. Until then, a busy leader may collect the
+  // commands of one turn of the event loop, in order to send them together.
   if (input.kind === "wake") {
     count("raft.command-held-back", leadership.unsent);
     leadership.unsent = 0;

@@ -1,11 +1,15 @@
 /**
- * The operator of the supervisor's scenarios. A reseed waits while a member's data may hold writes that the seed lacks.
- * If that outlasts every fault, the data is unreadable or diverges, and the operator deletes it as the manual describes.
+ * The simulated operator of the supervisor's scenarios. To reseed a cluster is to rebuild it from one member's data. A
+ * reseed waits while another member's data may hold writes that this source lacks. If the wait outlasts every fault,
+ * that data is unreadable or has diverged, and the operator deletes it as the manual describes.
  */
 import type { Host } from "../../sim/host.ts";
 import { type Driver, nameOf, type Task } from "../../systems/supervisor/driver.ts";
 
-/** Returns a driver that deletes a task's data once the scheduler has waited for it for `patienceUs`. */
+/**
+ * Wraps `driver` so that stopping a task also deletes its data, once the scheduler has waited for that task for longer
+ * than `patienceUs`. `waitsFor` returns the scheduler's description of what it is waiting for.
+ */
 export function operated(host: Host, driver: Driver, waitsFor: () => string, patienceUs: number): Driver {
   let wait = { text: "", sinceUs: 0 };
   const stop = async (task: Task): ReturnType<Driver["stop"]> => {

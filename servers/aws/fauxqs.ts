@@ -15,9 +15,7 @@ import { Messages, NO_BODY, type Request, type Response, refuse, requestBytes } 
 
 type Pending = { readonly callback: () => void; timer?: Timer };
 
-/**
- * Timers of fauxqs with a longer delay than this never fire. They would only close idle connections.
- */
+/** The longest delay of a timer that fauxqs may set. Longer timers never fire, as they only close idle connections. */
 const TIMER_US_MAX = 10_000;
 
 /**

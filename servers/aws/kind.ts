@@ -1,4 +1,4 @@
-/** The server kind for S3, which is emulated with the package fauxqs, and SQS (docs/servers/aws.md). */
+/** Defines the emulated AWS server, which serves S3 (with the package fauxqs) and SQS. See docs/servers/aws.md. */
 import type { ServerKind, ServerNode } from "../kind.ts";
 import { PersistentConnection } from "../kit/persistent-connection.ts";
 import { type Snapshot, type Store, type StoreContext, StoreError } from "../store.ts";

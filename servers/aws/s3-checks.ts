@@ -28,7 +28,10 @@ const KNOWN_HEADERS = [
 const KNOWN_HEADER = new RegExp(`^x-amz-(?:${KNOWN_HEADERS.join("|")})$`);
 const ACCESS_HEADER = /^x-amz-(?:acl|grant-.*|object-ownership|(?:source-)?expected-bucket-owner|confirm-remove-.*)$/;
 
-/** Throws ServerError for an option that the emulator would ignore. Access control is only listed as untested. */
+/**
+ * Throws ServerError if an S3 request has an option that the emulator would silently ignore. Access control headers are
+ * the exception: they are accepted, and the report lists access control as untested.
+ */
 export function requireKnownOptions({ method, bucket, headers, query }: Call): void {
   const refuseOption = (option: string): void => refuse(`${option} in S3`);
   for (const [name, value] of Object.entries(headers))

@@ -12,7 +12,7 @@ export const VISIBILITY_SECONDS_MAX = 43_200;
 export const MESSAGE_BYTES_MAX = 1_048_576;
 const ATTRIBUTES_MAX = 10;
 const ENTRIES_MAX = 10;
-/** The ranges of the integers in requests and in the entries of batches. */
+/** The allowed range of each integer parameter of an SQS request or batch entry. */
 const PARAMETER_RANGES = {
   DelaySeconds: [0, 900],
   MaxNumberOfMessages: [1, 10],
@@ -125,7 +125,10 @@ export function checkBatch(entries: readonly Json[]): void {
     throw new SqsError("BatchEntryIdsNotDistinct", "Two or more batch entries in the request have the same Id.");
 }
 
-/** Checks for the errors that fail a whole SendMessageBatch, and not just one entry. `queue` has the attributes. */
+/**
+ * Checks a SendMessageBatch for the errors that fail the whole request, and not just one entry. `queue` holds the
+ * attributes of the target queue.
+ */
 export function checkSentBatch(entries: readonly Json[], queue: Json): void {
   const bytes = entries.reduce((sum: number, entry) => sum + bytesOf(entry), 0);
   if (bytes > MESSAGE_BYTES_MAX)

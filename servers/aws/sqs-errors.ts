@@ -1,12 +1,15 @@
 /** The errors of SQS, with the types, codes and statuses that the real service sends. */
 
-/** The errors whose code in the older Query protocol is their name after a prefix. SDKs still report that code. */
+/**
+ * Matches the errors whose code in the older Query protocol is "AWS.SimpleQueueService." followed by their name. SDKs
+ * still report that code.
+ */
 const PREFIXED = /^(?:Batch|EmptyBatch|InvalidBatch|TooManyEntries|PurgeQueue|QueueDeleted)/;
 const QUERY_CODES: { readonly [code: string]: string } = {
   QueueDoesNotExist: "AWS.SimpleQueueService.NonExistentQueue",
   QueueNameExists: "QueueAlreadyExists",
 };
-/** The types of the errors that all services of AWS share. */
+/** Maps the code of each error that all AWS services share to its type name in the JSON protocol. */
 const COMMON_TYPES: { readonly [code: string]: string } = {
   InvalidParameterValue: "InvalidParameterValueException",
   MissingParameter: "MissingRequiredParameterException",

@@ -16,15 +16,15 @@ export type Message = {
   readonly sentMs: number;
   /** For a dead letter, the ARN of the queue that it came from. */
   readonly sourceArn?: string | undefined;
-  /** The end of the message's delay, or of its visibility timeout. */
+  /** The time at which the message becomes visible to receivers: the end of its delay, or of its visibility timeout. */
   visibleMs: number;
   receiveCount: number;
   firstReceiveMs?: number | undefined;
-  /** The latest receive of the message from the queue that it is in now. */
+  /** The receipt of the message's latest delivery from its current queue, if there has been such a delivery. */
   receipt?: Receipt | undefined;
 };
 
-/** One receive of a message, to which a receipt handle refers. */
+/** One delivery of a message by ReceiveMessage, with the receipt handle that the consumer got for it. */
 export type Receipt = { readonly message: Message; readonly handle: string; readonly atMs: number };
 
 export const hashOf = (algorithm: string, data: string | Buffer): string =>
@@ -36,7 +36,7 @@ export function newId(random: HostRandom): string {
   return digits.replace(/(.{8})(.{4}).(.{3}).(.{3})/, "$1-$2-4$3-a$4-");
 }
 
-/** Returns the reply to a send. For a duplicate, `stored` is the earlier message. */
+/** Returns the reply to SendMessage. `stored` is the queued message, or the original if this send was deduplicated. */
 export function sentReply(input: Json, stored: Message): Json {
   return {
     MessageId: stored.id,
@@ -74,7 +74,7 @@ export function receivedForm({ message, handle }: Receipt, input: Json): Json {
   };
 }
 
-/** SQS leaves an empty list or map out of its reply. */
+/** Returns undefined for an empty list or map, because SQS omits such fields from its replies. */
 export function unlessEmpty<T extends object>(items: T): T | undefined {
   return Object.keys(items).length === 0 ? undefined : items;
 }

@@ -27,7 +27,10 @@ const FIFO_DEFAULTS = {
 };
 /** How long a FIFO queue remembers a deduplication id, and a ReceiveRequestAttemptId. */
 const DEDUPLICATION_MS = 300_000;
-/** The approximate message counts of GetQueueAttributes are up to a minute old, and sampled at most once a second. */
+/**
+ * The approximate message counts that GetQueueAttributes returns may be up to `ageMsMax` old. They are sampled at most
+ * once per `intervalMs`.
+ */
 const COUNTS = { ageMsMax: 60_000, intervalMs: 1_000 };
 /** The chance that a short poll returns nothing although messages are available, and the most such polls in a row. */
 const MISSES = { perMillion: 250_000, inRowMax: 2 };
@@ -35,7 +38,10 @@ const HALF = 500_000;
 
 export const nowMsOf = (host: Host): number => Math.floor(host.clock.wallUs() / 1000);
 export const arnOf = (name: string): string => `arn:aws:sqs:us-east-1:${ACCOUNT}:${name}`;
-/** Returns the name of the queue in a URL or an ARN. All regions and accounts share their queues. */
+/**
+ * Returns the queue's name from its URL or ARN. The region and the account are ignored, so the name alone identifies
+ * it.
+ */
 export const nameIn = (address: unknown): string => /([^/:]*)\/?$/.exec(String(address))![1]!;
 
 export class Queue {
@@ -55,13 +61,16 @@ export class Queue {
   /** The messages, in the order of their arrival. */
   #messages: Set<Message> = new Set();
   readonly #receipts: Map<string, Receipt> = new Map();
-  /** The latest message of a FIFO queue for each deduplication id, also after its deletion. */
+  /**
+   * For each deduplication id of a FIFO queue, the latest message with that id. It is kept after the message is
+   * deleted.
+   */
   readonly #originals: Map<string, Message> = new Map();
-  /** The results of the receives that may be retried, by their ReceiveRequestAttemptId. */
+  /** The receipts that ReceiveMessage has returned for each ReceiveRequestAttemptId, so that a retry gets them too. */
   readonly #attempts: Map<string, readonly Receipt[]> = new Map();
-  /** The message counts at some moments of the last minute, from which outdated replies are drawn. */
+  /** Message counts sampled during the last minute. GetQueueAttributes sometimes returns these stale counts. */
   #samples: { readonly atMs: number; readonly counts: Json }[] = [];
-  /** The latest snapshot, unless the queue has changed since. */
+  /** Caches the snapshot that `read` returns. It is reset to undefined whenever the queue changes. */
   #contents: Contents | undefined;
   #sentCount = 0;
   #missCount = 0;
@@ -81,7 +90,7 @@ export class Queue {
     return objectIn(this.#attributes.RedrivePolicy ?? "");
   }
 
-  /** Sets attributes. An empty value removes one. */
+  /** Sets attributes of the queue. An empty string as a value removes that attribute. */
   configure(given: Json, nowMs: number): void {
     const all = { ...this.#attributes, ...(given.KmsMasterKeyId && { SqsManagedSseEnabled: "false" }), ...given };
     this.#attributes = Object.fromEntries(Object.entries(all).filter(([, value]) => value !== ""));
@@ -179,7 +188,7 @@ export class Queue {
     return receipt;
   }
 
-  /** Serves DeleteMessage. With the handle of an earlier receive, a standard queue may keep the message. */
+  /** Serves DeleteMessage. If the receipt handle is from an older delivery, a standard queue may keep the message. */
   delete(input: Json, host: Host): void {
     const nowMs = nowMsOf(host);
     const receipt = this.#receiptOf(input, nowMs);
@@ -223,7 +232,7 @@ export class Queue {
     return times.reduce((first, ms) => (ms > nowMs ? Math.min(first, ms) : first), Infinity);
   }
 
-  /** Returns a snapshot, in which the messages in flight are visible again. */
+  /** Returns a snapshot of the queue, in which messages that were received but not deleted are visible again. */
   read(): Contents {
     const released = (message: Message): Message => ({
       ...message,
@@ -244,8 +253,8 @@ export class Queue {
   }
 
   /**
-   * Returns the messages that a receive can get, in sequences whose order it must keep. In a FIFO queue, a sequence is
-   * the messages of one group up to its first invisible one. In a standard queue, each is a single message.
+   * Returns the messages that can be received, grouped into lists whose order must be kept. In a FIFO queue, a list has
+   * the messages of one group up to its first invisible message. In a standard queue, each list has a single message.
    */
   #available(nowMs: number): Message[][] {
     const runs = new Map<unknown, Message[]>();
@@ -259,8 +268,8 @@ export class Queue {
   }
 
   /**
-   * Picks messages from the sequences of `#available`, in a random order of sequences. About half of the replies use
-   * only some sequences, as when SQS samples only some of its servers.
+   * Picks the messages for one ReceiveMessage from the lists that `#available` returns, taking the lists in random
+   * order. About half of the replies use only some of the lists, as when SQS samples only some of its servers.
    */
   #choose(runs: readonly Message[][], isShortPoll: boolean, random: HostRandom): Message[] {
     if (runs.length === 0) return [];
@@ -285,7 +294,7 @@ export class Queue {
     return receipt;
   }
 
-  /** True if the message has not been received again, and the visibility timeout of this receive has not ended. */
+  /** True if `receipt` is from the message's latest delivery, and that delivery's visibility timeout has not ended. */
   #isLatest(receipt: Receipt, nowMs: number): boolean {
     return receipt.message.receipt === receipt && receipt.message.visibleMs > nowMs;
   }
@@ -304,7 +313,7 @@ export class Queue {
     };
   }
 
-  /** Drops the messages beyond the retention period, and the old samples. */
+  /** Drops the messages that are older than the retention period, and the sampled message counts that are too old. */
   #expire(nowMs: number): void {
     this.#samples = this.#samples.filter(({ atMs }) => nowMs - atMs < COUNTS.ageMsMax);
     for (const message of this.#messages)

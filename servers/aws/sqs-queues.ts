@@ -14,15 +14,15 @@ export type QueueAttributes = {
 
 export type QueueState = { readonly contents: Contents; readonly isPolled: boolean };
 
-/** How long a queue cannot be purged again after a purge, or created after its deletion. */
+/** For this long after a purge, a queue cannot be purged again. After a deletion, it cannot be created for as long. */
 const BARRED_MS = 60_000;
-/** The boolean attributes. SQS reads their values in any case, such as "True". */
+/** The names of the Boolean attributes of a queue. Their values are case-insensitive in SQS, so "True" is accepted. */
 const BOOLEAN_ATTRIBUTES = ["FifoQueue", "ContentBasedDeduplication", "SqsManagedSseEnabled"];
 
 export class Queues {
   readonly #declared: QueueAttributes;
   readonly #queues: Map<string, Queue> = new Map();
-  /** The time of each deletion. A deleted queue is not created at its next use. */
+  /** The deletion time of each deleted queue, by name. Using such a name does not create the queue implicitly. */
   readonly #deletedMs: Map<string, number> = new Map();
   readonly #purgedMs: Map<Queue, number> = new Map();
 
@@ -36,7 +36,7 @@ export class Queues {
     return [...this.#queues.keys()].sort().map((name) => this.#queues.get(name)!);
   }
 
-  /** True if the name has been neither declared nor used. */
+  /** True if no queue with this name exists, has been deleted, or is declared by the scenario. */
   isUnknown(name: string): boolean {
     return !this.#queues.has(name) && !this.#deletedMs.has(name) && !Object.hasOwn(this.#declared, name);
   }
@@ -142,7 +142,10 @@ export class Queues {
   }
 }
 
-/** Converts attributes to strings, and gives equal values the same spelling. */
+/**
+ * Converts queue attributes to strings in a canonical form, so that equivalent values, such as "True" and "true", are
+ * equal.
+ */
 function normalised(given: Json): Json {
   const textOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
   const attributes = Object.fromEntries(Object.entries(given ?? {}).map(([name, value]) => [name, textOf(value)]));

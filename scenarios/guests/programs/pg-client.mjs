@@ -20,7 +20,7 @@ async function atomicTransfer(client, { id, from, to, amount }) {
   return rowCount === 1 ? { type: "ok" } : NOT_COVERED;
 }
 
-/** The deliberate bug: it reads both balances and writes them back, without a transaction. */
+/** A transfer with a deliberate bug: it reads both balances and writes them back, without a transaction. */
 async function stepwiseTransfer(client, { id, from, to, amount }) {
   const balances = await balancesOf(client);
   if (balances[from] < amount) return NOT_COVERED;

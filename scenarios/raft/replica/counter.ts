@@ -15,7 +15,7 @@ import { expectEqual } from "./history.ts";
 import { ignoreReplicaError } from "./ledger.ts";
 import { CALLS_MAX } from "./model.ts";
 
-/** The client id and sequence number of a command, and the position of its result in `RESULTS`. */
+/** Identifies a command by its client id and sequence number. `kind` is the index in `RESULTS` of its outcome. */
 export type Id = { readonly client: string; readonly sequence: number; readonly kind: number };
 
 export type State = {
@@ -23,14 +23,14 @@ export type State = {
   founder: string;
   count: number;
   version: number;
-  /** For each client, the sequence numbers of its applied commands with the counts that they reached, in order. */
+  /** For each client, its applied commands in order: the sequence number of each, and the count after it. */
   applied: { [client: string]: [sequence: number, count: number][] };
 };
 
 /**
  * A command that increments the counter. It carries the `founder` that its sender has read from the state, and the
- * number of the sender's group, to detect a command that is applied in another group. A command with an `id` may be
- * repeated in a later group, and carries neither.
+ * number of the sender's group (`generation`), so that a command that is applied in another group is detected. A
+ * command with an `id` has neither field, because it may be repeated in a later group.
  */
 export type Command =
   | { readonly founder: string; readonly generation: number; readonly padding?: string }
@@ -42,7 +42,10 @@ const RECORDS_MAX = 128;
 const BURST_PER_MILLION = 40_000;
 const FLOOD_PER_MILLION = 4_000;
 
-/** The outcomes that a command can have. `isStored` is false if a repeat must reject with a TypeError instead. */
+/**
+ * The outcomes that a command can have. `isStored` is false for an outcome that the library cannot store for
+ * deduplication. Submitting such a command again must reject with a TypeError.
+ */
 const RESULTS: readonly { readonly of: (count: number) => Outcome; readonly isStored?: false }[] = [
   { of: (count) => ({ result: count }) },
   { of: (count) => ({ result: [undefined, -0, Number.NaN, BigInt(count), { count }] }) },
@@ -56,7 +59,7 @@ const RESULTS: readonly { readonly of: (count: number) => Outcome; readonly isSt
 /** The index in `RESULTS` of a long result. Runs use it to exceed the limit on the total size of stored results. */
 const LONG_RESULT = 6;
 
-/** Applies a command with a client id. The state shows whether it was applied before, also in a restored group. */
+/** Applies a command that has a client id, and fails the run if the state shows that the command was applied before. */
 export function applyOnce(host: Host, state: State, { client, sequence, kind }: Id): Outcome {
   const applied = (state.applied[client] ??= []);
   const isRepeat = sequence === CROWD_SEQUENCE || applied.some(([earlier]) => earlier === sequence);
@@ -80,14 +83,15 @@ export class CounterClient {
     this.#name = `${host.name}/${host.boot.incarnation}`;
   }
 
-  /** Submits some new commands at once and in any order, and then repeats earlier ones. */
+  /** Tests deduplication: submits new commands with client ids concurrently and in random order, then repeats some. */
   async useIds(counter: Counter, crowd: Crowd | null): Promise<void> {
     const random = this.#random;
     const isBurst = random.chance(BURST_PER_MILLION);
     const ids = Array.from({ length: isBurst ? RECORDS_MAX + random.between(-1, 3) : random.between(1, 3) }, (): Id => {
       const drawn = random.below(random.chance(50_000) ? RESULTS.length : LONG_RESULT);
       const kind = crowd?.limit === "results" ? LONG_RESULT : drawn;
-      // Use long results only in runs that test the limits. With small chunks, they make every later snapshot slow.
+      // Use the plain result 0 in a burst, and in place of a long result unless the run tests the limits of stored
+      // results (`crowd`). Long results make every later snapshot slow if its chunks are small.
       const isPlain = isBurst || (kind === LONG_RESULT && crowd === null);
       return { client: this.#name, sequence: (this.#sequence += random.between(1, 2)), kind: isPlain ? 0 : kind };
     });
@@ -98,7 +102,7 @@ export class CounterClient {
     if (crowd !== null) await this.#repeatFromCrowd(counter, crowd);
   }
 
-  /** Submits commands concurrently, and checks their outcomes against the state that they have left. */
+  /** Submits commands concurrently, and then checks each outcome against what the counter's state says was applied. */
   async #submitAll(counter: Counter, ids: readonly Id[]): Promise<void> {
     const outcomes = await Promise.all(ids.map((id) => submit(counter, id)));
     const applied = await counter.read((state) => state.applied);
@@ -115,7 +119,10 @@ export class CounterClient {
     }
   }
 
-  /** Repeats a command of a synthetic client (crowd.ts). Only the oldest clients' records may have expired. */
+  /**
+   * Repeats a command of a synthetic client (crowd.ts), and checks that it returns the stored result. An "expired"
+   * error is allowed only for the oldest clients.
+   */
   async #repeatFromCrowd(counter: Counter, { clients, keptFrom, result }: Crowd): Promise<void> {
     const number = this.#random.pick([0, keptFrom, this.#random.below(clients)]);
     const outcome = await submit(counter, { client: `c${number}`, sequence: CROWD_SEQUENCE, kind: 0 });
@@ -135,7 +142,8 @@ export class CounterClient {
       expectEqual(host, "replica-errors", "a command above the limit", code, "too-large");
     } else if (this.#random.chance(FLOOD_PER_MILLION)) {
       host.mark("kv.calls-flood");
-      // The call beyond the limit must be refused. Cancel the others, because they would take most of the run.
+      // Make one call more than the limit allows, which must be refused. Abort the other calls, because completing them
+      // would take most of the run.
       const controller = new AbortController();
       const { signal } = controller;
       const calls = Array.from({ length: CALLS_MAX }, () => counter.submit(command, { signal }));
@@ -163,7 +171,7 @@ function isInterruption(error: Error | null): boolean {
   return error instanceof ReplicaError && ["unavailable", "indeterminate"].includes(error.code) && !isExpiry(error);
 }
 
-/** Returns a text with all parts of an outcome that a repeat must preserve. */
+/** Converts an outcome to text, so that the outcome of a repeated command can be compared with the original outcome. */
 function textOf(outcome: Outcome): string {
   const show = (value: unknown): unknown => {
     if (typeof value === "string") return `${value.trim()} (${value.length})`;

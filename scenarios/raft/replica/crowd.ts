@@ -17,22 +17,25 @@ import { jsonState } from "../../../systems/raft/replica-json.ts";
 export type Crowd = {
   readonly limit: "clients" | "results";
   readonly clients: number;
-  /** The records of the clients from this number on must not expire during the run, given the documented limits. */
+  /** The documented limits guarantee that the records of client `c<keptFrom>` and all newer clients outlast the run. */
   readonly keptFrom: number;
   readonly result: string;
 };
 
-/** The sequence number of each command of a crowd. The clients of a run use higher numbers. */
+/** The sequence number of the one command of each synthetic client. The run's real clients use higher numbers. */
 export const CROWD_SEQUENCE = 5;
 
-/** Records expire in a batch when a limit is exceeded by an eighth: at 112,500 clients, or 9 MiB of results. */
+/**
+ * Draws a set of synthetic clients that is just below one of the two limits at which old deduplication records expire:
+ * 112,500 clients, or 9 MiB of results. Each is an eighth above the documented limit, as records expire in batches.
+ */
 export function drawCrowd(random: Random): Crowd {
   return random.chance(500_000)
     ? { limit: "clients", clients: 112_499, keptFrom: 15_000, result: "" }
     : { limit: "results", clients: 100, keptFrom: 70, result: " ".repeat(94_000) };
 }
 
-/** Returns a backup of `state` with the crowd's records, in the format of release 0.11.0. */
+/** Returns a backup of `state` with the synthetic clients' deduplication records, in release 0.11.0's format. */
 export function backupOf({ clients, result }: Crowd, state: object): Uint8Array {
   const session = [-1, [[CROWD_SEQUENCE, storeOutcome({ result })]]];
   const sessions = Array.from({ length: clients }, (_, number) => [`c${number}`, session]);

@@ -37,11 +37,14 @@ export type Definition<State, Command, Result> = Pick<
     readonly apply: (state: State, command: Command, context?: ApplyContext) => Result;
   };
 
-/** A command for which `apply` throws always, never, or only in the replica with this number. */
+/**
+ * A test command. If `probe` is true, `apply` throws on every replica, and if false, on none. If it is a number,
+ * `apply` throws only on the replica that the number identifies.
+ */
 type Probe = { readonly probe: boolean | number };
 /**
- * The state of the test in which one replica diverges. `start` identifies that replica on `host`. `index` is an upper
- * bound on the log index of the probe that makes it throw, once that is known.
+ * The state of the test in which one replica diverges. `start` is the number that identifies that replica on `host`.
+ * `index` is an upper bound on the log index of the command that throws there, or 0 until that command was submitted.
  */
 type Drill = { readonly host: string; readonly start: number; index: number; hasThrown: boolean; turns: number };
 type Submitter = { status(): ReplicaStatus; submit(command: never): Promise<unknown> };
@@ -50,7 +53,7 @@ const NEWEST = 3;
 const DEPLOY_PER_MILLION = 250_000;
 const ROLLBACK_PER_MILLION = 50_000;
 const PROBE_PER_MILLION = 100_000;
-/** Number of steps of the leader's operator within which a member that has diverged must halt. */
+/** A member whose state has diverged must halt within this many calls of `testDivergence`. */
 const HALT_TURNS_MAX = 200;
 const WITHIN_US = 20_000_000;
 
@@ -124,8 +127,9 @@ export class Releases {
   }
 
   /**
-   * Runs one step of the test in which a follower diverges. The leader's operator calls it once the group is repaired.
-   * Resolves with false when the test is over, or if the run has none.
+   * Runs one step of the test in which a command throws on only one follower, which must then halt. The simulated
+   * operator on the leader's host calls it once the group is repaired. Resolves with false when the test is over, or if
+   * the run has no such test.
    */
   async testDivergence(host: Host, replica: Submitter): Promise<boolean> {
     const ledger = this.#ledger;
@@ -159,7 +163,8 @@ export class Releases {
   }
 
   /**
-   * Runs one step of a host's simulated operator, which may install another release, or submit a probe. Returns true if the replica must be restarted.
+   * Runs one step of a host's simulated operator, which may install another release, or submit a test command that may
+   * throw. Returns true if the replica must be restarted.
    */
   takeTurn(host: Host, replica: Submitter, random: Random): boolean {
     const { role, version, divergence } = replica.status();

@@ -29,7 +29,7 @@ type Generation = {
   readonly survivor: string | null;
   /** The backup that the group is restored from, or null if it starts from `initial`. */
   readonly restore: Uint8Array | null;
-  /** The version of the group's code. It rises with each restore. */
+  /** The version of the state machine that this generation runs. It rises with each restore. */
   readonly version: number;
   /** The synthetic clients (crowd.ts) in the backup from which the first group started, or null. */
   readonly crowd: Crowd | null;
@@ -66,7 +66,8 @@ const MEMBERS = 3;
 const GENERATIONS_MAX = 6;
 const RUNS_PER_MILLION = 350_000;
 /**
- * The probability that the first group starts from a crowd (crowd.ts). It is low, because such backups take megabytes.
+ * The probability that the first group starts from a backup with many synthetic clients (crowd.ts). It is low, because
+ * such a backup takes megabytes.
  */
 const CROWD_PER_MILLION = 150_000;
 const CROWD_GENERATIONS_MAX = 2;
@@ -96,7 +97,10 @@ export function operateGenerations(host: Host, context: KvContext): void {
   host.spawn("generations", () => new CounterOperator(host, context, history).work());
 }
 
-/** The liveness condition that the counter's last group finishes its creation or restore, despite any interruption. */
+/**
+ * Returns the liveness condition that the counter's last group serves a read, even if faults have interrupted its
+ * creation or its restore from a backup.
+ */
 export function lastGenerationServes(context: KvContext): Eventually {
   const pending = (): string | null => {
     const { generations, running } = histories.get(context)!;
@@ -196,8 +200,8 @@ class CounterOperator {
       },
     };
     const raft = this.#raftOptionsOf(generation);
-    // Change the members only of a restored group. In a new one, an initial member that starts late may already belong
-    // to a later generation.
+    // Allow membership changes only in a group that was restored from a backup. In a group that was created from
+    // scratch, an initial member that starts late may already belong to a later generation.
     const canChange = generation.restore !== null && raft.hasPreVote && raft.hasCheckQuorum;
     const replica = await startReplica(host, {
       ...machine,
@@ -225,8 +229,8 @@ class CounterOperator {
   }
 
   /**
-   * Returns a generation's Raft options. The snapshots of a crowd (crowd.ts) are too large for the small thresholds and
-   * chunks that runs draw.
+   * Returns a generation's Raft options. A generation with many synthetic clients (crowd.ts) uses only the drawn timing
+   * and transport, because its snapshots are too large for the small thresholds and chunk sizes that runs draw.
    */
   #raftOptionsOf({ crowd }: Generation): RaftOptions {
     const drawn = withoutSizeLimit(replicaRaftOptions(this.#context.settings));

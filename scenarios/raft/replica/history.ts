@@ -20,7 +20,10 @@ export type Call = {
    * for a call without them.
    */
   readonly identity: string;
-  /** All calls with this `identity`, in order. Each retry must submit the same command, which names the first call. */
+  /**
+   * All calls with this `identity`, in order. Each retry must submit the same command as the first call, whose `name`
+   * that command contains.
+   */
   readonly attempts: Call[];
   /** The code with which the call has failed, or null if it has not. */
   code: ReplicaErrorCode | null;
@@ -65,7 +68,10 @@ export class History {
     this.checkEffect(host, call);
   }
 
-  /** Checks that a command has had no effect if the errors of all its attempts promise that. */
+  /**
+   * Checks that a command was not applied if each attempt to submit it has failed with an error that promises no
+   * effect.
+   */
   checkEffect(host: Host, call: Call): void {
     const actual = { code: call.code, isApplied: this.applied.has(call.identity) };
     if (call.attempts.every(deniesEffect))

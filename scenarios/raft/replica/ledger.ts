@@ -133,8 +133,8 @@ export class Ledger {
   }
 
   /**
-   * Returns true if no fault has permanently damaged the host's disk, or cut the host off for good. A host is quarantined
-   * when such a fault begins, even if the fault then damages nothing.
+   * Returns true if the host's disk has no permanent damage, and the host is not quarantined. Both are checked, because
+   * a host is quarantined as soon as a damaging fault begins, even if that fault then damages nothing.
    */
   isSound(host: string): boolean {
     return !this.#control.host(host).disk.hasLastingHarm && !this.#control.quarantined.has(host);

@@ -288,8 +288,9 @@ export class CheckedReplica<State, Command, Result> {
       // sent, and another call can end a membership change that has begun.
       const isOvertaken = code === "indeterminate" && (isChange || this.#state() !== state);
       if (code === "none" || code === "refused" || isOvertaken || state === null || this.#state() === null) return;
-      // While the member is serving, any other failure must be caused by the call's timeout or abort signal, or by
-      // overload: too many calls are open, or earlier commands have held this one up for half of its timeout.
+      // Check that any other failure of a serving member is caused by the call's timeout or abort signal, or by
+      // overload. Overload means that too many calls are open, or that earlier commands have delayed this call for half
+      // its timeout.
       const afterUs = this.#host.clock.monotonicUs() - startUs;
       if (afterUs + this.#timing.raft.heartbeatUs >= timeoutUs) return;
       if (code === "unavailable" && (isFull || (mayBeHeld && 2 * afterUs >= timeoutUs))) return;

@@ -148,8 +148,9 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
 }
 
 /**
- * Creates the monitors of the KV store that runs on `startReplica`. It replaces the usual check that snapshots are
- * taken after healing with `snapshotsTaken`, because the last write can leave a state that cannot be serialized.
+ * Creates the monitors of the KV store that runs on `startReplica`. They use `snapshotsTaken` instead of the usual
+ * check that snapshots are taken after healing. The usual check would fail if the last write left a state that cannot
+ * be serialized.
  */
 export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
   const settings = { ...context.settings, snapshotThresholdEntries: Infinity };

@@ -60,7 +60,8 @@ export function withoutSizeLimit({ snapshotBytesMax: _, ...options }: RaftOption
  */
 export function snapshotsTaken(control: Control, ledger: Ledger, settings: KvContext["settings"]): Eventually {
   const { snapshotThresholdEntries, snapshotBytesPerEntry = Infinity } = replicaRaftOptions(settings);
-  // A member retries 10 s after it has failed to serialize its state. To save time, only some runs wait for that.
+  // After a member has failed to serialize its state, it retries the snapshot only 10 s later. To save time, only some
+  // runs with such a failure check this condition, which has to wait for the retry.
   const awaitsAttempts = new Random(String(settings.transferDraw), "attempts").chance(OPTION_PER_MILLION);
   const pending = (): string | null => {
     for (const { id, name } of ledger.staying) {
