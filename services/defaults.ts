@@ -21,8 +21,8 @@ export function withDefaultChecks(given: Application): Application & Required<Pi
     episodes,
     searchesStates: given.searchesStates ?? episodes,
     spareReplica: given.spareReplica ?? (episodes && hasSharedData(hosts)),
-    // Do not require evidence from episodes if the test has its own criterion: `mustCover`, or `checks` of the history,
-    // which also cover writes that episodes cannot compare, such as those to memory.
+    // By default, `needsEvidence` makes a campaign pass only if episodes have tested a write or a job. Leave it off if
+    // the test has its own criterion: `mustCover`, or `checks` of the history, which also cover writes to memory.
     needsEvidence: given.needsEvidence ?? (episodes && checks.length === 0 && given.mustCover === undefined),
     comesToRest: given.comesToRest ?? !hasDatabase,
     longOutages: given.longOutages ?? true,

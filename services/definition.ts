@@ -99,8 +99,8 @@ export type FinalState = {
 };
 
 /**
- * A condition on the data after the faults have ended, with at least one of `sql`, `mongodb`, `redis` and `calls`. With
- * `always` instead, it is a condition on the programs' states throughout the run.
+ * A condition on the data after the faults have ended. It needs at least one of the fields `sql`, `mongodb`, `redis`
+ * and `calls`. If it has the field `always` instead, it is a condition on the programs' states throughout the run.
  */
 export type Invariant = Query & {
   readonly name: string;
@@ -189,7 +189,7 @@ export type Application = {
   readonly jobs?: readonly Job[];
   /**
    * With `episodes`: starts a second replica of a program that has only one, and warns of the races that then appear.
-   * Default: true if the data is on servers.
+   * Default: true if the programs keep their data on servers, such as Postgres, which both replicas can share.
    */
   readonly spareReplica?: boolean;
   /** With `episodes`: the tables, and the columns such as "posts.views", that are not compared. */
@@ -211,8 +211,8 @@ export type Application = {
   /** Checks of the clients' history, as in a full scenario. */
   readonly checks?: readonly Check[];
   /**
-   * Also checks that the programs become idle after the faults, as the function `comesToRest` does. Default: true
-   * without a server or SQLite.
+   * If true, also checks that the programs become idle after the faults, like the check `comesToRest()` of a scenario.
+   * Default: true if the application has neither a server host nor a SQLite database.
    */
   readonly comesToRest?: boolean;
   /** Set to false to turn off the check for lost updates, which is on if a server has `engine: "seedbed"`. */
@@ -221,9 +221,15 @@ export type Application = {
   readonly faults?: readonly FaultKind[];
   /** The application's timeouts and expiry times, which some faults should outlast. Default: "30s". */
   readonly timeouts?: readonly Duration[];
-  /** Adds crashes and stops that outlast `timeouts`. Default: true. If false, they last a few seconds at most. */
+  /**
+   * If true, some crashes and stops last longer than the durations in `timeouts`. If false, they last a few seconds at
+   * most. Default: true.
+   */
   readonly longOutages?: boolean;
-  /** Makes every third run of a campaign aim faults at the messages and syncs that were hit least. Default: true. */
+  /**
+   * If true, every third run of a campaign aims faults at the messages and disk syncs at which earlier runs injected
+   * the fewest. Default: true.
+   */
   readonly aimsFaults?: boolean;
   /**
    * Controls how many writes (requests other than GET, HEAD or OPTIONS) must succeed. By default, a campaign's verdict
@@ -358,7 +364,10 @@ export function isWrite(method: string): boolean {
   return !["GET", "HEAD", "OPTIONS", "SQL"].includes(method);
 }
 
-/** Like `isReal`, but the same on every machine: true also for a Postgres with the default engine. */
+/**
+ * True if the host runs an installed database server (`isReal`), or would on a machine that has Postgres installed.
+ * Unlike `isReal`, the result is the same on every machine.
+ */
 export function mayBeReal(host: ServerHost): boolean {
   return (host.server === "postgres" && host.engine === undefined) || isReal(host);
 }

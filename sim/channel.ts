@@ -9,7 +9,10 @@ import type { Incarnation, Kernel } from "./kernel.ts";
 export const STATE = "state";
 /** The topic on which a traced run publishes a read-only copy of a host's state whenever that state has changed. */
 export const STATE_CHANGE = "host.state";
-/** The observation that the test has put the system back to an earlier point, so that its past states do not count. */
+/**
+ * The kind of observation which announces that the test has restored an earlier state of the system. Invariants then
+ * disregard the states that came before.
+ */
 export const STATE_RESET = "state.reset";
 
 /**

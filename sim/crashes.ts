@@ -105,7 +105,8 @@ export class Crashes {
     this.isClean = uncaught === undefined && status === "0";
     const isEarly = this.guest === "service" && this.#livedUs * CLEAN_EXIT_RATIO < (this.#firstLivedUs ?? 0);
     if (this.isClean && !isEarly) this.#firstLivedUs = 0;
-    // If the program may refuse to run, treat any exit as a refusal, such as that of a participant whose `start` threw.
+    // If the program is allowed to refuse to run, as after disk damage, count any exit as such a refusal, whatever its
+    // status. One example is the exit of a participant whose `start` function threw.
     const isRefusal = this.mayRefuse();
     const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < RECOVERED_US;
     if (this.count === 0) this.firstUs = this.#endedUs;

@@ -32,8 +32,8 @@ export type Offer = {
   readonly actions?: unknown;
   readonly state?: unknown;
   /**
-   * Set if `actions` evidently has another purpose, and the test has not declared it. Generated plans never call such
-   * actions; only a plan that the user supplies does.
+   * True if the exported `actions` does not seem to be meant for Seedbed, and the test has not set `hasActions`.
+   * Generated plans never call such actions; only a plan that the user supplies does.
    */
   readonly hasForeignActions?: boolean;
   /** Set if Seedbed only presumes that `state` is meant for it, because the test has not declared so. */

@@ -6,7 +6,7 @@ type Unlisted<Key, Names> = Key extends string ? (Names extends `${string}${Key}
 /** The keys of `T` that are not optional. Only these are certain to be present in an object of defaults. */
 type RequiredKeys<T> = { [Key in keyof T]-?: object extends Pick<T, Key> ? never : Key }[keyof T];
 
-/** The options that exist: the words of `names`, and the keys of `defaults`. */
+/** The valid option names: those in `names`, separated by white space, and the keys of the object `defaults`. */
 type KnownOptions<Names, Defaults> = { readonly names?: Names; readonly defaults?: Defaults };
 
 /**
@@ -41,7 +41,10 @@ export function unknownOptionText(owner: string, name: string, known: readonly s
   return `${owner} has no option ${JSON.stringify(name)}. ${known.length === 0 ? "Remove it." : step}`;
 }
 
-/** Finds a known name that abbreviates or extends `name`, as "sequence" does "seq". Prefixes win over suffixes. */
+/**
+ * Finds a known name that is a prefix of `name`, or has `name` as its prefix, like "seq" and "sequence". If there is
+ * none, it tries suffixes in the same way.
+ */
 function overlapping(name: string, known: readonly string[]): string | undefined {
   const own = name.toLowerCase();
   const sharing = (side: "startsWith" | "endsWith"): string | undefined =>

@@ -32,8 +32,8 @@ export function lengthOf({ headers }: Head): number | null | undefined {
 }
 
 /**
- * Parses the body that follows a head, or returns undefined while it is incomplete. A body without a declared length is
- * empty, as is one that `isBodiless`, such as the response to HEAD. Throws RangeError for an invalid length.
+ * Parses the body that follows a head, or returns undefined while it is incomplete. The body is empty if the head
+ * declares no length, or if `isBodiless` is set, as for a response to HEAD. Throws RangeError for an invalid length.
  */
 export function bodyOf(bytes: Buffer, head: Head, isBodiless = false): Body | undefined {
   const length = isBodiless ? 0 : lengthOf(head);
@@ -47,7 +47,7 @@ function sized(bytes: Buffer, start: number, length: number): Body | undefined {
     : { bytes: bytes.subarray(start, start + length), end: start + length };
 }
 
-/** Parses chunks from `start` on, or returns undefined while they are incomplete. */
+/** Parses a body in chunked transfer encoding from offset `start`. Returns undefined while it is incomplete. */
 export function chunkedBodyOf(bytes: Buffer, start: number): Body | undefined {
   const chunks: Buffer[] = [];
   for (let at = start; ; ) {

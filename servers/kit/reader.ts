@@ -171,8 +171,8 @@ export class Reader<T extends { readonly text: string }> {
 }
 
 /**
- * Calls code of a decoder, and returns `fallback` if it throws. Decoders run inside the events of the hosts that they
- * observe, so an error would otherwise crash a program, and only in those runs that are traced.
+ * Calls `decode`, and returns `fallback` if it throws. A protocol decoder runs inside the events of the host whose
+ * traffic it traces, so an uncaught error would crash that host's program, but only in traced runs.
  */
 export function decodedOr<T>(decode: () => T, fallback: T): T {
   try {

@@ -1,4 +1,7 @@
-/** Decides which engine serves a Postgres, and makes a run unknown if the engine that it was recorded with is missing. */
+/**
+ * Chooses the engine (implementation) of a Postgres server. If a run needs an engine that this machine lacks, as a
+ * replay from another machine may, its verdict is unknown.
+ */
 import { fileURLToPath } from "node:url";
 import {
   bestPostgres,
@@ -40,7 +43,8 @@ function lackOf(engine: PostgresEngine): string | null {
 export function engineOf({ engine }: Named): PostgresEngine {
   if (engine !== undefined) return engine;
   const wanted = wantedPostgres();
-  // If the wanted engine is missing, return another so that set-up succeeds. The run ends when the server boots.
+  // If the wanted engine is missing, return an available one so that the scenario can be built. `onEngine` then makes
+  // the run's verdict unknown when the server boots.
   return lackOf(wanted) === null ? wanted : bestPostgres();
 }
 

@@ -21,7 +21,10 @@ export type Deployment = {
    */
   readonly setSpare?: (step: Step | null) => void;
   readonly pace: Pace;
-  /** True if invariants check the programs' memory, which must therefore never outlive a restore of the data. */
+  /**
+   * True if invariants check the programs' in-memory state. The programs are then restarted whenever their stored data
+   * is restored, so that their memory matches that data.
+   */
   readonly hasInvariants?: boolean;
   /**
    * Registers listeners. `onCrash` is called when a program exits by itself, and `onDown` whenever one ends, also by a

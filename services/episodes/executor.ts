@@ -226,8 +226,8 @@ export class Executor {
     const isDue = ({ key }: Reference): boolean =>
       (this.#learned.get(key) ?? 0) < timesMax || (isSerious && this.#references.get(key)?.point !== execution.point);
     for (const each of references.filter(isDue)) await this.#repeat(each, execution);
-    // A request with a random effect often has the same effect twice, so repeat the references more often before a
-    // difference is confirmed.
+    // When confirming a finding, repeat the reference executions (such as the serial orders) several more times. An
+    // effect that is random may be the same twice by chance, and must not be mistaken for a bug.
     const rounds = this.isConfirming ? this.harness.pace.limits.confirmationRounds : 0;
     for (let i = 0; i < rounds && (await compare(isIgnoredOrMinor)) !== null; i++)
       for (const each of references) await this.#repeat(each, execution);
@@ -237,12 +237,16 @@ export class Executor {
     return whole && serious;
   }
 
-  /** Executes a reference execution again. Values that differ between the two are noise, and are no longer compared. */
+  /**
+   * Repeats a reference execution, such as a serial order of the requests. Values that differ between its two results
+   * are recorded as noise, which later comparisons ignore.
+   */
   async #repeat(reference: Reference, compared: Execution): Promise<void> {
     const { key, script } = reference;
     this.#learned.set(key, (this.#learned.get(key) ?? 0) + 1);
     const first = await this.reference(reference);
-    // Each replay of the flow generates different keys. Force a new replay, so that those keys are learned as noise.
+    // If `compared` started from another replay of the flow's earlier steps, its generated keys differ from those of
+    // `first`. Discard the saved starting point, so that the flow is replayed and such keys are learned as noise.
     if (first.point === this.#point && first.point !== compared.point) this.#point = null;
     await this.harness.pace.untilAfter(first.change.span!.endMs, APART_US);
     const second = await this.execute(script);

@@ -55,7 +55,10 @@ export type PaceLimits = {
   readonly warmUpsMax: number;
   /** Maximum number of times that a reference execution is repeated to learn which values are noise. */
   readonly noiseRoundsMax: number;
-  /** How many more times the reference executions are repeated before a difference from them is confirmed. */
+  /**
+   * Maximum number of extra repetitions of the reference executions, such as the serial orders, to rule out that a
+   * difference from them is noise before it is confirmed as a finding.
+   */
   readonly confirmationRounds: number;
 };
 

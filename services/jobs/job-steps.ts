@@ -93,9 +93,9 @@ export class JobSteps {
   }
 
   /**
-   * Moves the programs' clocks back to the present until `request` has its response. A job's `clock` has moved them
-   * ahead, to a time at which the request's token and deadline would have expired. `request` defaults to the latest
-   * one.
+   * Sets the programs' clocks back to the present until `request`, by default the latest request, has its response.
+   * While a job runs, its option `clock` keeps the clocks ahead, where the request's token and deadline would have
+   * expired.
    */
   during(request: Pick<Pending, "response"> | undefined = this.#request): void {
     this.#request = request;

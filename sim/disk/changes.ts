@@ -5,7 +5,7 @@ import type { FileTimes } from "./system-calls.ts";
 
 /**
  * One recorded change to a file system. `Ref` identifies a file or directory regardless of renames. `path` is the name
- * under which it was opened, and `present` is its name after a rename.
+ * under which the file was opened, and `present` is its current name if it has been renamed since.
  */
 export type Change<Ref = number> = {
   readonly path: string;

@@ -18,7 +18,7 @@ export function withChanges(times: FileTimes | null | undefined, changes: Partia
 
 /**
  * Returns the metadata of a file after an event, or null if it stays the same. A read follows Linux's default,
- * `relatime`: it updates the access time only if that is not after the last change, or is a day old.
+ * `relatime`: it updates the access time only if that time is no later than the last change, or is at least a day old.
  */
 export function stamped({ isDirectory, times }: Entry, event: Stamp, nowMs: number): FileTimes | null {
   if (!times) return null;

@@ -32,7 +32,10 @@ function badPath(path: string, why: string): DiskError {
   return new DiskError("EINVAL", `the path ${JSON.stringify(path)} ${why}`);
 }
 
-/** Sorts names in place by code points. Without surrogates, that is the default order, which is much faster. */
+/**
+ * Sorts names in place by code points. If no name has a UTF-16 surrogate, it uses JavaScript's default sort, which then
+ * gives the same order and is much faster.
+ */
 export function sortByCodePoints(names: string[]): string[] {
   return SURROGATE.test(names.join("")) ? names.sort(compareCodePoints) : names.sort();
 }

@@ -81,8 +81,9 @@ export type CallScheduler = {
   /** Returns how long the process waits for a processor before the operation. */
   preemptionUs(operation: Operation): number;
   /**
-   * True if a rerun that reverses two file calls (runtime/guests/machines/reordering.ts) has fixed the time of the next
-   * call of `host`, or of any host if that is omitted. No latency is drawn for such a call.
+   * True if the time of the next file call of `host`, or of any host if `host` is omitted, is already fixed, so the
+   * disk must add no random latency. A rerun that swaps two file calls fixes their times
+   * (runtime/guests/machines/reordering.ts).
    */
   isForeseen(host?: string): boolean;
   /** Returns the call's result at once, and performs the call on `files` when its time has come. */

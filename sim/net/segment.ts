@@ -65,8 +65,8 @@ export type StreamOptions = {
   /** The upper bound of the retransmission timeout. Default: 1 s, scaled down from Linux's 120 s. */
   readonly retryUsMax: number;
   /**
-   * A connection fails with ETIMEDOUT if sent data gets no acknowledgement for this long (RFC 5482). Default: 924.6 s, as
-   * on Linux. A `Control` without a scenario has 5 s.
+   * A connection fails with ETIMEDOUT if sent data gets no acknowledgement for this long (RFC 5482). Default: 924.6 s,
+   * as on Linux. In a simulation that is driven directly through `Control`, without a scenario, the default is 5 s.
    */
   readonly userTimeoutUs: number;
   /** The timeout of a `connect` call that does not specify its own. Default: 3 s. */

@@ -20,7 +20,10 @@ export type Unit = {
   isRetransmitted: boolean;
 };
 
-/** With this many segments in flight, the sender does not shorten a segment to fit the rest of the peer's window. */
+/**
+ * Once this many segments are in flight, the sender waits for the peer's window to open, instead of sending a short
+ * segment that fills the rest of it.
+ */
 const FRAGMENTS_MAX = 128;
 
 export class SendSide {
@@ -124,8 +127,9 @@ export class SendSide {
     if (this.#unsentBytes > 0) {
       const length = Math.min(bytesMax, room, this.#unsentBytes);
       if (length <= 0) return null;
-      // Avoid the silly window syndrome (RFC 9293, section 3.8.6.2.1). Each acknowledgement opens the window by one
-      // segment, which `cut` may split again, so a long transfer would end in segments of one byte.
+      // Wait instead of sending a short segment, to avoid the silly window syndrome (RFC 9293, section 3.8.6.2.1). Each
+      // acknowledgement opens the window by one segment, which `cut` may split again, so without this the segments of a
+      // long transfer would shrink to one byte.
       if (this.#inFlight.length >= FRAGMENTS_MAX && room < Math.min(bytesMax, this.#unsentBytes)) return null;
       const taken = length === 1 ? 1 : cut(length);
       const writes = this.#writesOf(taken);

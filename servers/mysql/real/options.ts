@@ -14,8 +14,8 @@ const PRIVILEGES = /(?:^|;)\s*(?:grant|revoke)\s/;
 const NAMED_ZONE = /\bconvert_tz\s*\(|\btime_zone\s*=\s*['"](?!system)[a-z]/i;
 
 /**
- * Checks whether a statement uses a feature that is not simulated, and lists that feature as untested. Throws
- * ServerError instead if the run would need the feature's effect.
+ * Handles a statement that uses a MySQL feature which is not simulated. Privileges are only listed as untested. Throws
+ * ServerError for a setting or a time zone that cannot take effect, because the program may depend on it.
  */
 export function checkOptions({ code, text }: Statement, lockStep: LockStep): void {
   const refuse = (what: string, remedy: string): never => {

@@ -8,7 +8,10 @@ const RESUME_SHARE = 0.8;
 /** The longest delay until a publisher learns that a queue is full, and the most messages it can add meanwhile. */
 const LATENESS = { ms: 5, messagesMax: 32 };
 
-/** A channel that publishes. If it has received all its confirms, it also knows whether the queue is full. */
+/**
+ * An AMQP channel that publishes. Once the broker has confirmed all its messages, it counts as notified that a queue is
+ * full, so that queue accepts no more from it.
+ */
 export type Publisher = { readonly hasAllConfirms: boolean };
 
 export class Limits {

@@ -10,7 +10,10 @@ import type { Database } from "../database.ts";
 import { RedisError } from "../errors.ts";
 import { OK } from "../reply.ts";
 
-/** For each register in use, the highest position of the first set bit among the hashes of its elements. */
+/**
+ * A HyperLogLog sketch. It maps each non-empty register to its rank: the highest position at which any hash in that
+ * register has its first set bit.
+ */
 type Sketch = Map<number, number>;
 
 const TAG = "HYLL\xff";
@@ -58,12 +61,15 @@ function encode(sketch: Sketch): string {
   return TAG + [...sketch].map(([register, rank]) => String.fromCharCode(register >> 8, register & 255, rank)).join("");
 }
 
-/** The estimator's correction for saturated registers is left out, because it needs about 2^50 elements to matter. */
+/**
+ * Estimates the number of distinct elements in a sketch. It omits Ertl's correction for saturated registers, which
+ * matters only from about 2^50 elements on.
+ */
 function estimate(sketch: Sketch): number {
   if (sketch.size === 0) return 0;
   let sum = 0;
   for (const rank of sketch.values()) sum += 1 / Number(1n << BigInt(rank));
-  // The series sigma(x) = x + the sum of x^(2^k) * 2^(k-1), for the share x of the empty registers.
+  // Compute Ertl's correction for empty registers, whose share is x: sigma(x) = x + the sum of x^(2^k) * 2^(k-1).
   let power = 1 - sketch.size / REGISTERS;
   let sigma = power;
   for (let factor = 1; power > 0; factor *= 2) {

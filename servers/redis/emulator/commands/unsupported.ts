@@ -5,7 +5,7 @@
 import { type Command, type Commands, reads } from "../command.ts";
 import { RedisError } from "../errors.ts";
 
-/** The missing commands of Redis 7.0, each with its arity. */
+/** The commands of Redis 7.0 that this emulator lacks, each as `name:arity` or `name|subcommand:arity`. */
 const OF_REDIS_7 = `acl|cat:-2 acl|deluser:-3 acl|dryrun:-4 acl|genpass:-2 acl|getuser:3 acl|help:2 acl|list:2
   acl|load:2 acl|log:-2 acl|save:2 acl|setuser:-3 acl|users:2 acl|whoami:2 bgrewriteaof:1 bgsave:-1 bitfield:-2
   bitfield_ro:-2 bitop:-4 bitpos:-3 client|caching:3 client|getredir:2 client|help:2 client|kill:-3 client|pause:-3
@@ -23,7 +23,7 @@ const OF_REDIS_7 = `acl|cat:-2 acl|deluser:-3 acl|dryrun:-4 acl|genpass:-2 acl|g
   slowlog|reset:2 sort:-2 sort_ro:-2 spublish:3 ssubscribe:-2 sunsubscribe:-1 sync:1 xgroup|help:2 xinfo|consumers:4
   xinfo|groups:3 xinfo|help:2 xinfo|stream:-3 xsetid:-3`;
 
-/** Commands of later versions, which the user's own server may have. */
+/** The commands that were added after Redis 7.0. This emulator lacks them, but the user's real server may have them. */
 const OF_LATER_VERSIONS = `delex digest hexpire hexpireat hexpiretime hgetdel hgetex hpersist hpexpire hpexpireat
   hpexpiretime hpttl hsetex httl msetex vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrem vsetattr
   vsim waitaof xackdel xdelex`;
@@ -43,7 +43,10 @@ export const UNSUPPORTED: Commands = Object.fromEntries(
   }),
 );
 
-/** Returns the command of a module with this lower-case name, or undefined if no common module has such a name. */
+/**
+ * Returns a stub that reports a Redis module's command, given in lower case, as unsupported. Returns undefined if the
+ * name does not match `OF_MODULES`.
+ */
 export function moduleCommand(name: string): Command | undefined {
   return OF_MODULES.test(name) ? unsupported(name) : undefined;
 }
@@ -52,7 +55,7 @@ function withoutCluster(): never {
   throw new RedisError("ERR This instance has cluster support disabled");
 }
 
-/** The commands of a cluster, which every standalone Redis rejects. Clients use them to find out what a server is. */
+/** The commands of Redis Cluster, which a standalone server rejects. Clients send them to detect a cluster. */
 export const CLUSTER: Commands = {
   cluster: reads(-2, withoutCluster),
   asking: reads(1, withoutCluster),
