@@ -37,7 +37,8 @@ const extremum = (type: Service<ExtremumRegister<number>, ExtremumOp<number>>["t
   }));
 
 /**
- * A bounded counter that does not take over rights after a restart. The checker rejects updates that no client made.
+ * The bounded counter without `inherit`, which transfers an earlier boot's rights after a restart. That transfer is an
+ * update which no client has requested, so the checker would reject it.
  */
 const { inherit: _inherit, ...withoutHeirs } = boundedCounter;
 

@@ -55,9 +55,9 @@ export type CrdtType<S, O> = {
   /** Functions to discard history that all replicas have. Absent if the type keeps no such history. */
   readonly trimming?: Trimming<S>;
   /**
-   * Prepares the operations that transfer to `heir` what the actors with `hasEnded` own, such as the unspent rights of
-   * a bounded counter. The state must have all updates of those actors. A replica calls this for the earlier boots of
-   * its host. Types without per-actor resources omit this method.
+   * Returns the operations that transfer resources, such as the unspent rights of a bounded counter, to `heir` from all
+   * actors for which `hasEnded` is true. The state must have all updates of those actors. A replica calls this to take
+   * over from the earlier boots of its host. Types without per-actor resources omit this method.
    */
   inherit?(state: S, heir: Actor, hasEnded: (actor: Actor) => boolean): O[];
 };

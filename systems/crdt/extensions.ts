@@ -1,10 +1,10 @@
 /**
- * The markers that extend the encodings of states and operations for documents, which erase data and record
- * what an undo has restored.
+ * Markers that extend the encodings of CRDT states and operations. Documents need the extensions to erase data, and to
+ * record what an undo has restored.
  *
  * A marker is the bytes 0x80 0x00 and a positive number. Those two bytes are not a valid LEB128 number or kind byte, so
- * a marker can precede either. Data that uses no extension has no marker, and thus the bytes of the standalone type. Only
- * an `ExtendedReader` accepts markers, so standalone types refuse them.
+ * a marker can precede either. Data that uses no extension has no marker, so it is encoded exactly as outside a
+ * document. Only an `ExtendedReader` accepts markers, so a CRDT outside a document refuses them.
  */
 import { recognizeCopies } from "../../sim/copies.ts";
 import { ByteReader, ByteWriter } from "../kit/bytes.ts";

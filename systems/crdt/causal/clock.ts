@@ -237,7 +237,7 @@ export class Clock {
       if (counter === 0) reader.fail("a clock holds a counter of zero.");
       dots.push({ actor, counter });
     }
-    // Copy the array to drop its spare capacity, which adds up in a large state.
+    // Store an exact-size copy, because `push` leaves unused capacity, which wastes memory in a state with many clocks.
     result.#dots = dots.slice();
     return result;
   }

@@ -101,7 +101,7 @@ export class DotContext {
   /** Adds the dots from `low` to `high`, inclusive. Returns true if the actor's gapless prefix grew. */
   addRange(actor: Actor, low: number, high: number): boolean {
     if (this.#actors.length === 0) {
-      // Most contexts have one actor. Use array literals, because V8 would grow an empty array to 17 elements.
+      // Most contexts have only one actor. Assign one-element arrays, because with `push` V8 would reserve 17 elements.
       this.#actors = [actor];
       this.#ranges = [[low, high]];
       return low === 1;
@@ -246,7 +246,7 @@ export class DotContext {
       result.#actors.push(actor);
       result.#ranges.push(ranges.slice());
     }
-    // Copy the arrays to drop their spare capacity, which adds up in a table with a context for each row.
+    // Copy the arrays to free their unused capacity, which wastes memory in a table that has a context for each row.
     result.#actors = result.#actors.slice();
     result.#ranges = result.#ranges.slice();
     return result;

@@ -217,8 +217,9 @@ export class DotOwners<K> {
   }
 
   /**
-   * Returns a "double-spent-dot" violation if one of the dots is live under a key other than `key`, or else null. With
-   * `liveOf`, a dot conflicts only if it is its actor's latest in the clock `liveOf(otherKey)`.
+   * Checks that no dot in `dots` already belongs to a key other than `key`. Returns a "double-spent-dot" violation if
+   * one does, or else null. If `liveOf` is given, a dot conflicts only if it is still an entry of the clock that
+   * `liveOf` returns for the other key.
    */
   conflict(dots: Clock, key: K, liveOf?: (key: K) => Clock | undefined): Violation | null {
     for (const { actor, counter } of dots.entries) {

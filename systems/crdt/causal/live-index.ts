@@ -12,7 +12,7 @@ import { DotOwners } from "./dot-store.ts";
 type Entry = { readonly adds: Clock } | { readonly updates: Clock; readonly value: unknown };
 type Entries = ReadonlyMap<ValueKey, Entry>;
 type Visit = (actor: Actor, counter: number) => void;
-/** The type of a map's values. Undefined for a set. */
+/** The CRDT type of a map's values, through which their live dots are visited. Undefined for a set. */
 type Nested = { forEachLive(store: never, visit: Visit): void } | undefined;
 
 type Index = {

@@ -1,10 +1,11 @@
 /**
- * Keeps one user's undo of creating a key or item from hiding the edits that another user has made in it.
+ * Keeps an undo from hiding other users' work. If one user creates a key or item and then undoes that, the edits that
+ * another user has made in it must stay visible.
  *
- * When a document first edits a key or item that another user has created, it also writes "present" to that item's
- * presence flag. This write is called a claim. It supersedes no other user's write, so it acts like a concurrent
- * creation: it wins over an undo, even a concurrent one, but loses to a delete. Every release that reads the flag
- * resolves it in the same way.
+ * When a document first edits a key or item that another user has created, it also writes true to the item's presence
+ * flag, which decides whether the item is visible. This write is called a claim. It supersedes no other user's write,
+ * so it acts like a concurrent creation: it wins over an undo, even a concurrent one, but loses to a delete. Earlier
+ * releases of the library resolve the flag in the same way.
  */
 import { type Actor, Clock } from "../causal/clock.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
@@ -15,8 +16,9 @@ import { entryEditedBy } from "./container.ts";
 import type { Shape } from "./shape.ts";
 
 /**
- * A presence flag with this many writes, not counting undos, gets no further claims. Otherwise every editing session
- * would add a permanent one. All these writers would have to undo their edits to hide the item.
+ * Maximum number of writes, not counting undos, that claims may accumulate in an item's presence flag. Without a limit,
+ * every editing session would add a write that stays forever. The item is hidden only if all these writers undo their
+ * edits.
  */
 const CLAIMS_MAX = 8;
 
@@ -24,9 +26,9 @@ const CLAIMS_MAX = 8;
 type Claimant = { readonly actor: Actor; readonly canUndo: boolean };
 
 /**
- * Returns the claims (see above) to apply after `op`, which `state` already contains. A new item of a movable list is
- * present without a write to its presence flag. It gets such a write only if its creation can be undone, so that other
- * users never need to claim the remaining items.
+ * Returns the claims, which are writes to presence flags that keep edited items visible, to apply after `op`. `state`
+ * must already contain `op`. Inserting an item into a movable list also gets a claim, but only if the insert can be
+ * undone. Otherwise the item's flag stays empty, and other users need not claim it.
  */
 export function claimsOf(shape: Shape, state: unknown, op: unknown, claimant: Claimant): unknown[] {
   if (shape.kind === "record") {

@@ -56,7 +56,8 @@ function isKept(shape: Shape, state: unknown, op: unknown, isAlone: boolean): bo
       return members.every((member) => shape.type.has(state as OrSetStore<unknown>, member));
     }
     case "list":
-      // A user-defined list's operations cannot be inspected, so assume that any other operation deleted this content.
+      // The operations of a user-defined list cannot be inspected. Its content therefore counts as kept only if no
+      // other operation, which might have deleted it, is sent along.
       return shape.family === "opaque" ? isAlone : isInsertKept(shape, state as ListState, op as ListOp);
     case "counter":
       return !shape.hasEntries || isWriteKept(state, op);

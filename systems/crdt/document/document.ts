@@ -60,11 +60,13 @@ export type DocumentOptions = {
    */
   readonly random?: { uint32(): number };
   /**
-   * Earlier versions of the record, for bytes of format 1, which do not describe their record. They are needed after
-   * you have removed a field, and in `open`. If you have only added fields, a document recognizes the earlier record by
-   * itself if the new fields are the last ones of the outermost record. Otherwise it can recognize any added fields if
-   * it has up to 14 fields in total, 4 added fields if it has up to 25, and 3 if it has up to 46. Nested fields count.
-   * Default: none.
+   * Earlier versions of the record, which are used to load bytes of format 1, because that format does not list its
+   * fields. You need them in `open`, and after you have removed a field.
+   *
+   * If you have only added fields, the document usually finds the earlier version by itself. That always works if the
+   * new fields are the last ones of the outermost record. Otherwise the limit depends on the record's total number of
+   * fields, including nested ones: any number of new fields among 14, up to 4 among 25, and up to 3 among 46. Default:
+   * none.
    */
   readonly earlier?: readonly CrdtType<unknown, unknown>[];
   /**
@@ -107,8 +109,8 @@ type Call = {
  */
 const FEW_BYTES = 256;
 /**
- * A document that has only its own updates, of at most this total size, frees its draft state after each update.
- * Copying so small a state for the next update is cheaper than keeping two copies.
+ * A document whose updates are all its own, and total at most this many bytes, frees its draft (the working copy of its
+ * state) after each update. Copying so small a state for the next update is cheaper than keeping two copies.
  */
 const TINY_BYTES = 512;
 const NO_RECORD = crdtRecord({});
@@ -197,8 +199,8 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Creates a document from the result of `save`, and throws the same errors as `receive`. The record may have more
-   * fields than the saved one, also in nested records. Those fields start empty. It may also lack fields.
+   * Creates a document from the result of `save`, and throws the same errors as `receive`. `type` may have fields that
+   * the saved record lacks, also in nested records, and those start empty. It may also lack fields of the saved record.
    */
   static load<F extends RecordFields>(
     type: RecordType<F>,
@@ -403,7 +405,10 @@ export class CrdtDocument<F extends RecordFields> {
     this.#states.stage(validateAndDecode(this.#type, this.#states.draft, given, true, ExtendedReader));
   }
 
-  /** Marks the keys and items that a local operation has edited as present, so that their creator's undo keeps them. */
+  /**
+   * Writes to the presence flags of the keys and items that a local operation has edited, so that they stay visible if
+   * their creator undoes their creation (claims.ts).
+   */
   #claim(op: RecordOp): void {
     const claimant = { actor: this.#actor, canUndo: this.#recorders.size > 0 };
     for (const claim of claimsOf(this.#shape, this.#states.draft, op, claimant)) this.#states.stage(claim as RecordOp);
@@ -477,7 +482,10 @@ export class CrdtDocument<F extends RecordFields> {
     this.#listeners.notify(event, patches === null || patches.length === 0 ? null : { patches, origin, isLocal });
   }
 
-  /** Encodes the changes of one `update` or `receive` for subscribers. They forward it, so it omits deleted content. */
+  /**
+   * Encodes the changes of one `update` or `receive` for subscribers. The result omits deleted content, because
+   * subscribers forward it to peers.
+   */
   #changesOf({ isLocal, applied, before, footprint, relayed }: Call): Uint8Array {
     const { committed, draft } = this.#states;
     const schema = this.#schema;
@@ -488,13 +496,13 @@ export class CrdtDocument<F extends RecordFields> {
     if (isClean) return encodeChanges(schema, applied);
     const start = withoutChanges(committed.version, applied);
     if (footprint === null) return this.#changesSince(start);
-    // Use the draft state, because the footprint is keyed by the draft's objects.
+    // Encode from the draft instead of the equal committed state, because `footprint` is a map keyed by draft objects.
     const ours = { ...committed, state: draft };
     return encodeDelta(schema, this.#history.ofLastUpdate(schema.shape, ours, start, applied[0]!, footprint));
   }
 }
 
-/** Returns the origin in the options of the method `owner`. Throws TypeError if they have anything else. */
+/** Returns `options.origin`. Throws TypeError, which names the method `owner`, if `options` has any other key. */
 function originOf(owner: string, options: ChangeOptions | undefined): unknown {
   if (typeof options === "string") throw new TypeError(`The options of ${owner} are a string, expected { origin }.`);
   refuseUnknown(owner, options, { names: "origin" }, (message) => new TypeError(message));

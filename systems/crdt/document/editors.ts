@@ -76,7 +76,7 @@ export type MapEditor<K, E> = {
   at(key: K): E;
   /** Deletes the key with the writes that this document has seen. Concurrent writes keep the key. */
   delete(key: K): void;
-  /** Like `delete`, but no user can undo it. The key may already be deleted. */
+  /** Deletes a key like `delete`, but no user can undo that. It also works on a key that is already deleted. */
   erase(key: K): void;
   /** Whether the key is present. */
   has(key: K): boolean;
@@ -329,9 +329,9 @@ function registerEditor({ read, readAll, write }: RegisterShape, place: Place): 
 }
 
 /**
- * Adds the `length` getter to a list editor. All editors share one getter function, because separate getters would make
- * V8 use slow objects, and every update creates editors. Callers should put `LENGTH` last in their object literal,
- * because V8 copies a literal quickly only up to its first computed key.
+ * Adds the `length` getter to a list editor. Every update creates editors, so this must be fast. All editors share one
+ * getter function, because separate getters would put them into V8's slow dictionary mode. Callers should put `LENGTH`
+ * last in their object literal, because V8 copies a literal quickly only up to its first computed key.
  */
 function withLength<E>(editor: Omit<E, "length"> & { [LENGTH](): number }): E {
   return Object.defineProperty(editor, "length", LENGTH_PROPERTY) as E;

@@ -41,7 +41,10 @@ export function cutToFootprint(footprint: Footprint, inner: Shape, state: unknow
   return { seen, store: restrict(inner, (state as Causal<unknown>).store, marks, seen) };
 }
 
-/** Adds the dots of `op` to `footprint`. `before` is undefined inside a key or item that was created or erased. */
+/**
+ * Adds the dots of `op` to `footprint`. `before` and `after` are the value that `op` edits, before and after the
+ * update. `before` is undefined if the update has created or erased the enclosing key or item.
+ */
 function addOperation(footprint: Footprint, shape: Shape, before: unknown, after: unknown, op: unknown): void {
   if (shape.kind === "record") {
     const { field, op: inner } = op as RecordOp;
@@ -100,11 +103,11 @@ function restrict(shape: Shape, store: unknown, marks: Marks, dots: DotContext):
       continue;
     }
     const value = restrict(shape.inner, entry.value, child, dots);
-    // A key's `updates` clock must cover every dot in its value. That includes the dot of a removed member, if the same
-    // dot is still live in a nested key.
+    // Raise the key's `updates` clock, which must cover every live dot in its value. Such a dot can be older than this
+    // update, because the dot of a removed member may still be live in a nested key.
     shape.type.store.nested!.forEachLive(value, (actor, counter) => live.raise(actor, counter));
     if (!live.isEmpty) part.set(id, { ...entry, updates: live, value });
-    // The change index of an omitted key is not encoded, so record its updates on the enclosing map instead.
+    // The key is left out of the delta, and its node in `marks` with it. Record its updates on the map's node instead.
     else child.addUpdatesTo(marks.changed);
   }
   return { entries: part, deferred: new Map() };

@@ -22,7 +22,8 @@ const UNKNOWN_RECORD =
   'with which they were written in the option "earlier".';
 
 /**
- * Reads the result of `version()`. The peer's record type is not checked, because the reply describes its own fields.
+ * Reads a peer's `version()` in format 1. It skips the checksum of the peer's record type, because the changes that are
+ * sent in reply describe their own fields.
  */
 export function readVersionOfFormat1(reader: ByteReader): Clock {
   reader.u32("the record's checksum");
@@ -41,7 +42,7 @@ export function readChangesOfFormat1(
   if (record === null) throw new DecodeError(reader.offset, UNKNOWN_RECORD, INCOMPATIBLE_RECORD);
   const schema = current.including(record);
   const kind = reader.byte();
-  // The state of a save already contains the updates that follow it, so they are not read.
+  // A save ends with its most recent updates. Do not read them, because its state already contains them.
   if (kind === KIND.save) return { schema, updates: [], snapshot: readSave(record, reader) };
   if (kind !== KIND.changes) reader.failBefore("expected the result of changesSince() or save().");
   const updates: Update[] = [];
@@ -54,7 +55,8 @@ function readSave(record: RecordType, reader: ByteReader): Delta {
   const version = Clock.read(reader);
   const heads = Clock.read(reader);
   const state = record.readState(reader);
-  // A single causal head depends on all other updates.
+  // Map each actor to an update that depends on its last one. That is known only if there is a single causal head,
+  // which depends on all other updates.
   const successors = new Map(heads.size === 1 ? version.entries.map(({ actor }) => [actor, heads.entries[0]!]) : []);
   return { version, heads, state, base: new Clock(), marks: new Marks(), unmarked: version, successors };
 }

@@ -62,9 +62,9 @@ const HAS_SIGNATURE = 4;
 /** A flag in the kind byte of a save. It is set if the state is followed by changes that wait for dependencies. */
 const HAS_WAITING = 8;
 /**
- * The flags that an encoded state has for each actor in its version vector. `isHead`: the actor's last update is a
- * causal head. `hasSuccessor`: the id of an update that depends on that one follows. `hasBase`: the actor is in the
- * delta's `base`.
+ * The flags that an encoded state has for each actor in its version vector. `isHead`: no other update depends on the
+ * actor's last update. `hasSuccessor`: the encoding continues with the id of an update that does depend on it.
+ * `hasBase`: the actor is in the delta's `base`.
  */
 const ACTOR = { isHead: 1, hasSuccessor: 2, hasBase: 4 } as const;
 
@@ -164,7 +164,7 @@ export function decodeChanges(
   return { schema, changes };
 }
 
-/** Returns a copy of received bytes, which the caller may reuse. */
+/** Copies received bytes so that the document can keep them, because the application may reuse its buffer. */
 export function copyOf(given: Uint8Array | ArrayBuffer): Uint8Array {
   return given instanceof Uint8Array ? new Uint8Array(given) : new Uint8Array(given).slice();
 }
@@ -217,7 +217,7 @@ function begin(schema: Schema, kind: number, hasSignature: boolean): ByteWriter 
 /** Verifies the checksum, and returns a reader of what follows the format's number. */
 function open(given: Uint8Array | ArrayBuffer): { reader: ByteReader; isFormat1: boolean } {
   if (typeof given?.byteLength !== "number") throw new TypeError("Expected a Uint8Array or an ArrayBuffer.");
-  // A plain view, so that decoded byte arrays are not Buffers just because the input was one.
+  // Read through a plain Uint8Array. If the input is a Node Buffer, decoded byte arrays would otherwise be Buffers too.
   const view = given instanceof Uint8Array ? given : new Uint8Array(given);
   const bytes = view.constructor === Uint8Array ? view : new Uint8Array(view.buffer, view.byteOffset, view.length);
   const reader = openChecksum(bytes);

@@ -63,7 +63,10 @@ export class History {
     return { ...actors, marks, state: cut(shape, ours.state, marks) as RecordState };
   }
 
-  /** Returns the part of the state that the last update has changed, in time that depends only on that update. */
+  /**
+   * Returns a delta with the part of the state that the last update has changed. Its cost depends on the size of that
+   * update, and not on the size of the document.
+   */
   ofLastUpdate(shape: Shape, ours: Snapshot, before: Clock, change: Change, footprint: Footprint): Delta {
     const actors = this.#actorsSince(ours, before);
     if (actors === null) return this.whole(ours);

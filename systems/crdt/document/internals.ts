@@ -24,7 +24,10 @@ export type Recorder = {
 export type Internals = {
   /** The root of the document's committed state. It is read-only: operations emitted through it are discarded. */
   readonly committed: Place;
-  /** The root of the document's draft. It may be edited only inside `update`, and also allows edits of hidden values. */
+  /**
+   * The root of the document's draft, the working copy of its state. It may be edited only inside `update`. Unlike the
+   * public editors, it also allows edits inside deleted keys and items, which undo needs.
+   */
   readonly draft: Place;
   readonly recorders: Set<Recorder>;
   isUpdating(): boolean;

@@ -41,7 +41,10 @@ const SPAN_SHARE = 0.25;
  * too large to encode.
  */
 const BYTES_MAX = 1e12;
-/** Up to this many changed keys, a flat collection is scanned for changes instead of being indexed by `RecentKeys`. */
+/**
+ * Maximum number of changed keys for which a collection without nested collections is searched by a linear scan. With
+ * more keys, it gets a `RecentKeys` index.
+ */
 const SCANNED_MAX = 16;
 
 /**
@@ -54,7 +57,7 @@ export class Marks {
   /** Each actor's inserts, or its erasures in a map, in ascending order of `sequence`. */
   spans: Map<Actor, Span[]> | null = null;
   children: Map<ValueKey, Marks> | null = null;
-  /** The order in which the children changed. Null for a record, and for a collection that is cheap to scan. */
+  /** This node's keys in the order of their changes. Null for a record, and for a collection that is cheap to scan. */
   #recent: RecentKeys | null = null;
 
   /** Returns the lowest counter of the actor's recorded inserts, or Infinity if there are none. */
@@ -126,7 +129,10 @@ export class Marks {
     this.changed.raiseTo(cause.dot);
   }
 
-  /** True if this node is a collection that is slow to scan: it has many keys, or several with nested collections. */
+  /**
+   * True if this node is a collection that is slow to scan: it has many keys, or several keys that hold nested
+   * collections.
+   */
   #isLarge(shape: Shape): boolean {
     const size = this.children?.size ?? 0;
     if (shape.kind === "causal") return this.#isLarge(shape.inner);
@@ -166,9 +172,9 @@ export class Marks {
   }
 
   /**
-   * Returns a copy of this change index with only the updates that `version` lacks, or null if there are none. If
-   * `#recent` does not reach back to `version`, as after decoding, all children are scanned. Pass `isRepeated` if more
-   * calls will follow, to rebuild `#recent` instead.
+   * Returns a copy of this change index with only the updates that `version` lacks, or null if there are none.
+   * `#recent` finds the changed keys quickly, unless it began to record after `version`, as after decoding. In that
+   * case all children are scanned, or, if `isRepeated` says that more calls will follow, `#recent` is rebuilt.
    */
   since(version: Clock, isRepeated: boolean = false): Marks | null {
     let news: Marks | null = null;
@@ -203,7 +209,8 @@ export class Marks {
     }
     if (this.#recent !== null) this.#addRecent(news);
     else if (this.#isLarge(shape)) this.#sortChildren();
-    // The nodes of removed keys are never encoded, so they can be dropped lazily, once they are the majority.
+    // Delete the child nodes of removed keys, but only once they are the majority. Until then they do no harm, because
+    // they are never encoded.
     const entries = entriesOf(shape, state);
     if (entries === null || (this.children?.size ?? 0) <= 2 * entries.size) return;
     for (const id of this.children!.keys()) if (!entries.has(id)) this.children!.delete(id);

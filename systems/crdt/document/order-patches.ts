@@ -7,7 +7,7 @@ import type { PatchWriter } from "./patch-list.ts";
 import { type MovableShape, plainOf } from "./shape.ts";
 
 type AnyMovable = MovableList<unknown>;
-/** One moved item, or consecutive items that have not moved, as a run of a `RunTree`. */
+/** An element of the `RunTree` that tracks positions: either one moved list item, or a stretch of unmoved items. */
 type Run = { length: number; isLive: boolean; leaf: TreeNode<Run> | null };
 /** A changed item at its old or new `position`. `gap` is the number of unchanged items before it. */
 type Placed = { readonly id: string; readonly position: number; readonly gap: number };
@@ -42,7 +42,10 @@ function placesOf(list: AnyMovable, changed: readonly string[]): Placed[] {
     .map(({ id, position }, count) => ({ id, position, gap: position - count }));
 }
 
-/** Moves each item to just after its new predecessor. The unchanged items are already in the right relative order. */
+/**
+ * Writes the move patches that take items from their old positions (`sources`) to their new ones (`targets`). Each item
+ * is moved to just after its new predecessor. All other items are already in the right relative order.
+ */
 function writeMoves(sources: readonly Placed[], targets: readonly Placed[], out: PatchWriter): void {
   const order = new RunTree<Run>();
   const append = (length: number): Run => {

@@ -120,9 +120,9 @@ function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): Identifier
 }
 
 /**
- * Returns the part of a dot store that the change index `marks` lists as changed. The dots in `kept`, which the
- * enclosing map key refers to, are always included. They are in the delta's causal context, so a merge would treat their
- * absence as a removal.
+ * Returns the part of a dot store that the change index `marks` lists as changed. Values with a dot in `kept`, the
+ * clock of the enclosing map key, are always included. Those dots are in the delta's causal context, so a merge would
+ * treat a missing value as removed.
  */
 function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock): unknown {
   const isKept = (actor: Actor, counter: number): boolean => kept.get(actor) === counter;

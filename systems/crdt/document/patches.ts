@@ -148,7 +148,8 @@ function diffMaps({ type, inner }: MapShape, before: AnyMap, after: AnyMap, out:
     const [old, value] = [valueIn(before, id), valueIn(after, id)];
     if (value === undefined) continue;
     if (old === undefined) out.at(id).set(plainOf(inner, value));
-    // A deferred remove of the key can affect any part of its value, so in that case check all dots.
+    // Compare the old and the new value. If the key has a deferred remove (one that arrived before the updates that it
+    // removes), any part of the value may have changed, so check all dots.
     else
       diffStores(inner, old, value, out.at(id), {
         ...merge,

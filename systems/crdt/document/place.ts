@@ -75,8 +75,9 @@ export class Place implements Writer {
   }
 
   /**
-   * Applies an operation to this value, by wrapping it in an operation for each enclosing container up to the root.
-   * Pass `isDecoded` if all its content was read from a state, to skip the validation by encoding and decoding.
+   * Applies an operation to this value, by wrapping it in an operation for each enclosing container up to the root. The
+   * operation is normally validated by encoding and decoding it. `isDecoded` skips that, for an operation whose content
+   * was all read from a state.
    */
   emit(op: unknown, isDecoded: boolean = false): void {
     const parent = this.parent;

@@ -26,7 +26,7 @@ export class RecentKeys {
     return this.#start === null || version.covers(this.#start);
   }
 
-  /** Records that an update changed a key. Compaction drops the keys that are no longer in `present`. */
+  /** Records that an update changed the key `id`. `present` has the existing keys. Compaction drops the others. */
   add({ actor, counter }: Dot, id: ValueKey, present: Keys): void {
     const log = this.#logs.get(actor);
     if (log === undefined) {
@@ -51,7 +51,10 @@ export class RecentKeys {
   }
 }
 
-/** Keeps only the last change of each present key. The newest entry's key is present, so the log never becomes empty. */
+/**
+ * Shrinks a log to the last change of each key in `present`. The newest entry's key is always in `present`, so the log
+ * never becomes empty.
+ */
 function compact(log: Log, present: Keys): void {
   const { sequences, ids } = log;
   const kept = new Set<ValueKey>();

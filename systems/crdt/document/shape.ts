@@ -188,7 +188,8 @@ function lwwShape(type: LwwRegisterType<unknown>): RegisterShape {
     read: (state: LwwRegister<unknown>) => type.read(state),
     readAll: null,
     write: (writer, value) => type.write(writer.get(), writer.actor, value),
-    // Both values are results of decoding, so two primitives have equal bytes only if they are identical.
+    // Two values are equal if their encodings are. Primitives need not be encoded for that, because both values were
+    // decoded, and equal bytes decode to identical primitives.
     isEqual: (a, b) =>
       Object.is(a, b) || (typeof a === "object" && typeof b === "object" && equalBytes(bytesOf(a), bytesOf(b))),
   };

@@ -7,7 +7,10 @@ import { demandFunction } from "./listeners.ts";
 import type { Place } from "./place.ts";
 import { addPatch, type Changes, nextSnapshot, noChanges, snapshotOf } from "./ui-snapshot.ts";
 
-/** After this many patches, the next snapshot is built although no caller has asked for it. This bounds the memory. */
+/**
+ * Once more than this many patches are pending, they are applied to the snapshot even if no caller has asked for it.
+ * This bounds their memory.
+ */
 const PATCHES_MAX = 10_000;
 
 /** An item in the snapshot of a movable list. */

@@ -75,8 +75,8 @@ export class States {
       this.attempt([], () => ops.forEach(this.stage, this));
       return;
     }
-    // A single valid operation needs no rollback. If the draft shares its target with the committed state, `commit`
-    // updates both at once, so no copy is needed.
+    // A single operation is validated first, so it needs no rollback. If the part that it changes is the same object in
+    // the draft and the committed state, leave it to `commit`, which then updates both without a copy.
     const op = ops[0]!;
     const found = this.#type.validateOp(this.draft, op);
     if (found !== null) throw new CrdtError(found);

@@ -80,7 +80,7 @@ export function addPatch(rootShape: Shape, root: Changes, patch: Patch): void {
   if ("from" in patch) changes.own.push({ from: patch.from, to: patch.to });
   else if ("position" in patch) {
     const { position, deleteCount, insert, insertedIds } = patch;
-    // Inserted items are built from the state, so only their ids are needed.
+    // For items of a movable list, keep only the ids. Their snapshots are built from the document's state later.
     const content = insertedIds ? { insert: [], insertedIds: [...insertedIds] } : { insert: copyPlain(insert) };
     changes.own.push({ position, deleteCount, ...content });
   } else changes.isReplaced = true;
@@ -112,7 +112,10 @@ export function nextSnapshot(shape: Shape, state: unknown, before: unknown, chan
   }
 }
 
-/** Applies the splices to a list of pieces, because slicing a concatenated string would copy all of it each time. */
+/**
+ * Returns the text after the splices. It keeps the text as a list of pieces until the end, because slicing a
+ * concatenated string would copy the whole text for each splice.
+ */
 function updateText(before: string, splices: readonly Splice[]): string {
   let pieces = [before];
   for (const { position, deleteCount, insert } of splices)

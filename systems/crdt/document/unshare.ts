@@ -1,6 +1,7 @@
 /**
- * Copy-on-write for a document's draft state. At first, and after a load or a rollback, the draft shares its parts with the committed
- * state. A part is copied when it is first changed, so neither a load nor a rollback copies the whole document.
+ * Copy-on-write for a document's draft state. At first, and after a load or a rollback, the draft shares its parts with
+ * the committed state. A part is copied when it is first changed, so neither a load nor a rollback copies the whole
+ * document.
  */
 import { type CrdtType, copyState } from "../crdt.ts";
 import type { MovableOp } from "../lists/movable-list.ts";

@@ -16,6 +16,7 @@ type Filed = { readonly counter: number; readonly delta: EarlyDelta };
 
 export class Waiting {
   readonly updates: HoldBack<Received> = new HoldBack(COUNT_MAX);
+  // The waiting partial states, by the actor of an update that they wait for.
   // Invariant: each array is in descending order of `counter`, and is not empty.
   readonly #states: Map<Actor, Filed[]> = new Map();
   #stateCount = 0;
@@ -24,7 +25,10 @@ export class Waiting {
     return this.updates.size + this.#stateCount === 0;
   }
 
-  /** Adds a partial state, unless it is already there. If `version` covers its base, `takeState` returns it next. */
+  /**
+   * Adds a partial state, unless it is already there. It waits for the first update in `delta.base` that the document's
+   * `version` lacks. If none is lacking, `takeState` can return it at once.
+   */
   addState(delta: EarlyDelta, version: Clock): void {
     const { entries } = delta.base;
     const { actor, counter } = entries.find((dot) => !version.has(dot.actor, dot.counter)) ?? entries[0]!;
@@ -37,7 +41,10 @@ export class Waiting {
     this.#stateCount += 1;
   }
 
-  /** Removes and returns a partial state whose base `version` covers, or returns null if there is none. */
+  /**
+   * Removes and returns a partial state whose dependencies (`base`) are all in `version`. Returns null if there is
+   * none.
+   */
   takeState(version: Clock): EarlyDelta | null {
     for (const [actor, filed] of this.#states) {
       while (filed.length > 0 && version.has(actor, filed.at(-1)!.counter)) {

@@ -15,7 +15,8 @@ export type Copy = DotRange & { readonly source: Dot };
 
 export class Copies {
   /**
-   * The copies for each source actor, in descending order. Undos restore newer elements first, so most are appended.
+   * The copies, by the actor of the copied elements. Each array is in descending order of the source's counter, because
+   * undos restore newer elements first, so most copies can be appended.
    */
   readonly #bySource: Map<Actor, Copy[]> = new Map();
   #lengthMax = 0;

@@ -119,7 +119,10 @@ export class MovableList<S> {
     this.refresh(insert.content[0]!.id);
   }
 
-  /** Adds a slot to the index. If it replaces the item's current slot, the item is hidden until `refresh` is called. */
+  /**
+   * Adds a slot (a position of an item) to the index. If it outranks the item's current slot, the item is removed from
+   * the visible order until `refresh` inserts it at its new position.
+   */
   #addSlot(item: Item): void {
     if (this.#index === null) return;
     const previous = this.#index.items.get(item.id);
@@ -127,12 +130,12 @@ export class MovableList<S> {
     if (previous?.leaf) this.#index.visible.remove(previous);
   }
 
-  /** Merges another list, or a delta. `mergeItems` must merge the two tables. */
+  /** Merges another list, or a delta, into this one. `mergeItems` must merge `other.table` into `table`. */
   merge(other: MovableList<S>, mergeItems: () => void): void {
     const { slots, table } = this;
     const deleted = this.slotsIn(deletedOnlyIn(other.slots, slots));
     const isLarge = other.table.size + deleted.length > table.size * LARGE_SHARE;
-    // The merge needs the index only if items have been erased. Otherwise it is built on first use.
+    // Build the index before the merge only if either list has erased items. Otherwise it can wait for its first use.
     if (!isLarge && !(slots.deleted.isEmpty && other.slots.deleted.isEmpty)) this.#indexed();
     const counts = slots.actors().map((actor) => slots.countOf(actor));
     slots.merge(other.slots);

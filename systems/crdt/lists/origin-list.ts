@@ -362,7 +362,7 @@ export class OriginList<C> {
     return this.#number(actor);
   }
 
-  /** Appends a run while decoding, in document order. */
+  /** Appends a decoded run of elements to the end of the list. The runs must be loaded in the list's order. */
   load(run: OriginRun<C>): void {
     this.#tree.insertAfter(this.#tree.last(), run);
     this.#index.insert(run);

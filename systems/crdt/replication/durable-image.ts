@@ -32,7 +32,7 @@ export type DurableImage = {
   readonly states: readonly DurableState[];
 };
 
-/** A journal file that has been read up to its last complete frame. */
+/** A journal file that has been read. `bytes` is its content up to the end of the last complete frame. */
 type ReadFile = { readonly path: string; bytes: Uint8Array };
 
 const NO_BYTES = new Uint8Array(0);

@@ -67,7 +67,7 @@ export class KeyedReplica<S, O> {
   readonly #socket: DatagramSocket<KeyedMessage>;
   readonly #succession: Succession<S, O> | null;
   #waiters: Waiter[] = [];
-  /** The keys for which an update's callbacks are running. An update of the same key that they start must wait. */
+  /** The keys whose `update` is running a callback. If the callback updates the same key, that update must wait. */
   readonly #updating: Set<string> = new Set();
   #sortedKeys: readonly string[] = [];
   #refusedCount = 0;
@@ -170,14 +170,20 @@ export class KeyedReplica<S, O> {
     for (const queue of this.#queues.values()) queue.update(key);
   }
 
-  /** True just after a start, while this replica waits to take over its earlier boots' counter rights in the object. */
+  /**
+   * True if updates of this object should wait, because the replica has just started and has not yet taken over what
+   * its earlier boots own in the object, such as the rights of a bounded counter.
+   */
   #awaitsInheritance(key: string): boolean {
     if (this.#succession?.isStarting !== true || this.#succession.isConfirmed(partsWith(key))) return false;
     const state = this.get(key);
     return state !== undefined && this.#succession.inheritanceOf(state).length > 0;
   }
 
-  /** Takes over the earlier boots' counter rights in an object, once all peers have confirmed (succession.ts). */
+  /**
+   * Transfers to this boot what earlier boots own in an object, such as the rights of a bounded counter. It does
+   * nothing until all peers have confirmed that this replica has every update of those boots (succession.ts).
+   */
   #inherit(key: string): void {
     const state = this.get(key);
     if (this.#succession === null || state === undefined) return;
@@ -189,7 +195,7 @@ export class KeyedReplica<S, O> {
     }
   }
 
-  /** Applies the operation that `prepare` returns to one object, and begins to write it. */
+  /** Applies the operation that `prepare` returns to one object, and starts to write the update to disk. */
   #make(
     key: string,
     prepare: (state: S, actor: Actor) => O | null,
@@ -440,7 +446,10 @@ export class KeyedReplica<S, O> {
   }
 }
 
-/** Returns the names under which a peer can confirm an object (succession.ts): its own, and its Merkle ancestors'. */
+/**
+ * Returns the names of an object and of its ancestors in the Merkle tree. If a peer confirms for any of these that this
+ * replica has all updates of its earlier boots (succession.ts), that covers the object.
+ */
 function partsWith(key: string): string[] {
   const parts = [objectName(key)];
   for (let level = LEVELS, index = bucketOf(key); level >= 0; level--, index = Math.floor(index / FANOUT))

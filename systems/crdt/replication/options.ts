@@ -81,7 +81,7 @@ export async function startWith<S, O, T, R>(
   return await withFolders(host, [folder], () => start(resolved));
 }
 
-/** Returns the options that let a replica open a damaged journal: it must have peers, or `skipsDamage`. */
+/** Returns the journal's `Protection` options. A damaged journal may be opened only with peers or `skipsDamage`. */
 export function protectionOf({
   peers,
   skipsDamage,

@@ -42,7 +42,10 @@ type Waiter = { readonly sequence: number; readonly copies: number; readonly don
 
 /** Maximum size in bytes of a state that the replica accepts in a transfer from a peer. */
 const STATE_BYTES_MAX = 1 << 30;
-/** `Succession` tracks the peers' confirmations by part. A replica of one object has one part, with this name. */
+/**
+ * The name under which peers confirm this replica's whole state. `Succession` tracks confirmations for named parts of a
+ * replica, and a replica of one object has only this part.
+ */
 const WHOLE = "";
 
 /**
@@ -75,7 +78,10 @@ export class Replica<S, O> {
   readonly #inbox: Inbox = new Inbox(STATE_BYTES_MAX);
   readonly #mode: Mode<O>;
   readonly #succession: Succession<S, O> | null;
-  /** True if the loaded state has counter rights of this host's earlier boots that have not been taken over yet. */
+  /**
+   * True if the loaded state has resources of this host's earlier boots, such as the rights of a bounded counter, that
+   * this boot has not taken over yet.
+   */
   #awaitsInheritance: boolean;
   #waiters: Waiter[] = [];
   /**
@@ -212,7 +218,7 @@ export class Replica<S, O> {
     return { actor: this.actor, sequence };
   }
 
-  /** Applies the operation that `prepare` returns, and begins to write it. */
+  /** Applies the operation that `prepare` returns, and starts to write the update to the journal. */
   #make(prepare: (state: S, actor: Actor) => O | null): { sequence: number; written: Promise<void> } | null {
     const { type, state, seen } = this.#contents;
     this.#isUpdating = true;
@@ -260,13 +266,17 @@ export class Replica<S, O> {
     if (this.#succession !== null) this.#supportSuccession(this.#succession);
   }
 
-  /** Reports this replica's version to one peer per round. A restarted peer needs that to take over its old rights. */
+  /**
+   * Sends this replica's version vector to one peer per gossip round. A restarted peer needs these reports before it
+   * can take over what its earlier boots own, such as the rights of a bounded counter.
+   */
   #supportSuccession(succession: Succession<S, O>): void {
     const { names } = this.#peers;
     succession.endRound();
     const report = { type: "report", seen: this.seen.copy(), boots: this.#peers.boots(), time: 0 } as const;
     if (names.length > 0) this.#mode.send(names[succession.rounds % names.length]!, report);
-    // A peer may still transfer rights to an earlier boot. Finding them visits the whole state, so the pauses double.
+    // Look again for rights to take over, because a peer may still transfer some to an earlier boot of this host. That
+    // scans the whole state, so do it only in rounds 1, 2, 4, 8 and so on.
     if (Number.isInteger(Math.log2(succession.rounds))) this.#inherit();
   }
 
@@ -274,13 +284,17 @@ export class Replica<S, O> {
     this.#contents.trimmer?.takeReport(peer, report, this.durable);
     const succession = this.#succession;
     if (succession === null || succession.isConfirmed([WHOLE])) return;
-    // Ignore a peer that does not know the newest boots, because it may still accept updates from earlier ones.
+    // Count the report as a confirmation only if this replica has all updates of its earlier boots that the peer has.
+    // The peer must also know the same boots as this replica, or it might still accept updates from earlier ones.
     if (!report.boots.equals(this.#peers.boots()) || !succession.covers(this.seen, report.seen)) return;
     succession.confirm(peer, WHOLE);
     this.#inherit();
   }
 
-  /** Takes over the counter rights of this host's earlier boots, once all peers have confirmed (succession.ts). */
+  /**
+   * Transfers to this boot what the host's earlier boots own, such as the rights of a bounded counter. It does nothing
+   * until all peers have confirmed that this replica has every update of those boots (succession.ts).
+   */
   #inherit(): void {
     if (this.#succession?.isConfirmed([WHOLE]) !== true) return;
     this.#awaitsInheritance = false;

@@ -14,7 +14,10 @@ import type { Actor, Clock } from "../causal/clock.ts";
 import type { CrdtType } from "../crdt.ts";
 import { actorName, actorOf } from "./observation.ts";
 
-/** After a start, updates wait for the peers' confirmations for up to this many gossip rounds per replica. */
+/**
+ * Limits how long updates wait after a start for the peers to confirm that this replica has all updates of its earlier
+ * boots. The limit is this many gossip rounds times the number of replicas.
+ */
 const WAITING_ROUNDS = 10;
 
 /**
@@ -25,7 +28,7 @@ export class Succession<S, O> {
   readonly #host: Host;
   readonly #type: CrdtType<S, O>;
   readonly #peers: readonly string[];
-  /** The peers that have confirmed each part. */
+  /** For each named part of this replica, the peers that have confirmed that it has all updates of earlier boots. */
   readonly #confirmed: Map<string, Set<string>> = new Map();
   readonly #waiters: (() => void)[] = [];
   #rounds = 0;
@@ -36,7 +39,7 @@ export class Succession<S, O> {
     this.#peers = peers;
   }
 
-  /** Returns null for a CRDT type without `inherit`, which has nothing to take over after a restart. */
+  /** Creates the tracker, or returns null if the CRDT type has no `inherit`, and so has nothing to take over. */
   static create<S, O>(
     host: Host,
     { type, peers }: { readonly type: CrdtType<S, O>; readonly peers: readonly string[] },
@@ -49,7 +52,7 @@ export class Succession<S, O> {
     return this.#rounds;
   }
 
-  /** True in the first rounds after the start, in which updates wait for missing confirmations. */
+  /** True during the first gossip rounds after the start, in which updates wait until the peers have confirmed. */
   get isStarting(): boolean {
     return this.#rounds < WAITING_ROUNDS * (this.#peers.length + 1);
   }
@@ -70,7 +73,7 @@ export class Succession<S, O> {
     this.#wake();
   }
 
-  /** True if every peer has confirmed one of the parts. */
+  /** True if every peer has confirmed at least one of `parts`. The peers need not have confirmed the same part. */
   isConfirmed(parts: readonly string[]): boolean {
     return this.#peers.every((peer) => parts.some((part) => this.#confirmed.get(part)?.has(peer)));
   }

@@ -16,8 +16,9 @@ import { demandActor, validateCount } from "../arguments.ts";
 
 export type BoundedCounter = {
   /**
-   * `granted.get(a).get(b)` is the total of the decrement rights that actor a has transferred to b. For a = b, it is
-   * the total of a's increments. Only a writes these entries, or after a restart a later boot of its host.
+   * `granted.get(a).get(b)` is the total of the decrement rights that actor `a` has transferred to `b`. If `a` is `b`,
+   * it is the total of that actor's increments. Only `a` writes these entries, or, after a restart, a later boot of its
+   * host.
    */
   readonly granted: Map<Actor, Clock>;
   /** The total of each actor's decrements, which is the amount of rights that it has spent. */

@@ -7,7 +7,10 @@ import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { sortedKeys } from "./sorted-keys.ts";
 
 type Members = ReadonlyMap<ValueKey, unknown>;
-/** The members at one time, and those that were added and removed since. All three lists are sorted. */
+/**
+ * The cached order of a set: its members when it was last sorted, and the members that were added and removed since.
+ * All three lists are sorted.
+ */
 type Order = {
   readonly sorted: readonly ValueKey[];
   readonly added: ValueKey[];
@@ -18,11 +21,11 @@ type Order = {
 
 /** A set of up to this many members is sorted on each use, instead of being cached. */
 const UNCACHED_MAX = 16;
-/** The order is sorted again when this share of the members has changed. */
+/** The cached order is discarded, and sorted again on its next use, once about this fraction of the members changed. */
 const CHANGED_SHARE_MAX = 0.125;
 const ORDERS = new WeakMap<Members, Order>();
 
-/** Must be called whenever a member is added to a set or removed from it. */
+/** Notes a change of the member `id` in the set's cached order. Call it whenever a member is added or removed. */
 export function noteMember(members: Members, id: ValueKey): void {
   const order = ORDERS.get(members);
   if (order === undefined) return;

@@ -210,7 +210,7 @@ function reset<T>({ entries }: MvStore<T>, clock: Clock): void {
 function insert<T>(store: MvStore<T>, entry: MvEntry<T>): void {
   if (store.deferred.has(entry.dot.actor, entry.dot.counter)) return;
   const at = slotOf(store.entries, entry.dot);
-  // Most stores have one entry. Use an array literal, because V8 would grow an empty array to 17 elements.
+  // Most stores have only one entry. Assign a one-element array, because with `push` V8 would reserve 17 elements.
   if (store.entries.length === 0) store.entries = [entry];
   else if (at === store.entries.length) store.entries.push(entry);
   else store.entries.splice(at, 0, entry);

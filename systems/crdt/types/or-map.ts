@@ -300,8 +300,8 @@ function dropUnheld<K, T, O>(
 }
 
 /**
- * Returns the entries that have a live dot in `dots`, at any depth. `dots` is the causal context of a state that is
- * being merged, and `count` is the number of its keys.
+ * Returns the entries of `store` that have a live dot in `dots`, at any depth. `dots` is the causal context of a state
+ * that is being merged. `count` is the number of that state's keys, which decides between an index and a scan.
  */
 export function entriesHolding<K, T, O>(
   nested: DotStore<T, O>,

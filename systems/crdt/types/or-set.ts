@@ -244,8 +244,8 @@ function drop<T>(store: OrSetStore<T>, id: ValueKey): void {
 }
 
 /**
- * Returns a superset of the members that have a live dot in `dots`, the context of a state that is being merged. That
- * state has `count` members.
+ * Returns a superset of the members that have a live dot in `dots`, the causal context of a state that is being merged.
+ * `count` is the number of that state's members. Unless it is small enough to use the index, all members are returned.
  */
 export function membersHolding<T>(store: OrSetStore<T>, dots: DotContext, count: number): OrSetStore<T>["entries"] {
   return isWorthIndexing(store.entries, count) ? holdersOf(store.entries, undefined, dots) : store.entries;

@@ -1,13 +1,19 @@
-/** Lists the keys of a table, map or set in order. Every read and save does that, so large collections cache the order. */
+/**
+ * Lists the keys of a table, map or set in sorted order. Every read and save needs them, so the order of a large
+ * collection is cached.
+ */
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 
 /** A collection of up to this many keys is sorted on each use, instead of being cached. */
 const UNCACHED_MAX = 64;
 const SURROGATE = /[\ud800-\udfff]/;
-/** For each collection, its keys at the last use: in the order of their insertion, and sorted. */
+/** The cache: each collection's keys at the last call of `sortedKeys`, both in insertion order and in sorted order. */
 const ORDERS = new WeakMap<object, { readonly inserted: readonly ValueKey[]; readonly sorted: readonly ValueKey[] }>();
 
-/** Returns the keys in the order of `compareKeys`. If keys were only added since the last call, it sorts only those. */
+/**
+ * Returns the keys in the order of `compareKeys`. If keys were only added since the last call, it appends them to the
+ * cached order, which is fast to sort again.
+ */
 export function sortedKeys(entries: ReadonlyMap<ValueKey, unknown>): readonly ValueKey[] {
   const inserted = [...entries.keys()];
   if (inserted.length <= UNCACHED_MAX) return inserted.sort(compareKeys);
@@ -15,7 +21,8 @@ export function sortedKeys(entries: ReadonlyMap<ValueKey, unknown>): readonly Va
   const known = cached?.inserted.every((id, i) => id === inserted[i]) ? cached.sorted : [];
   if (known.length === inserted.length) return known;
   const sorted = known.concat(inserted.slice(known.length));
-  // The native order of strings is several times faster, and differs only for surrogates.
+  // Prefer JavaScript's default sort, which is several times faster. It gives the same order as `compareKeys` for
+  // strings without UTF-16 surrogates.
   if (sorted.every((id) => typeof id === "string" && !SURROGATE.test(id))) sorted.sort();
   else sorted.sort(compareKeys);
   ORDERS.set(entries, { inserted, sorted });

@@ -23,12 +23,12 @@ export class RenamedDots {
   #count = 0;
   #cleared = 0;
 
-  /** The number of renamings that are kept. */
+  /** The number of renamings that have been recorded since the last call of `settle`. */
   get size(): number {
     return this.#count - this.#cleared;
   }
 
-  /** Returns an empty step, to which only later renamings apply. */
+  /** Creates an empty undo step. The renamings that were recorded before this call are never applied to it. */
   beginStep(): Step {
     const step = new Step();
     step.renamedThrough = this.#count;
@@ -82,7 +82,7 @@ export function rangesOf(dots: DotContext): DotRange[] {
   return ranges;
 }
 
-/** Adds the copies of the elements in `inserted`, and the copies of those copies. */
+/** Extends `inserted`, a set of list elements, by the copies that undos have made of them, and by copies of copies. */
 function addCopies(inserted: DotContext, copies: Copies): void {
   const ranges = rangesOf(inserted);
   for (let i = 0; i < ranges.length; i++) {
@@ -99,8 +99,9 @@ function addCopies(inserted: DotContext, copies: Copies): void {
 }
 
 /**
- * Adds to the write ids in `own` the new ids from all renamings numbered above `seen`, in order. `match` says whether a
- * renaming applies only if `own` has all of its old ids, or already if it has one.
+ * Extends the write ids in `own` by the new ids under which undos have restored those writes. It applies the renamings
+ * numbered above `seen`, in order. With `match` "every", a renaming applies only if `own` has all of its old ids. With
+ * "some", one is enough.
  */
 function addRewrites(own: Set<string>, { rewrites }: Part, seen: number, match: "every" | "some"): void {
   const queue: Rewrite[] = [];

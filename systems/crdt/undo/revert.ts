@@ -17,9 +17,9 @@ import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Step } from "
 import { isCreatedBy, isEmptyItem, liveParts, ownAdditions, partOf } from "./step.ts";
 
 /**
- * The result of reverting one entry of an undo step. True means that the undo had an effect: the value changed, or this
- * user's contribution to an edit that another user also made was withdrawn. An `Obstacle` says why the entry's type
- * cannot be reverted.
+ * The result of reverting one entry of an undo step. True means that the undo counts as having an effect: the value
+ * changed, or another user has made the same edit, so that at most this user's own write was left to withdraw. An
+ * `Obstacle` says why the entry's type cannot be reverted.
  */
 type Outcome = boolean | Obstacle;
 type Obstacle = { readonly obstacle: string };
@@ -89,12 +89,12 @@ function partsInOrder(step: Step): string[] {
 }
 
 /**
- * If an undo has hidden a key or item by reverting its creation, shows it again if it holds other users' edits.
- * Normally their write to its presence flag keeps it visible (claims.ts). But release 0.11.0 makes no such write, and
- * the other user's undo may have withdrawn it.
+ * Makes a key or item visible again if undoing its creation has hidden other users' edits in it. Normally those users
+ * keep it visible by a write to its presence flag (claims.ts). But a peer with release 0.11.0 makes no such write, and
+ * a user's own undo may have withdrawn it.
  */
 function keepOthersWork(step: Step, root: Place, document: Pick<Internals, "isChangedByOthers">): void {
-  // Start with the last entry, because an item is recorded before the items in it.
+  // Go through the entries backwards, to handle nested items before the item that contains them.
   for (const [part, entry] of [...step].toReversed()) {
     if (entry.aspect !== "presence" || !entry.isNew) continue;
     const target = { aspect: entry.aspect, place: entry.place.within(root), key: entry.key };
@@ -170,7 +170,8 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
   const after = cellOf(target);
   renamings.push({ part, from: entry.replaced, to: after.writes.filter((name) => !others.includes(name)) });
-  // If an item's creator has undone its creation, withdrawing the last other write to its presence flag hides it.
+  // Also report an effect if the item's visibility has changed. That happens if its creator has undone its creation,
+  // and this undo has withdrawn the last other write that kept it visible.
   return outcome || (entry.aspect === "presence" && after.value !== cell.value);
 }
 

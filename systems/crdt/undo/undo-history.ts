@@ -70,8 +70,8 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
       },
       rename: (renamings, actor) => {
         for (let i = 0; i < renamings.length; i++) this.#renamed.add(renamings[i]!, actor);
-        // Apply and discard the renamings once they outnumber the steps, which bounds memory at a constant amortized
-        // cost.
+        // Once there are more than twice as many renamings of dots as steps, apply them to all steps and discard them.
+        // That bounds their memory at a constant amortized cost.
         if (this.#renamed.size > 2 * (this.#undos.length + this.#redos.length))
           this.#renamed.settle([...this.#undos, ...this.#redos]);
       },
@@ -111,8 +111,8 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
 
   /**
    * True if an undo or a redo could restore the deleted table key or list item at `path`. `path` has the fields, keys
-   * and item ids that lead to it, as in `["cards", id]`. Once this is false, you can erase what this user has deleted,
-   * and every remaining undo still works.
+   * and item ids that lead to it, as in `["cards", id]`. Once this is false, you can call `erase` on a key or item that
+   * this user has deleted, without breaking any remaining undo.
    */
   canRestore(path: readonly (string | number)[]): boolean {
     const wanted = JSON.stringify(path);
