@@ -18,7 +18,7 @@ export type Standing = "reachable" | "unreachable" | "gone";
 
 export class Listing {
   readonly #published: readonly Omit<PublishedBackend, "isReachable">[];
-  /** The standing of each publishing node when `#backends` was built, or null before that. */
+  /** Each publishing node's status at the time when `#backends` was built. It is null until the first build. */
   readonly #standings: Map<string, Standing | null>;
   #backends: readonly PublishedBackend[] = [];
 
@@ -47,7 +47,8 @@ export class Listing {
     for (const { host, port, weight, node } of this.#published) {
       const standing = this.#standings.get(node);
       if (standing === "gone") continue;
-      // With a spread, V8 would give each backend its own hidden class, which slows every pass over the list.
+      // List the properties instead of using spread syntax, with which V8 would give each backend its own hidden class
+      // and slow down every pass over the list.
       const backend = Object.freeze({ host, port, weight, node, isReachable: standing === "reachable" });
       const known = found.get(addressText(backend));
       if (known === undefined || supersedes(backend, known)) found.set(addressText(backend), backend);

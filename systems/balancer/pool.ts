@@ -58,7 +58,7 @@ export class Pool {
   readonly #host: Host;
   readonly #options: ProxyOptions;
   readonly #statsByBackend: Map<string, BackendStats> = new Map();
-  /** The list of the last call of `lease`, from which `#candidates` was prepared. */
+  /** The backends that were last passed to `lease`. `#candidates` is derived from this array. */
   #listed: readonly ProxyBackend[] = [];
   #candidates: readonly Candidate[] = [];
 
@@ -123,7 +123,8 @@ export class Pool {
     next.stats.credit -= 1;
     const cost = this.#costOf(next.stats, nowUs);
     const isBusy = next.stats.connections >= (open * next.weight) / weights + EXCESS_MAX;
-    // A backend is slow if it costs `SLOWNESS_MAX` times as much as the best, which costs at least `COST_Q8_MIN`.
+    // Fast path: the best backend's cost is at least `COST_Q8_MIN`, so at this cost `next` cannot be more than
+    // `SLOWNESS_MAX` times slower, and there is no need to find the best backend.
     if (!isBusy && cost <= SLOWNESS_MAX * COST_Q8_MIN) return next;
     const loads = all.map((each) => this.#scoreOf(each, nowUs) / each.weight);
     const best = all[loads.reduce((least, load, i) => (load < loads[least]! ? i : least), 0)]!;

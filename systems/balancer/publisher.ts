@@ -29,7 +29,10 @@ export class Publisher {
   /** The keys of the replicated map that this publisher has written since the node booted. */
   readonly writtenKeys: Set<string> = new Set();
 
-  /** With `owner`, the node's name, each write replaces all of the node's entries of a key (membership/kv/owner.ts). */
+  /**
+   * `owner` is this node's name. If it is given, each write replaces all entries that the node has under a key, instead
+   * of only adding and removing the changed ones (membership/kv/owner.ts).
+   */
   constructor(host: Host, kv: MembershipKv, tasks: TaskSource, options: BalancerOptions, owner?: string) {
     this.#owner = owner;
     this.#host = host;

@@ -22,7 +22,7 @@ export function keyOf(registration: Omit<Registration, "weight">): string {
   return `${registration.service}=${addressText(registration)}`;
 }
 
-/** Checks the registry's files without changing them. Rejects with DataLossError if `openRegistry` would. */
+/** Checks the registry's files without changing them. Rejects with DataLossError if `openRegistry` would fail. */
 export function verifyRegistry(host: DiskHost, skipsDamage: boolean): Promise<void> {
   return verifyJournal(host, FOLDER, { hasPeers: false, skipsDamage });
 }

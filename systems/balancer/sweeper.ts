@@ -1,9 +1,10 @@
 /**
- * Removes the map entries of nodes that have left or were forgotten, since their own publishers no longer can. A node
- * that returns finds its entries missing at its next poll, and publishes them again.
+ * Removes the backends of departed nodes from the replicated map: nodes that have left the cluster, or that the
+ * membership was told to forget. A node that returns finds its entries missing at its next poll, and publishes them
+ * again.
  *
- * Every directory sees such entries, but each write sends the whole key to all nodes. So the nodes take turns in
- * the order of their names, and usually only the first has anything to remove.
+ * Every node sees the stale entries, but each write sends a key's whole value to all nodes. To avoid duplicate writes,
+ * the nodes take turns in the order of their names, so usually only the first has anything to remove.
  */
 import type { Host } from "../../sim/host.ts";
 import { isClosed } from "../membership/kv/kv.ts";

@@ -130,7 +130,7 @@ export type HandlerOptions = {
 
 /** The part of the handler that a client port needs to serve requests. */
 export type RequestHandler = Pick<Handler, "handle" | "stream" | "headerOf"> & {
-  /** Returns true if a response or an error of this handler came from the leader. Only observations use it. */
+  /** True if `outcome`, a response or an error, was relayed from the leader. It is only reported to monitors. */
   isRelayed?(outcome: object): boolean;
 };
 

@@ -20,7 +20,7 @@ export type PortInit = {
   readonly host: Host;
   readonly handler: RequestHandler;
   readonly streams: WatchStreams;
-  /** Counters that number the connections and calls in observations. All ports of a member use the same counters. */
+  /** The next ids for a connection and for a call, which identify them in observations. A member's ports share them. */
   readonly counts: { connections: number; calls: number };
 };
 

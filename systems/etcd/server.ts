@@ -81,7 +81,7 @@ export class EtcdServer {
   readonly #settings: EtcdServerSettings;
   readonly #queue: WorkQueue;
   readonly #memory = new MemoryEngine();
-  /** The numbers of connections and calls at all ports of this member. */
+  /** The next ids for a connection and for a call, which identify them in observations. All ports share them. */
   readonly #counts = { connections: 0, calls: 0 };
   /** True if this member's hash differed from the leader's in the last check, and the alarm has not been raised yet. */
   #isDifferent = false;
@@ -113,7 +113,10 @@ export class EtcdServer {
       : observingImages(host, this.replica, this.store);
   }
 
-  /** Returns a member's record in this member's store, or null. These records are always in memory. */
+  /**
+   * Returns the record of the member `id` from the local store, or null. It is synchronous, because member records are
+   * always kept in memory.
+   */
   readonly recordOf: RecordOf = (id) => runNow(this.disk?.engine.others ?? this.#memory, findMember(String(id)));
 
   /** Attaches the Raft node. Must be called once, before any request. */

@@ -1,14 +1,20 @@
 /**
  * Runs a journal's `apply` calls in order. If one returns a promise, the next call waits for it, however long that
- * takes. The promise may never settle, for example if it waits for a later record. After `WAIT_SECONDS`, the queue
- * therefore counts as stuck, and notifies its callers.
+ * takes. Such a promise may never settle, for example if it waits for a later record. So once it has been pending for
+ * `WAIT_SECONDS`, the queue counts as stuck, and notifies its callers.
  */
 import type { Host } from "../../sim/host.ts";
 
-/** The wait is counted in polls instead of in time, so that a pause of the whole process does not count. */
+/**
+ * The interval at which a pending promise of `apply` is polled. Its timeout counts polls instead of elapsed time, so
+ * that a pause of the whole process does not make it expire.
+ */
 const POLL_US = 50_000;
 const WAIT_SECONDS = 5;
-/** The limit on a pending `apply` during boot. It is higher, because exceeding it keeps the program from starting. */
+/**
+ * How long a promise of `apply` may stay pending during boot. This is longer than `WAIT_SECONDS`, because exceeding it
+ * keeps the program from starting.
+ */
 const BOOT_WAIT_SECONDS = 60;
 
 export class ApplyQueue {

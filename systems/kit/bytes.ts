@@ -16,7 +16,7 @@ import { readText, utf8Length, writeText } from "./text.ts";
  * their `buffer` property is accessed.
  */
 const LENGTH_FIRST = 64;
-/** `rawOrView` returns a view only for a part with at least this size, and this fraction of the input's buffer. */
+/** `rawOrView` avoids a copy only for at least this many bytes, which fill at least `VIEW_SHARE_MIN` of the buffer. */
 const VIEW_BYTES_MIN = 16_384;
 const VIEW_SHARE_MIN = 0.9;
 const VARINT_BYTES_MAX = 8;
@@ -315,8 +315,8 @@ export class ByteReader {
   }
 
   /**
-   * Reads `length` bytes like `raw`, but does not copy a large part that fills almost all of the input's buffer. Use it
-   * only if the input never changes afterwards.
+   * Reads `length` bytes like `raw`, but returns a view instead of a copy if they are many and fill almost all of the
+   * input's buffer. Use it only if the input never changes afterwards.
    */
   rawOrView(length: number): Uint8Array {
     const bytes = this.#bytes;

@@ -9,7 +9,7 @@ import { nativeCrc32 } from "./native.ts";
 export const CHECKSUM_BYTES = 4;
 /** The CRC-32 polynomial, in reflected (least significant bit first) form. */
 const POLYNOMIAL = 0xedb88320;
-/** Length from which Node's CRC-32 is faster than the loop, including the cost of the call. */
+/** Minimum length at which Node's native CRC-32, including its call overhead, is faster than the JavaScript loop. */
 const NATIVE_BYTES_MIN = 512;
 
 /** The CRC remainder of each byte value. Treat it as read-only: a typed array cannot be frozen. */

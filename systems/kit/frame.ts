@@ -58,8 +58,8 @@ export function streamFrame(payload: Uint8Array): Uint8Array {
 }
 
 /**
- * Encodes a value with its length and checksum. It equals `streamFrame` of `seal` (sealed.ts), but saves a copy. With
- * `buffer`, the result is valid only until that buffer's next use.
+ * Encodes a value as a frame with its length and checksum. The result equals that of `seal` (sealed.ts) followed by
+ * `streamFrame`, but needs one copy less. With `buffer`, the result is valid only until that buffer's next use.
  */
 export function sealedFrame<T>(shape: Shape<T>, value: T, buffer?: ReusedBuffer): Uint8Array {
   const start = LENGTH_BYTES + CHECKSUM_BYTES;

@@ -22,7 +22,10 @@ export type Protection = {
   readonly hasPeers: boolean;
   /** True if the operator accepts a loss of records. */
   readonly skipsDamage: boolean;
-  /** True for the journals of `openJournal`. No release wrote an empty snapshot for them, so an empty one is damage. */
+  /**
+   * True for the journals of `openJournal`. Their snapshot file is never empty in any format, so an empty one counts as
+   * damaged.
+   */
   readonly isJson?: boolean;
 };
 
@@ -67,8 +70,8 @@ export async function loadProtected(
     return 0;
   }
   if (pair.isTorn || damaged.length > 0) host.mark(`${journal.name}.torn-file`);
-  // The seal (sync marker) at the end of a journal is not synced itself, so a power loss often tears it. That loses no
-  // record, so it is not logged.
+  // A broken end of the journal is logged below only if it is longer than a seal (sync marker). The last seal is not
+  // synced itself, so a power loss often tears it, which loses no record.
   const sealBytes = sealOf(numbersOf(names).at(-1)!).length;
   let count = 0;
   for (const file of [pair.snapshot, pair.journal]) {
@@ -116,15 +119,16 @@ function damagedOf(pair: StoredPair, names: readonly string[], { isJson = false 
   const { snapshot, journal, isSealed } = pair;
   const wholeBytes = isSealed ? Math.min(snapshot.intactBytes, snapshot.sealedBytes) : snapshot.intactBytes;
   const isSnapshotWhole = wholeBytes === snapshot.bytes?.length && (wholeBytes > 0 || !(isSealed || isJson));
-  // Format 1 has no sync markers. There, an intact record after a broken one suggests that the broken one was synced.
+  // Determine how much of the journal was synced, and must therefore be intact. Format 1 has no sync markers, so assume
+  // there that everything before the last intact record was synced.
   const syncedBytes = isSealed ? journal.sealedBytes : (journal.records.at(-1)?.offset ?? 0);
   const isJournalWhole = journal.intactBytes >= syncedBytes && (hasJournal(names) || !isSealed);
   return [...(isSnapshotWhole ? [] : [snapshot]), ...(isJournalWhole ? [] : [journal])];
 }
 
 /**
- * Calls `absorb`, and returns false for a record of a damaged file that cannot be decoded. A misdirected write may have
- * put intact frames of another file there.
+ * Passes a record to `journal.absorb`, and returns its result. Returns false instead of throwing if a damaged file's
+ * record cannot be decoded, because a misdirected write may have put intact frames of another file there.
  */
 function absorbs(journal: { absorb(record: Uint8Array): boolean }, record: Uint8Array, isDamaged: boolean): boolean {
   try {

@@ -12,7 +12,10 @@ import { getU32 } from "./bytes.ts";
 import { type DiskHost, readFile } from "./files.ts";
 import { FRAME_HEADER, frame, payloadAt } from "./frame.ts";
 
-/** The first record of a snapshot, which names its format. Payloads this short that begin with "#" are reserved. */
+/**
+ * The first record of a snapshot, which names its format. Payloads of up to `LABEL_BYTES_MAX` bytes that begin with "#"
+ * are reserved for such control frames.
+ */
 export const FORMAT = "#format 2";
 
 const NUMBER_SIGN = 0x23;
@@ -38,7 +41,10 @@ export type JournalFile = {
   readonly sealedBytes: number;
 };
 
-/** The newest snapshot and its journal. They have all records, because a snapshot is synced before it is renamed. */
+/**
+ * The newest snapshot file and its journal file. Older files are not needed, because a snapshot is complete and synced
+ * before it gets its final name.
+ */
 export type StoredPair = {
   readonly snapshot: JournalFile;
   readonly journal: JournalFile;
@@ -63,8 +69,8 @@ export function hasJournal(names: readonly string[]): boolean {
 }
 
 /**
- * Returns the seal, the frame that marks all earlier bytes of a file as synced. It contains the file's number, because
- * a power loss may expose blocks of a removed file.
+ * Returns the seal, the frame that marks all earlier bytes of a file as synced. It contains the file's number, so that
+ * a seal of a removed file, whose blocks a power loss may expose in a newer file, is not mistaken for that file's.
  */
 export function sealOf(number: number): Uint8Array {
   return frame(new TextEncoder().encode(`#${number}`));

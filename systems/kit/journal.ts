@@ -179,8 +179,8 @@ async function beginPair(host: Host, { folder, snapshot, protection }: JournalOp
   await replaceFile(host, { folder, name: namesOf(number)[0] }, bytes);
   const file = await createJournal(host, folder, number);
   await host.disk.syncDir(folder);
-  // An empty snapshot file is valid in format 1. Starting the journal with a seal (sync marker) identifies format 2, so
-  // a boot detects a snapshot that has been truncated to nothing.
+  // Begin the journal with a seal (sync marker), which identifies format 2 even if the snapshot file is later truncated
+  // to nothing. A boot would otherwise accept that file, because an empty snapshot is valid in format 1.
   const beginsWithSeal = protection !== undefined && protection.isJson !== true;
   if (beginsWithSeal) await writeAt(host, file, 0, seal);
   return { number, file, seal, snapshotBytes: bytes.length, bytes: beginsWithSeal ? seal.length : 0 };

@@ -1,6 +1,7 @@
 /**
- * Node's own functions for long inputs. They give the same results as the loops in checksum.ts and text.ts, which
- * handle short inputs, and all inputs in a browser. They have no effects, so they cannot change a run.
+ * Node's native CRC-32 and UTF-8 length, which are faster for long inputs. The JavaScript loops in checksum.ts and
+ * text.ts give the same results, and handle short inputs, and all inputs in a browser. These functions are pure, so
+ * they do not affect the determinism of a run.
  */
 
 // biome-ignore lint/style/noRestrictedGlobals: an import of a Node module would keep the kit out of browsers.

@@ -10,7 +10,7 @@ import { nativeUtf8Length } from "./native.ts";
 /** Length up to which a JavaScript loop handles a string faster than a call of native code, such as TextDecoder. */
 const SHORT_TEXT = 32;
 const DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-/** Minimum length from which TextEncoder is faster than a loop. */
+/** Minimum length of a string at which TextEncoder encodes it faster than a JavaScript loop. */
 const LONG_TEXT = 200;
 const ENCODER = new TextEncoder();
 /** Matches lone surrogates, which TextEncoder would replace. With the flag `u`, a surrogate pair does not match. */

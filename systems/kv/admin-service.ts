@@ -43,7 +43,7 @@ export class AdminService {
         pieces.push({ kind: "admin-reply", json: "", bytes: bytes.subarray(at, at + PIECE_BYTES) });
       reply(...pieces, last({ result }));
     } catch (error) {
-      // A RangeError is caused by an invalid name or timeout in the call.
+      // Send expected errors to the client. They include RangeError, for an invalid name or timeout in the call.
       if (!(error instanceof ReplicaError || error instanceof RangeError)) throw error;
       reply(last({ error: { code: error instanceof ReplicaError ? error.code : "refused", message: error.message } }));
     }

@@ -26,7 +26,10 @@ export type GroupView = {
  * rejects with RangeError if that is not in `members`. Other failures are a ReplicaError of `seedbed/raft`.
  */
 export type KvAdmin = {
-  /** Returns a server's role, its leader and any reason why it cannot serve. Null without a reply in `timeoutUs`. */
+  /**
+   * Returns a server's role, its leader and any reason why it cannot serve, or null if it does not reply within
+   * `timeoutUs`.
+   */
   status(server: string): Promise<ReplicaStatus | null>;
   /** Returns a server's health metrics, or null if it does not reply. Only the leader reports each member's lag. */
   health(server: string): Promise<ReplicaHealth | null>;
@@ -60,7 +63,7 @@ type Answer<T> = {
   readonly bytes: Uint8Array;
 };
 
-/** The pause before the next server is tried, if the last one neither leads nor knows a leader. */
+/** While it looks for the leader, the client pauses this long after each server that turns out not to lead. */
 const PAUSE_US = 20_000;
 const CHANGE_IS_GONE =
   "admin.change no longer exists. Call addMember, removeMember or replaceMember with the name of a server.";
@@ -149,7 +152,10 @@ class RemoteReplicas {
     throw new ReplicaError("unavailable", "The group has not changed. No leader has answered in time.");
   }
 
-  /** Makes a call on a new connection. Resolves with null if that fails, or is silent for `waitUs`. */
+  /**
+   * Sends a call to `server` on a new connection. Resolves with null if the connection fails, or if the server sends
+   * nothing for `waitUs`.
+   */
   #ask<T>(server: string, call: Omit<AdminCall, "kind">, waitUs: number): Promise<Answer<T> | null> {
     const { timers } = this.#host;
     return new Promise((resolve) => {

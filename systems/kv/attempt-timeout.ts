@@ -8,7 +8,7 @@
  */
 import type { KvRequest } from "./protocol.ts";
 
-/** One attempt of a request at the server with this position in `members`. */
+/** One attempt to send a request. `position` is the index of the server in the option `members`. */
 export type Attempt = { readonly kind: KvRequest["kind"]; readonly position: number; readonly sentUs: number };
 
 type Estimate = { readonly timeoutUs: number; readonly atUs: number };
@@ -17,7 +17,7 @@ type Estimate = { readonly timeoutUs: number; readonly atUs: number };
 const MEMORY_FACTOR = 4;
 
 export class AttemptTimeout {
-  /** The position of the server at which the current operation last timed out, or -1. */
+  /** The index in `members` of the server at which the current operation last timed out, or -1. */
   silentPosition = -1;
   readonly #minUs: number;
   /** Each kind of request has its own timeout, because reads can be fast while writes wait in a queue. */
@@ -44,7 +44,8 @@ export class AttemptTimeout {
     const { kind, position, sentUs } = attempt;
     this.silentPosition = position;
     if (!this.#silentSinceUs.has(position)) this.#silentSinceUs.set(position, sentUs);
-    // The operation's deadline may have cut the attempt short, so double only the time that has passed.
+    // Raise the timeout to twice the time waited, instead of twice the old timeout, because the operation's deadline
+    // may have cut the attempt short.
     this.#estimates.set(kind, { timeoutUs: Math.max(this.of(attempt), 2 * (atUs - sentUs)), atUs });
   }
 

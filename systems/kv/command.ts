@@ -16,7 +16,10 @@ export type Write =
   | { readonly f: "delete"; readonly key: string }
   | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: string | null, to: string] };
 
-/** The first byte of a command, and the version of its format. Entries of release 0.11.0 begin with lower values. */
+/**
+ * The first byte of every command, which is the version of its format. It is higher than any first byte of a log entry
+ * of release 0.11.0, so the two formats can be told apart.
+ */
 const FORMAT = 5;
 /** The size of a command without its key and values. */
 export const HEADER_BYTES = 22;

@@ -10,7 +10,10 @@ import { applyWrite, type Store } from "./store.ts";
 
 /** The kind of the entry that opens a session. The session's id is the entry's index. */
 const REGISTER = 1;
-/** The session limit of release 0.11.0. Replay must evict the same sessions, whose later writes were ignored. */
+/**
+ * The maximum number of client sessions in release 0.11.0. Replaying its log must evict the same sessions as that
+ * release did, because it ignored the later writes of an evicted session.
+ */
 const SESSIONS_MAX = 10_000;
 
 export const EARLIER_LOG: EarlierLog<Store> = {

@@ -38,7 +38,8 @@ export function balancerSystem({ contacts, listens, backends, options, skipsDama
     verify: (host) => verifyRegistry(host, skipsDamage),
     start: async (host) => {
       const registry = await openRegistry(host, skipsDamage);
-      // Accept a damaged map: it holds only backends, which each node publishes again from its flags and registry.
+      // Pass true to start even if the files of the replicated map are damaged. The map holds only backends, which each
+      // node publishes again from its flags and its registry.
       const membership = await joinCluster(host, contacts, true);
       const own = (): Registration[] => [...new Map([...fixed, ...registry.entries]).values()];
       const directory = startDirectory(host, { membership, own });

@@ -128,8 +128,8 @@ export async function startMember(host: Host, options: StartOptions): Promise<Ru
     dismiss = resolve;
   });
   const dismissalOf = ({ id, boot }: Identity): Dismissal | null => {
-    // Do not decide whether the member was removed before the Raft node runs, as during a repair. Nor do so while a
-    // snapshot is being installed, because the store's member records are then ahead of Raft's configuration.
+    // Return null (still a member) while that cannot be decided: if the Raft node is not running, as during a repair,
+    // or if it is installing a snapshot, because the store's member records are then ahead of Raft's configuration.
     if (node === null || (server.disk !== null && node.isInstalling)) return null;
     // An id is claimed only after its member was added. So a claimed id that is not in the configuration was removed.
     const claimed = recordOf(id)?.boot ?? 0;

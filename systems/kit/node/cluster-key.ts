@@ -1,4 +1,4 @@
-/** Reads `--cluster-key-file`. */
+/** Reads the cluster's shared secret from the file that the flag `--cluster-key-file` names. */
 import { shownPath } from "../../../runtime/command/errors.ts";
 import { keysOf } from "../../../runtime/real/keyed/keys.ts";
 import { MIB, readTextFile } from "../../../runtime/files/text-file.ts";

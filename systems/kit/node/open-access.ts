@@ -6,7 +6,7 @@ export type OpenAccessArguments = { readonly acceptOpenAccess?: boolean };
 
 /** A port that a server is about to open. */
 export type PlannedListener = {
-  /** The flag or option that gives the address. */
+  /** The name of the flag or option that sets the port's listen address. */
   readonly setting: string;
   readonly host: string;
   /** True if only clients with a key, a password or a certificate can use the port. */

@@ -132,7 +132,7 @@ export async function runServer(system: System, options: ServerOptions): Promise
 /** Refuses to start if data in the directory is damaged and no other node has a copy. It changes no file. */
 async function verify(system: System, disk: Disk, directory: string): Promise<void> {
   try {
-    // Only writes use timers, and `verify` only reads.
+    // Pass a stub for `timers`. The file helpers need timers only to retry writes, and `verify` only reads.
     await system.verify?.({ disk, mark: () => undefined, timers: {} as DiskHost["timers"] });
   } catch (error) {
     if (error instanceof DiskError) throw new StartError("disk", `${directory} cannot be read: ${error.message}`);
