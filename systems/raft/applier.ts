@@ -13,7 +13,10 @@ import { decodeImage, encodeImage, HEAD_BYTES_MAX, type Image } from "./snapshot
 import type { MemoryMachine, PiecewiseMachine } from "./state-machine.ts";
 import { isDurable, markerOf } from "./stored-state.ts";
 
-/** A snapshot of an in-memory state machine that is being encoded. `appliedBytes` is `Applier.bytes` at its index. */
+/**
+ * A snapshot of an in-memory state machine that is being encoded. `appliedBytes` is the total size of the entries that
+ * were applied between the node's start and the snapshot's index.
+ */
 export type Capture = {
   readonly index: number;
   readonly term: number;
@@ -33,7 +36,7 @@ export class Applier {
   readonly #host: Pick<Host, "timers" | "mark">;
   readonly #stateMachine: MemoryMachine | DurableMachine;
   #inFlight: Promise<void> | null = null;
-  /** True while a snapshot is being encoded from the live state. No entry is applied then, nor during a restore. */
+  /** True while a snapshot is being encoded from the live state. No entry may be applied during that time. */
   #isCapturing = false;
   #isRestoring = false;
   #isInCall = false;

@@ -95,7 +95,7 @@ const ENVELOPE = checked(FIELDS, ({ message }, reader) => {
   }
 });
 
-/** The encoding of a message after its checksum. */
+/** The encoding of a Raft message without its leading checksum, which `raftCodec` adds. */
 export const RAFT_MESSAGE: Shape<Envelope> = withVersion(VERSION, ENVELOPE);
 
 export const raftCodec: Codec<Envelope> = {

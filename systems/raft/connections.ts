@@ -23,7 +23,10 @@ import { envelopeOf, receive, type SendBack, type Transport, type TransportInit 
 const CONNECT_TIMEOUT_US = 200_000;
 const RECONNECT_US_MIN = 10_000;
 const RECONNECT_US_MAX = 320_000;
-/** A peer's send queue drops new messages once it has this size, or has stalled for `QUEUE_HEARTBEATS_MAX`. */
+/**
+ * A peer's send queue drops new messages once it holds this many bytes, or once its oldest message has waited for
+ * `QUEUE_HEARTBEATS_MAX` heartbeat intervals.
+ */
 const QUEUE_BYTES_MAX = STREAM_FRAME_BYTES_MAX;
 const QUEUE_HEARTBEATS_MAX = 20;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
@@ -43,8 +46,8 @@ export function connectionTransport(init: TransportInit): Transport {
   const incoming = new Set<Connection>();
   const listener = init.host.net.listen(init.port, (connection) => {
     incoming.add(connection);
-    // More incoming connections than peers suggest that a peer has reconnected. Little is written to incoming
-    // connections, so only keep-alive probes can detect the stale ones.
+    // With more incoming connections than peers, a peer has probably reconnected and left a stale connection. Turn on
+    // keep-alive probes to detect it, because this node rarely writes to incoming connections.
     if (incoming.size > peers.size) for (const each of incoming) each.setKeepAlive(KEEP_ALIVE);
     let isWritable = true;
     const sendBack: SendBack = (message, group) => {

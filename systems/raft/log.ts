@@ -55,7 +55,7 @@ export class RaftLog {
     return this.#baseTerm;
   }
 
-  /** The total size of the entries' data. */
+  /** The total size in bytes of the data of all entries in the log. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -118,10 +118,10 @@ export class RaftNode {
   readonly #applier: Applier;
   readonly #repairSource = new RepairSource();
   readonly #folder: SnapshotFolder;
-  // Invariant: exactly one of these two is null.
+  // Invariant: exactly one of `#durable` and `#inMemory` is null, depending on the kind of state machine.
   readonly #durable: Durable | null;
   readonly #inMemory: InMemory | null;
-  /** A DurableMachine applies no entries while a snapshot is due, which bounds its unsaved changes. */
+  /** True while a DurableMachine needs a snapshot. No entry is applied then, which bounds its unsaved changes. */
   readonly #isPaused = (): boolean => this.#durable !== null && this.#isSnapshotNeeded();
   /** Coordinates large snapshots with the other members. Null for a DurableMachine, or without `largeSnapshotBytes`. */
   readonly #snapshotTurns: SnapshotTurns | null;
@@ -293,7 +293,10 @@ export class RaftNode {
     return { taker, sender, receiver: new SnapshotReceiver(common) };
   }
 
-  /** Ends a snapshot transfer whose file is gone or damaged. A new snapshot can be taken from the state in memory. */
+  /**
+   * Ends a snapshot transfer whose file is gone or damaged. If it is the latest snapshot, this marks it as unreadable,
+   * so that the node takes a new snapshot of the state in memory.
+   */
   readonly #onUnreadable = (to: NodeId, snapshot: Snapshot, error: DiskError): void => {
     this.#host.mark("raft.snapshot-unreadable");
     if (this.#core.snapshotSentTo(to) === snapshot) this.#core.abandonSnapshot(to);
@@ -755,7 +758,7 @@ export class RaftNode {
     return this.#core.hasUnsaved || this.#install !== null || this.#isSnapshotDue();
   }
 
-  /** Returns true if the write loop can store a snapshot now. The entries that it covers must be durable. */
+  /** Returns true if the write loop can store a snapshot now, which requires that the entries it covers are durable. */
   #isSnapshotDue(): boolean {
     const { durableIndex } = this.#core;
     if (this.#inMemory !== null)
@@ -848,7 +851,7 @@ export class RaftNode {
 
   /** Makes a DurableMachine save its state, unless the disk is too full. */
   async #takeMarker(): Promise<void> {
-    // Continue in a later event, because a DurableMachine must not be called from a synchronous handler.
+    // Yield first. This code may still run in a handler declared as `sync`, which must not call a DurableMachine.
     await this.#host.timers.sleep(0);
     if (!this.#isSnapshotDue()) return;
     if (this.#durable!.machine.hasRoom?.() !== false)
@@ -871,13 +874,13 @@ export class RaftNode {
     this.#host.mark("raft.snapshot-taken");
     this.#step("take-snapshot", index, snapshot.term);
     const compactTo = this.#compactionPoint(index);
-    // Continue in a later event, because this code may still run inside a synchronous handler.
+    // Yield first, because this code may still run in a handler declared as `sync`, which must not queue microtasks.
     if (draft !== undefined) await this.#host.timers.sleep(0);
     this.#takenIndex = index;
     this.#snapshotBytes = appliedBytes;
     if (durable !== null) await this.#save(durable, snapshot, compactTo);
-    // If this snapshot replaces an unreadable one at the same index, keep that one's `isInstalled` flag. Recovery needs
-    // the flag to discard the log entries that the installed snapshot has replaced.
+    // If this snapshot replaces an unreadable snapshot at the same index, copy the `isInstalled` flag from it. Recovery
+    // needs the flag to discard the log entries that an installed snapshot has replaced.
     const latest = this.#core.snapshot;
     const stored = latest?.index === index ? { ...latest, ...snapshot } : snapshot;
     await this.#storage.saveSnapshot(stored, draft);
@@ -941,7 +944,7 @@ export class RaftNode {
     const snapshot: Snapshot = { ...received, isInstalled: true };
     const durable = this.#durable;
     if (this.#inMemory !== null) {
-      // Continue in a later event, because this code may still run inside a synchronous handler.
+      // Yield first, because this code may still run in a handler declared as `sync`, which must not queue microtasks.
       await this.#host.timers.sleep(0);
       await this.#inMemory.taker.cancel();
       this.#snapshotTurns?.beginInstall(snapshot.data.length);

@@ -69,8 +69,8 @@ export type RaftOptions = {
    */
   readonly snapshotThresholdBytes?: number;
   /**
-   * Maximum total size of the log entries that stay in memory after a snapshot covers them. Default: 16 MiB. Setting it
-   * also lifts the rule of `snapshotThresholdBytes` that at most half of the entries stay.
+   * Maximum total size of the log entries that stay in memory after a snapshot covers them. Default: 16 MiB. If it is
+   * set, `snapshotThresholdBytes` does not limit the kept entries to half of those applied since the previous snapshot.
    */
   readonly snapshotKeepBytes?: number;
   /**
@@ -95,9 +95,9 @@ export type RaftOptions = {
    */
   readonly snapshotBytesPerEntry?: number;
   /**
-   * If set, members whose in-memory state has about this size or more take their snapshots one at a time. Each tells
-   * its peers that it will block, so that its silence causes no election. A leader first transfers its leadership if it
-   * can. This does not apply to the KV store, which keeps applying commands during a snapshot.
+   * If set, members whose in-memory state has about this size or more take their snapshots one at a time. Each member
+   * first notifies its peers that it will be unresponsive, so that they start no election. A leader first transfers its
+   * leadership if it can. This does not apply to the KV store, which keeps applying commands during a snapshot.
    */
   readonly largeSnapshotBytes?: number;
   /**

@@ -45,8 +45,8 @@ export class PieceReader {
   offset: number = 0;
 
   /**
-   * Waits for more input, and returns false if there is none. It at least doubles the unconsumed bytes, so that
-   * retries of a value that spans many pieces take linear time.
+   * Waits for more input, and returns false if there is none. It reads until the unconsumed bytes have at least
+   * doubled, so that the repeated attempts to parse a value that spans many pieces take linear time in total.
    */
   *extend(): Decoding<boolean> {
     const rest = this.bytes.subarray(this.offset);

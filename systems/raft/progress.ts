@@ -190,7 +190,10 @@ export class Progress {
     return hasSent && nowUs - this.#progressUs >= timeoutUs;
   }
 
-  /** Called after each reply to a heartbeat. `round` is the leader's latest round. */
+  /**
+   * Counts a heartbeat round trip if the follower's latest reply has completed one. Call it after each heartbeat reply,
+   * with the leader's latest heartbeat round.
+   */
   countTrip(round: number): void {
     if (this.ackedRound <= this.#tripRound) return;
     this.#tripRound = round;

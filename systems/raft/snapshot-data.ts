@@ -42,8 +42,8 @@ export class FiledData {
   }
 
   /**
-   * Returns as many zeros as the range has bytes. The core does no I/O, so it puts these into a chunk, and
-   * snapshot-sender.ts replaces them with the data.
+   * Returns zeros in place of the data from `start` to `end`. The Raft core does no I/O, so it builds a chunk from
+   * these zeros, and snapshot-sender.ts replaces them with the data from the file.
    */
   placeholder(start: number, end: number): Uint8Array {
     return new Uint8Array(Math.max(0, Math.min(end, this.length) - start));
@@ -56,7 +56,10 @@ export function chunksOf({ index, data }: Snapshot): Chunks {
   throw new Error(`The data of snapshot ${index} is not in memory.`);
 }
 
-/** Replaces the data of a stored snapshot by its block checksums, to free memory. Data of one block is kept. */
+/**
+ * Frees memory by returning a stored snapshot with block checksums in place of its data. A snapshot whose data fits in
+ * one block is returned unchanged.
+ */
 export function withoutLongData(snapshot: Snapshot, blockBytes: number): Snapshot {
   if (!(snapshot.data instanceof Chunks) || snapshot.data.length <= blockBytes) return snapshot;
   const data = new FiledData(blockBytes);

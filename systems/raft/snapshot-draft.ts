@@ -28,7 +28,7 @@ export class SnapshotDraft {
   readonly #writes: Write[] = [];
   #syncedBytes = 0;
   #hasFile = false;
-  /** The latest disk operation. Operations run in order, and all fail once one has failed. */
+  /** The promise of the latest `flush`. Flushes run in order, and after one has failed, all later ones fail too. */
   #work: Promise<void> = Promise.resolve();
   #discarded: Promise<void> | null = null;
 
@@ -54,7 +54,7 @@ export class SnapshotDraft {
     return this.unsyncedBytes > BACKLOG_BLOCKS_MAX * this.#folder.blockBytes;
   }
 
-  /** Appends bytes, which must not change afterwards. It does no I/O, so a synchronous handler may call it. */
+  /** Appends bytes, which must not change afterwards. It does no I/O, so a `sync` handler may call it. */
   add(bytes: Uint8Array): void {
     const { blockBytes } = this.#folder;
     this.#rest = new Chunks([...this.#rest.parts, bytes]);
@@ -76,7 +76,7 @@ export class SnapshotDraft {
     this.#data.add(bytes);
   }
 
-  /** Writes and syncs the complete blocks. Rejects with DiskError, as do all later calls. */
+  /** Writes and syncs the complete blocks. If the disk fails, this call and all later calls reject with DiskError. */
   flush(): Promise<void> {
     this.#work = this.#work.then(() => this.#write());
     return this.#work;

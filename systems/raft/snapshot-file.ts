@@ -43,12 +43,15 @@ export function encodeHeader({ index, term, data, checksum, isInstalled, isMarke
   return header;
 }
 
-/** Returns the CRC-32 of a snapshot file after its checksum field, from the header and the data's known checksum. */
+/**
+ * Returns the CRC-32 of all bytes of a snapshot file that follow its checksum field. It combines the header's CRC with
+ * the known CRC of the data, so the data need not be read.
+ */
 function sealOf(header: Uint8Array, data: { readonly checksum: number; readonly length: number }): number {
   return combineCrc32(crc32OfRange(header, CHECKSUM_BYTES, header.length), data);
 }
 
-/** Returns the file of a snapshot whose data is in memory. */
+/** Returns the contents of the file for a snapshot whose data is in memory. */
 export function encodeSnapshot(snapshot: Snapshot): Chunks {
   return new Chunks([encodeHeader(snapshot), ...chunksOf(snapshot).parts]);
 }

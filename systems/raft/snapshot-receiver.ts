@@ -33,7 +33,10 @@ export class SnapshotReceiver {
     return this.#current.draft;
   }
 
-  /** Sends the core's reply to a chunk, and writes what has arrived. A synchronous handler may call this. */
+  /**
+   * Sends the core's reply to a chunk, and writes the received blocks to disk. If the disk is behind, the reply waits
+   * for that write. A handler declared as `sync` may call this.
+   */
   reply(message: SnapshotReply): void {
     const { host, send, onFailed } = this.#init;
     const draft = this.#current?.draft;

@@ -26,7 +26,7 @@ type Transfer = {
   /** The latest chunk that was requested, and the time of that request. */
   chunk: SnapshotChunk | RepairChunk;
   requestedUs: number;
-  /** True if `chunk` has yet to be read. A later request replaces it. */
+  /** True if the data for `chunk` has yet to be read and sent. A later request overwrites `chunk`. */
   isDue: boolean;
 };
 
@@ -45,7 +45,7 @@ export class SnapshotSender {
     this.#init = init;
   }
 
-  /** Sends a chunk that the core has made of `snapshot`. A synchronous handler may call this. */
+  /** Sends a chunk of `snapshot`, and reads its data from the file if needed. A `sync` handler may call this. */
   send(chunk: SnapshotChunk | RepairChunk, snapshot: Snapshot): void {
     const { host, folder, send } = this.#init;
     if (!(snapshot.data instanceof FiledData)) {
@@ -103,7 +103,7 @@ export class SnapshotSender {
 
   async #serve(): Promise<void> {
     for (const transfer of [...this.#transfers.values()]) if (transfer.isDue) await this.#sendChunk(transfer);
-    // The file was only read, so a failure to close it loses nothing.
+    // Ignore errors on closing. These files were only read, so no data can be lost.
     for (const { reader } of this.#ended.splice(0)) await reader.close().catch(() => undefined);
   }
 

@@ -31,14 +31,14 @@ export type SnapshotTakerInit = {
 export type Taken = { readonly snapshot: Snapshot; readonly appliedBytes: number; readonly draft?: SnapshotDraft };
 
 /**
- * A snapshot is encoded in slices, between which other events run. Each slice is this fraction of what has been encoded
- * so far, from one block up to `BACKLOG_BLOCKS_MAX`. Slices grow because a busy node runs only one in each turn of its
- * event loop, so small slices would make a large snapshot very slow.
+ * A snapshot is encoded in slices, between which other events run. The size of a slice is this fraction of the bytes
+ * encoded so far, but between 1 and `BACKLOG_BLOCKS_MAX` blocks. Slices grow because a busy node runs only one slice in
+ * each turn of its event loop, so small slices would make a large snapshot very slow.
  */
 const SLICE_SHARE = 1 / 16;
 
 export class SnapshotTaker {
-  /** True from `start` until the attempt has failed, or `finish` is called. */
+  /** True while a snapshot is being taken: from `start` until the attempt fails or `finish` is called. */
   isBusy: boolean = false;
   /** The encoded snapshot that the node's write loop has yet to commit, or null. */
   taken: Taken | null = null;
@@ -49,7 +49,7 @@ export class SnapshotTaker {
     this.#init = init;
   }
 
-  /** Starts to take a snapshot in a later event. A synchronous handler may call this. */
+  /** Starts to take a snapshot in a later event. A handler declared as `sync` may call this. */
   start(): void {
     this.isBusy = true;
     this.#init.host.timers.after(0, () => {
@@ -58,7 +58,7 @@ export class SnapshotTaker {
     });
   }
 
-  /** Called when `taken` is durable, or will not be used. */
+  /** Ends the current attempt. Call it when the snapshot in `taken` is durable, or will not be used. */
   finish(): void {
     this.isBusy = false;
     this.taken = null;
@@ -79,7 +79,8 @@ export class SnapshotTaker {
     try {
       if (isWanted()) this.taken = await this.#fill(draft);
     } catch (error) {
-      // Log and postpone instead of throwing. Every member has the same state, so all would crash at every boot.
+      // If the state cannot be encoded, log that and postpone the snapshot. Every member has the same state, so
+      // throwing would crash all members at every boot.
       if (!(error instanceof UnstorableStateError)) throw error;
       host.mark("raft.state-unstorable");
       const message = `The snapshot is postponed, and the log grows until the state can be stored. ${error.message}`;
@@ -103,7 +104,8 @@ export class SnapshotTaker {
     let work = 0;
     let sliceEnd = blockBytes;
     for (let piece = timed(nextPiece); piece !== null; piece = timed(nextPiece)) {
-      // Add a long piece block by block. An empty piece marks work without output, and counts as one block.
+      // Add a long piece block by block, so that the loop can pause in between. An empty piece means that the encoder
+      // has worked without output, and counts as one block of work.
       for (let at = 0; at === 0 || at < piece.length; at += blockBytes) {
         const part = piece.length <= blockBytes ? piece : piece.subarray(at, at + blockBytes);
         draft.add(part);
@@ -126,7 +128,7 @@ export class SnapshotTaker {
     const { host } = this.#init;
     if (!this.#mayContinue(draft)) return false;
     host.mark("raft.snapshot-slice");
-    // Ignore an error here, because every later `flush` rejects with it too.
+    // Start writing, and wait only if the disk is behind. An error is not lost, because later flushes reject with it.
     const flushed = draft.flush();
     flushed.catch(() => undefined);
     if (draft.isBacklogged) await flushed;

@@ -110,7 +110,7 @@ export class SnapshotTurns {
     const sliceUs = this.#nowUs - startUs;
     this.#encodeUs += sliceUs;
     this.blockedUs += sliceUs;
-    // This slice blocked the thread for long, so announce a pause to the peers even if the state had seemed small.
+    // If this slice blocked the thread for long, announce a pause to the peers, even if the state had seemed small.
     if (this.#isLong(sliceUs)) this.#announce();
     return result;
   }

@@ -37,8 +37,8 @@ export type TransportInit = {
   /** Returns a member's address, or undefined if it is unknown. */
   readonly addressOf: (id: NodeId) => Address | undefined;
   /**
-   * Called for each received message. It is a synchronous handler, so it must not settle a promise that is being
-   * awaited. `sendBack` is given if the message has arrived on a connection that its sender has opened.
+   * Called for each received message. It runs in a handler declared as `sync`, so it must not settle a promise that is
+   * being awaited. `sendBack` is given if the message has arrived on a connection that its sender has opened.
    */
   readonly onMessage: (message: Message, group?: GroupId, sendBack?: SendBack) => void;
 };

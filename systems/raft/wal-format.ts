@@ -46,7 +46,10 @@ export type Batch = {
   readonly entries: readonly Entry[];
 };
 
-/** Encodes a batch, padded with zeros to a multiple of `BLOCK_BYTES`. `zerosOf` returns the array to write into. */
+/**
+ * Encodes a batch, padded with zeros to a multiple of `BLOCK_BYTES`. If `zerosOf` is given, it supplies the zeroed
+ * buffer for the result.
+ */
 export function encodeBatch(batch: Batch, zerosOf?: (length: number) => Uint8Array): Uint8Array {
   let bytes = HEADER_BYTES;
   for (const entry of batch.entries) bytes += ENTRY.size(entry);

@@ -18,11 +18,11 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const LEADING_COMMA = /^\s*,/;
 const TRAILING_COLON = /:\s*$/;
-/** The number of values that `repaired` visits before it yields to other events. */
+/** The number of values that the function `repaired` visits between two pauses, in which other events can run. */
 const SLICE_VALUES = 16_384;
 const DECODER = new TextDecoder();
 
-/** Throws SyntaxError if the input is not a state in JSON. */
+/** Decodes a state from its JSON snapshot, piece by piece. Throws SyntaxError if the input is malformed. */
 export function* decodeJson(input: PieceReader): Decoding<unknown> {
   const lines: unknown[] = [];
   const open: Container[] = [lines];
@@ -82,7 +82,7 @@ function consume(input: PieceReader, open: Container[]): void {
   }
 }
 
-/** Returns the offset of the quote that closes the string at `start`, or one beyond the bytes if there is none. */
+/** Returns the offset of the quote that closes the string at `start`, or at least `bytes.length` if there is none. */
 function endOfString(bytes: Uint8Array, start: number): number {
   let at = start + 1;
   while (at < bytes.length && bytes[at] !== QUOTE) at += bytes[at] === BACKSLASH ? 2 : 1;
@@ -104,7 +104,7 @@ function define(holder: Holder, key: string, value: unknown): void {
   else Object.defineProperty(holder, key, { value, writable: true, enumerable: true, configurable: true });
 }
 
-/** Restores what JSON has lost of a parsed state, such as shared references and -0. `repairs` is sorted by `at`. */
+/** Applies `repairs`, sorted by `at`, to a parsed state. They restore what JSON loses, such as shared references. */
 function* repaired(state: unknown, repairs: readonly Repair[]): Decoding<unknown> {
   const shared = new Map<number, unknown>();
   for (const [i, [, repair]] of repairs.entries()) {

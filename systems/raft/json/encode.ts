@@ -14,15 +14,15 @@ type Layout = {
   readonly repairs: Repair[];
   /** The objects that are too large or too deep for one `JSON.stringify`, or contain a value that it would get wrong. */
   readonly splits: Set<object>;
-  /** The cached keys of objects with at least `MANY_KEYS` keys. Listing them is slow and cannot be interrupted. */
+  /** Caches the keys of objects with at least `MANY_KEYS` keys, because listing them is slow and cannot be paused. */
   readonly keys: Map<object, readonly string[]>;
   /** For each object or array, the positions of its values that are references to an object seen earlier. */
   readonly repeats: Map<object, Set<number>>;
 };
 
-/** The cost of visiting one value. Costs are measured in bytes of text that take equally long to process. */
+/** The estimated work of visiting one value, in units of the work that one byte of text takes. */
 const VALUE_WORK = 16;
-/** The depth from which objects are written member by member, because `JSON.stringify` is recursive. */
+/** Objects from this depth on are written property by property, as `JSON.stringify` could overflow the stack. */
 const DEPTH_MAX = 100;
 const MANY_KEYS = 1_000;
 
@@ -39,7 +39,7 @@ function* survey(state: unknown, pieceBytes: number): Generator<Uint8Array, Layo
   return pass.layout;
 }
 
-/** An object that is being traversed. `startWork` is the value of `Survey.#work` when it was entered. */
+/** An object that is being traversed. `startWork` is the traversal's total work when it entered the object. */
 type Visit = { readonly frame: Frame; readonly startWork: number; isSplit: boolean };
 
 class Survey {
@@ -117,15 +117,15 @@ class Survey {
 }
 
 /**
- * Returns false if JSON would omit part of a value, as after `list[-1] = x`. That is harmless in a command, since all
- * members get the same JSON, but a state would differ after a restore.
+ * Returns false if JSON would omit part of a value, such as the property that `list[-1] = x` adds to an array. That is
+ * harmless in a command, since all members get the same JSON, but a state would differ after a restore.
  */
 function isWhole(value: object): boolean {
   if (typeof (value as { toJSON?: unknown }).toJSON === "function") return false;
   const prototype: object | null = Object.getPrototypeOf(value);
   const isUsual = prototype === Object.prototype || prototype === Array.prototype || prototype === null;
   if (!isUsual && Object.keys(prototype).length > 0) return false;
-  // Count values instead of keys, because `Object.keys` would allocate a string for each index of the array.
+  // An array with more values than its length has extra properties. `Object.keys` would allocate a string per index.
   return !Array.isArray(value) || Object.values(value).length <= value.length;
 }
 

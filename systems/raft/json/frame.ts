@@ -1,8 +1,8 @@
 /** Types and helpers of the JSON encoder and decoder. Both walk the state with an explicit stack, so they can pause. */
 
 /**
- * A correction to apply after parsing JSON. `at` numbers a value in the order of the JSON text. That value either gets
- * the given kind, or becomes a reference to the earlier value `first`.
+ * A correction to apply after parsing JSON. `at` is the position of a value among all values in the JSON text. That
+ * value becomes `undefined` or -0, loses its prototype, or becomes a reference to the value at position `first`.
  */
 export type Repair =
   | readonly [at: number, kind: "no-prototype" | "undefined" | "-0"]

@@ -29,9 +29,9 @@ export class Acknowledgements {
   /** For each peer, the highest committed index that it is known to have stored. */
   readonly #indexes: Map<NodeId, number> = new Map();
   /**
-   * The startup check for lost entries: the peers that have reported which index they remember for this member, and the
-   * deadline for the other peers. The wait starts with the first request, because reading the log may take longer than
-   * the wait. Null once the member has caught up with a leader, and for a new disk.
+   * The state of the startup check for lost entries. `replies` has the peers that have reported the index that they
+   * remember for this member. `untilUs` ends the wait for the other peers, and is set at the first request, because
+   * reading the log may take long. Null once the member has caught up with a leader, and for a new disk.
    */
   #inquiry: { readonly replies: Set<NodeId>; untilUs: number } | null = null;
   #repetition: Timer | null = null;
@@ -53,14 +53,14 @@ export class Acknowledgements {
     if (message.kind === "heartbeat") this.#remember(message.to, message.commit);
   }
 
-  /** Checks a received Raft message. Returns false if the node must not see it. */
+  /** Checks a received Raft message for signs of lost entries. Returns false if the message must be dropped. */
   admits(message: Message): boolean {
     const { node } = this.#owner;
     if (node === null || message.to !== node.id) return true;
     if (message.kind === "vote" || message.kind === "pre-vote") return !this.#isAwaitingReplies(node);
     if (message.kind !== "heartbeat" || message.commit === 0) return true;
-    // A leader sends a commit index only up to what this member has acknowledged in the leader's term. So an intact
-    // disk has both that term and that index.
+    // Check that this member still has the heartbeat's term and commit index. An intact disk has both, because a leader
+    // sends a commit index only up to what this member has acknowledged in the leader's term.
     const isWhole = message.term <= node.term && message.commit <= node.lastEntry.index;
     if (!isWhole) this.#reportLoss(message.from, message.commit);
     return isWhole;
@@ -76,7 +76,10 @@ export class Acknowledgements {
     if (toIndex > node.lastEntry.index) this.#reportLoss(id, toIndex);
   }
 
-  /** Sends any due reports of, or requests for, stored indexes. Call it after each input of the Raft node. */
+  /**
+   * Sends the due messages about stored indexes: a leader's report, or a starting member's request. Call it after each
+   * input of the Raft node.
+   */
   follow(node: RaftNode): void {
     if (node.leader !== 0 && node.appliedTerm === node.term) this.#inquiry = null;
     const inquiry = this.#inquiry;
@@ -89,8 +92,8 @@ export class Acknowledgements {
     else inquiry.untilUs = Math.min(inquiry.untilUs, nowUs + electionTimeoutUsMin);
     for (const seat of this.#owner.machine.roster.seats)
       if (!seat.isLeaving && inquiry?.replies.has(seat.id) !== true) this.#send(node, seat, inquiry !== null);
-    // Repeat the request on a timer. It is dropped while the connection is not open yet, and a node without a leader
-    // has no other input until its election timeout.
+    // Repeat the request on a timer. A request is dropped if the connection is not open yet, and without a leader no
+    // other input would trigger a new request before the election timeout.
     this.#repetition?.cancel();
     if (this.#isAwaitingReplies(node))
       this.#repetition = this.#host.timers.after(heartbeatUs, () => this.#askAgain(node));

@@ -79,7 +79,7 @@ type Call = {
   /** The encoded command, or null for a read. */
   readonly data: Uint8Array | null;
   readonly query: (() => unknown) | null;
-  /** True if the command has a client id. Such a command waits while `isLegacy`, as the group has no sessions yet. */
+  /** True if the command has a client id. Such a command needs sessions, so it waits until an old group is upgraded. */
   readonly hasClient: boolean;
   readonly timeoutUs: number;
   readonly deadlineUs: number;

@@ -3,7 +3,7 @@ import type { Entry, NodeId } from "../message.ts";
 import { toJson } from "../replica-json.ts";
 import type { Outcome } from "./outcome.ts";
 
-/** A command as it is stored in the log. `from` and `number` identify the member and the call that wait for it. */
+/** A command as it is stored in the log. `from` is the member that submitted it, and `number` identifies that call. */
 export type Submission<Command> = {
   readonly from: NodeId;
   readonly number: number;

@@ -43,12 +43,13 @@ export class Divergence {
   /** The text of `status().divergence`, or null while no difference is known. */
   message: string | null = null;
   /**
-   * The command count at which a peer's hash differed from this member's, until a quorum agrees with it. Otherwise 0.
+   * The number of applied commands at which a peer's hash differed from this member's. It is 0 if there was no
+   * difference, or once a quorum agrees with this member.
    */
   doubtedAt = 0;
   /** The time at which `doubtedAt` was set. */
   #doubtedUs = 0;
-  /** The command count at which a peer's hash differed before the restart. That peer may be down now. */
+  /** The `doubtedAt` from before the restart. It is kept because the peer that differed may be down now. */
   #earlierDoubtAt = 0;
   readonly #host: Host;
   readonly #settings: Settings;

@@ -72,7 +72,7 @@ export function unwrap(bytes: Uint8Array): { readonly sections: readonly Section
   return { sections: readSections(reader), state: bytes.slice(reader.offset) };
 }
 
-/** Reads the sections that follow `MAGIC`. */
+/** Reads the sections of a snapshot that hold the library's own state. `reader` must be just after `MAGIC`. */
 export function readSections(reader: ByteReader): readonly Section[] {
   return SECTIONS.read(reader);
 }

@@ -2,9 +2,9 @@
  * The state machine of a replica. It contains the user's state and the roster, which is the group's intended
  * membership.
  *
- * command-format.ts defines a command entry. A roster entry begins with its format's version byte instead. envelope.ts has the formats of
- * the other entries and of snapshots. A snapshot of release 0.10.0 or earlier has only the user's bytes, preceded by
- * `MAGIC` and the roster if the membership had ever changed.
+ * command-format.ts defines a command entry. A roster entry begins with its format's version byte instead. envelope.ts
+ * has the formats of the other entries and of snapshots. A snapshot of release 0.10.0 or earlier has only the user's
+ * bytes, preceded by `MAGIC` and the roster if the membership had ever changed.
  */
 import type { Host } from "../../../sim/host.ts";
 import { crc32 } from "../../kit/checksum.ts";
@@ -70,7 +70,10 @@ export class Machine<State, Command> implements PiecewiseMachine {
   readonly sessions: Sessions;
   /** Which commands threw before this restart, according to the file `outcomes`. Null if that is unknown. */
   earlierOutcomes: StoredOutcomes | null = null;
-  /** True during the replay of the log at a restart. `startReplica` has not resolved, so `apply` has no replica. */
+  /**
+   * True while the log is replayed at a restart. `startReplica` has not resolved yet, so `apply` cannot use the
+   * replica.
+   */
   isStarting = false;
   /** The reason why this member can apply no further entries, with the remedy, or null if it has not halted. */
   problem: string | null = null;
@@ -89,7 +92,7 @@ export class Machine<State, Command> implements PiecewiseMachine {
   };
   readonly #definition: MachineDefinition<State, Command>;
   readonly #codec: StateCodec<State>;
-  /** Null if the user has a `stateCodec`, which handles the whole state in one call. */
+  /** Encodes and decodes the state in pieces. Null if the user's `stateCodec` handles the whole state in one call. */
   readonly #pieceCodec: PieceCodec<State> | null;
   readonly #calls: Calls;
   readonly #encoder = new TextEncoder();
@@ -125,9 +128,9 @@ export class Machine<State, Command> implements PiecewiseMachine {
   }
 
   /**
-   * Returns true for a command that must not be applied until `startReplica` has resolved, because the file `outcomes`
-   * does not cover it. If it threw during the replay, the cause could be that `apply` uses the replica, which does not
-   * exist yet, and no stored outcome would reveal that.
+   * Returns true for a command that must wait until `startReplica` has resolved, because the file `outcomes` does not
+   * record whether it threw. During the replay, such a command could throw only because `apply` uses the replica, which
+   * does not exist yet. Without a recorded outcome, that wrong result would go unnoticed.
    */
   defers({ data }: Entry): boolean {
     if (!this.isStarting || this.earlierOutcomes === null) return false;
@@ -186,7 +189,7 @@ export class Machine<State, Command> implements PiecewiseMachine {
     if (data[0] !== format.firstByte) return this.#applyRoster(data);
     const submission = format.decode(data);
     const { from, number, command, client, sequence = 0 } = submission;
-    // Hash the command first, because `apply` may change it.
+    // Hash the command before executing it, because the user's `apply` may modify the command object.
     const fingerprint = client === undefined ? 0 : format.fingerprintOf(command, data);
     const earlier = client === undefined ? null : this.sessions.recall(client, sequence, fingerprint);
     const outcome = earlier ?? this.#execute(entry, command);
@@ -358,8 +361,8 @@ export class Machine<State, Command> implements PiecewiseMachine {
   }
 
   /**
-   * Reads the user's state from a snapshot, and returns a function that yields it. Decoding errors and any call of the
-   * user's codec are deferred to that function.
+   * Reads the user's state from a snapshot, and returns a function that returns that state. A decoding error is thrown,
+   * and a user's codec is called, only when that function is called.
    */
   *#decodeState(input: PieceReader): Decoding<() => State> {
     if (this.#pieceCodec === null) {

@@ -348,7 +348,8 @@ export class Member<State, Command> implements GroupMember, Requester {
   }
 
   /**
-   * Prepares two checks for a restart: that no acknowledged entry is lost, and that no replayed command newly throws.
+   * Prepares two checks for a restart: that the log has every entry that this member has acknowledged, and that no
+   * command throws in the replay which had succeeded before.
    */
   async #prepareReplay(): Promise<void> {
     this.acknowledgements.inquire();

@@ -32,10 +32,11 @@ export function backUpFolder<State, Command, Result>(
   options: WithVersion<BackupOptions<State, Command, Result>, State, Command, Result>,
 ): Promise<ReplicaBackup>;
 /**
- * Returns a backup of the state in a stopped member's folder, for a group that has lost its quorum. It applies the whole
- * log, including entries that the member did not know to be committed, because a leader may have acknowledged them.
- * Rejects with RangeError for invalid options or a folder that is in use, with the ReplicaError "refused" if the folder
- * is damaged, holds no state or has a command that throws only in this replay, and with DiskError if the disk fails.
+ * Returns a backup of the state in a stopped member's folder, for a group that has lost its quorum. It applies the
+ * whole log, including entries that the member did not know to be committed, because a leader may have acknowledged
+ * them. Rejects with RangeError for invalid options or a folder that is in use, with the ReplicaError "refused" if the
+ * folder is damaged, holds no state or has a command that throws only in this replay, and with DiskError if the disk
+ * fails.
  *
  * Open the host with `isClusterFirst: false` and without `incarnation`. `openHost` then refuses a mistyped directory
  * instead of creating it.

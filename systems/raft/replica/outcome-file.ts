@@ -13,7 +13,7 @@ import { listOf, struct, UINT } from "../../kit/shape.ts";
 
 /** The contents of the file `outcomes`. A command's position is its number among all commands, counted from 1. */
 export type StoredOutcomes = {
-  /** The record covers the commands after `from`, up to `count`. */
+  /** The file covers the commands whose positions are above `from` and at most `count`. */
   readonly from: number;
   readonly count: number;
   /** The positions of the commands that threw. */
@@ -52,8 +52,8 @@ export function outcomesPauseUs(writeUs: number, raft: { readonly electionTimeou
 }
 
 /**
- * Returns true if the command at `position` is known to have succeeded. Always false if the member had an unresolved
- * mismatch with a peer, so that a corrected `apply` can replay the log.
+ * Returns true if the command at `position` is known to have succeeded. Returns false for every command if the member
+ * had an unresolved mismatch with a peer. A fixed `apply` may then replay the log with other outcomes.
  */
 export function hasSucceeded({ from, count, thrown, doubtedAt }: StoredOutcomes, position: number): boolean {
   return doubtedAt === 0 && position > from && position <= count && !thrown.includes(position);

@@ -5,8 +5,8 @@
  * The window limits the bytes that the member has sent and not yet applied. It is the member's share of what the group
  * commits within a target delay, at the rate that the member has measured during its latest command. By Little's law, a
  * command then takes about that delay, whether a link, a disk or a processor limits the throughput. While commands take
- * less time, the window doubles with each round trip. Every member sees all applied commands, so the members divide the throughput without any
- * message, and a leader of an earlier release needs to know nothing about it.
+ * less time, the window doubles with each round trip. Every member sees all applied commands, so the members divide the
+ * throughput without any message, and a leader of an earlier release needs to know nothing about it.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { NodeId } from "../message.ts";
@@ -20,20 +20,29 @@ type Flight = Command & {
   readonly firstSentUs: number;
   /** The value of `#appliedBytes` at `firstSentUs`. */
   readonly appliedBytes: number;
-  /** The time from `#spanStartUs` to `firstSentUs`. It is the minimum interval for this command's rate sample. */
+  /**
+   * The time that it took to send the commands in flight up to this one, from `#spanStartUs` to `firstSentUs`. The
+   * throughput is measured over at least this interval.
+   */
   readonly spanUs: number;
   lastSentUs: number;
   /** The factor for the wait before the command is forwarded again. Each repeat doubles it. */
   backoff: number;
 };
 
-/** The minimum size of the window, which applies until the throughput is measured. A larger command is sent alone. */
+/**
+ * The minimum size of the window, and its size until the throughput is measured. A command that is larger than the
+ * window is sent when no other command is in flight.
+ */
 const WINDOW_BYTES_MIN = 2_048;
-/** The target delay of a command, as a fraction of its call's timeout. It is raised if the base delay is longer. */
+/**
+ * The time that a command should take, as a fraction of its call's timeout. This target delay is raised to at least
+ * twice the time that a command takes without queueing.
+ */
 const DELAY_PER_TIMEOUT = 1 / 8;
 /**
- * The factor by which a follower's target delay is longer. Its commands may pass the leader's outgoing queue twice: as an
- * entry, and as the notice of the commit.
+ * The factor by which a follower's target delay exceeds the leader's. A forwarded command may wait in the leader's
+ * outgoing queue twice: first as an entry, and then as the message that reports its commit.
  */
 const FOLLOWER_FACTOR = 1.5;
 /**
@@ -49,11 +58,14 @@ export class SendWindow {
   readonly #settings: Settings;
   /** The commands in flight, by the numbers of their calls. */
   readonly #flights: Map<number, Flight> = new Map();
-  // Invariant: the total size of `#flights`.
+  // Invariant: `#bytes` is the total size of the commands in `#flights`.
   #bytes = 0;
   /** The total size of the commands that the group has applied. */
   #appliedBytes = 0;
-  /** The latest throughput sample: the bytes that the group applied while a command was in flight, and their rate. */
+  /**
+   * The bytes that the group applied while this member's latest applied command was in flight. `#bytesPerUs` is the
+   * throughput that was computed from them.
+   */
   #deliveredBytes = 0;
   #bytesPerUs = 0;
   /** When the latest applied command of this member was first sent, or when sending resumed after an idle period. */
@@ -66,7 +78,7 @@ export class SendWindow {
   #windowBytes = WINDOW_BYTES_MIN;
   /** The time before which pacing allows no further command to be forwarded. */
   #pacedUs = 0;
-  /** The time at which a command of each member was last applied. */
+  /** For each member that has recently submitted commands, when its latest command was applied. */
   readonly #senders: Map<NodeId, number> = new Map();
   /** When the latest applied command of this member was first sent, and when it was applied. */
   #latestSentUs = 0;
@@ -85,7 +97,7 @@ export class SendWindow {
   /** Returns true if a command may be sent now. A shorter `timeoutUs` lowers the target delay, and so the window. */
   hasRoom({ bytes, isForwarded }: Command, timeoutUs: number): boolean {
     if (this.#bytes === 0 || this.#bytes + bytes <= WINDOW_BYTES_MIN) return true;
-    // Cap the target delay at an election timeout, because heartbeats and reads wait in the same queues.
+    // Cap the target delay at an election timeout, because heartbeats and reads queue behind the commands.
     const queueUs = Math.min(timeoutUs * DELAY_PER_TIMEOUT, this.#settings.raft.electionTimeoutUsMax);
     const delayUs = Math.max(queueUs * (isForwarded ? FOLLOWER_FACTOR : 1), 2 * this.#baseDelayUs);
     const share = (this.#bytesPerUs * Math.min(delayUs, timeoutUs / 2)) / Math.max(1, this.#senders.size);
@@ -110,7 +122,8 @@ export class SendWindow {
     });
     this.#bytes += bytes;
     if (!isForwarded) return;
-    // Waiting commands may be released only once per heartbeat interval, so allow a burst of that length.
+    // Compute when pacing allows the next command. Unused time of up to one heartbeat interval carries over, because
+    // the waiting commands may be checked only that often.
     const fromUs = Math.max(this.#pacedUs, nowUs - this.#settings.raft.heartbeatUs);
     const delayUs = this.#latestAppliedUs - this.#latestSentUs;
     this.#pacedUs = fromUs + (delayUs * Math.min(1, bytes / this.#windowBytes)) / PACE_FACTOR;
@@ -154,14 +167,16 @@ export class SendWindow {
     const senders = this.#senders;
     if (senders.size > 1) for (const [id, atUs] of senders) if (atUs < firstSentUs - delayUs) senders.delete(id);
     const metNoQueue = deliveredBytes <= bytes + senders.size * WINDOW_BYTES_MIN;
-    // Only two slow round trips in a row raise the base delay, because one may have met a pause or an election.
+    // Take the base delay as the smaller of the last two samples without queueing. A single slow sample must not raise
+    // it, because a pause or an election may have caused that sample.
     if (metNoQueue && firstSentUs >= this.#unqueued.atUs) {
       this.#baseDelayUs = this.#unqueued.delayUs;
       this.#unqueued = { delayUs, atUs: nowUs };
     }
     this.#baseDelayUs = Math.min(this.#baseDelayUs, delayUs);
     this.#deliveredBytes = deliveredBytes;
-    // One late acknowledgement can commit many commands at once, so cap the measured rate at the sending rate.
+    // Divide by at least the time that sending the commands took. One late acknowledgement can commit many commands at
+    // once, which would overstate the throughput.
     this.#bytesPerUs = deliveredBytes / Math.max(delayUs, spanUs);
     this.#spanStartUs = firstSentUs;
     this.#pacedUs = Math.min(this.#pacedUs, nowUs + delayUs);

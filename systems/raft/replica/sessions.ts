@@ -37,7 +37,7 @@ const LENGTH_KEPT = 8_388_608;
 /** Factor by which a limit is exceeded before an expiry. Expiring in batches avoids a scan for each command. */
 const SLACK = 1.125;
 const BUCKETS = 65_536;
-/** The stored form of the sessions: a format version, and `Stored` as JSON text. */
+/** The encoding of the sessions in a snapshot: a format version, followed by a `Stored` value as JSON text. */
 const STORED = withVersion(1, TEXT);
 
 export class Sessions implements Part {

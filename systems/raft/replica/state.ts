@@ -36,7 +36,7 @@ export class MemberState {
    */
   objection: string | null = null;
   #phase: Phase = "starting";
-  // Invariant: null exactly in the phases "founding" and "serving".
+  // Invariant: `#problem` is null in the phases "founding" and "serving", and in no other phase.
   #problem: string | null = "This member stays out of the cluster. Its disk has failed.";
 
   get phase(): Phase {

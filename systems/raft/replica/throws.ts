@@ -52,7 +52,7 @@ export class Throws implements Part {
     return this.#history.findLast((digest) => digest.count <= count)?.hash;
   }
 
-  /** Returns the positions of the recent commands that threw. The list is complete after the position `from`. */
+  /** Returns the positions of the commands that threw, among the commands after position `from` and up to `count`. */
   recent(): { readonly from: number; readonly count: number; readonly thrown: readonly number[] } {
     const [from, ...thrown] = this.#history.map(({ count }) => count);
     return { from: from!, count: this.count, thrown };
