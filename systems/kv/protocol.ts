@@ -1,7 +1,7 @@
 /**
  * The messages between KV clients and servers. Their encoding, with sizes in bytes, is the CRC-32 of the rest (4), the
- * version (1), the kind (1), and the fields of that kind. Requests and replies are those of release 0.11.0, so that
- * clients can be upgraded after the servers.
+ * version (1), the kind (1), and the fields of that kind. Requests and replies keep the format of release 0.11.0, so
+ * that clients can be upgraded after the servers.
  */
 import type { Address, Codec } from "../../sim/host.ts";
 import { BLOB32, TEXT32, U16, U48 } from "../kit/fixed-shapes.ts";
@@ -53,7 +53,10 @@ export type KvReply = {
   readonly status: KvStatus;
   /** Identifies the command that the reply is for. */
   readonly subject: KvSubject | null;
-  /** The result of a get, or null for an absent key. For a new session, its sequence numbers start above this value. */
+  /**
+   * For a get, the key's value, or null if the key is absent. For a register request, a number as text: the client must
+   * give its writes sequence numbers above that number.
+   */
   readonly value: string | null;
   /** For a cas, true if it wrote its value. */
   readonly isSwapped: boolean;
@@ -74,16 +77,19 @@ const METHODS = [
   "backup",
 ] as const;
 
-/** An operator's call of a method of the server's replica. A connection carries one call. */
+/** An operator's request to call a method of the server's Raft replica. Each request uses its own connection. */
 export type AdminCall = {
   readonly kind: "admin";
   readonly method: (typeof METHODS)[number];
-  /** The name of the server that the call is about, or "". */
+  /** The server to add, remove, replace or make the leader. It is "" for the other methods. */
   readonly name: string;
   readonly timeoutUs: number;
 };
 
-/** The outcome of an operator's call as JSON. The `bytes` of a backup precede it, in replies whose `json` is empty. */
+/**
+ * A reply to an `AdminCall`. `json` is the call's outcome. A backup's data is sent before that outcome, in the `bytes`
+ * of further replies whose `json` is empty.
+ */
 export type AdminReply = { readonly kind: "admin-reply"; readonly json: string; readonly bytes: Uint8Array };
 
 export type KvMessage = KvRequest | KvReply | AdminCall | AdminReply;
@@ -139,7 +145,7 @@ function variantOf(message: KvMessage): keyof typeof VARIANTS {
   return message.kind === "write" ? message.write.f : message.kind;
 }
 
-/** The encoding of a message after its checksum. */
+/** The encoding of a KV message without its leading checksum, which `kvCodec` adds. */
 export const KV_MESSAGE: Shape<KvMessage> = withVersion(VERSION, choice<KvMessage>(variantOf, VARIANTS));
 
 export const kvCodec: Codec<KvMessage> = sealedCodec(KV_MESSAGE, (message) => TYPE_NAMES.get(variantOf(message))!);

@@ -36,7 +36,7 @@ export class Requester {
   readonly #settings: KvSettings;
   readonly #target: Target;
   readonly #channel: Channel;
-  /** Null if the options give a fixed timeout. */
+  /** Adapts the timeout of each attempt. Null if the options give a fixed timeout. */
   readonly #timeout: AttemptTimeout | null;
   /**
    * The number of the next request. The first number is random, because a reply to an earlier user of the same port may
@@ -45,10 +45,13 @@ export class Requester {
   #nextRequest: number;
   #waiting: Waiting | null = null;
   #deadlineUs = 0;
-  /** Before this time, an ordinary "not-leader" reply does not make the requester reconnect. */
+  /**
+   * Limits how often "not-leader" replies cause a reconnect. Before this time, such a reply is no reason to reconnect,
+   * unless it names the addressed server as the leader.
+   */
   #reconnectUs = 0;
   #isClosed = false;
-  /** The position of the leader that the latest attempt's reply has named, or -1 if that attempt did not succeed. */
+  /** The leader's position in `members` according to the latest reply, or -1 if the latest attempt did not succeed. */
   #leaderPosition = -1;
   /** The id of the session, or 0 if there is none yet or the session has expired. */
   #session = 0;
@@ -79,7 +82,7 @@ export class Requester {
 
   async #get({ key, isStaleOk = false }: KvOperation & { readonly f: "get" }): Promise<Outcome> {
     while (this.#hasTime()) {
-      // Each attempt has a new request number, and the server obtains a new read index for it.
+      // Give each attempt a new request number. The server confirms each attempt as a separate read.
       const request: KvRequest = { kind: "get", request: this.#nextRequest++, key, isStaleOk };
       const reply = await (isStaleOk ? this.#attemptAtAny(request) : this.#attempt(request));
       if (reply?.status === "ok") return { type: "ok", value: reply.value };
@@ -94,7 +97,7 @@ export class Requester {
     const sequence = ++this.#sequence;
     let wasSent = false;
     while (this.#hasTime()) {
-      // A large value goes only to a known leader, because sending it to other servers would add to any overload.
+      // Find the leader before sending a large write, because sending it to the wrong server would waste bandwidth.
       const isGuess = this.#target.position !== this.#leaderPosition;
       if (isGuess && sizeOfWrite(write) > CHEAP_REQUEST_BYTES && (await this.#findLeader()) === null) break;
       if (wasSent) this.#host.mark("kv.write-retried");
@@ -151,7 +154,7 @@ export class Requester {
     const named = (reply?.leader ?? 0) - 1;
     if (named >= 0 && named < count && named !== position) target.position = named;
     else if (reply?.status !== "ok") {
-      // Another requester may have changed the target already.
+      // Move on to the next server, unless another requester that shares the target has already changed it.
       if (reply?.status !== "retry" && target.position === position) target.position = (position + 1) % count;
       if (answer !== "silence") await this.#pause();
     }

@@ -36,7 +36,7 @@ export function kvServer(options: KvOptions): Program {
   return async (host) => void (await startServer(host, settings));
 }
 
-/** Starts a server, and resolves with its replica. The port for clients is open even if the replica cannot serve. */
+/** Starts a server, and resolves with its Raft replica. It opens the client port even if the replica cannot serve. */
 export async function startServer(host: Host, settings: KvSettings): Promise<Replica<Store, Write, boolean>> {
   const { members, clientPort, raft } = settings;
   demandMember(settings, "host.name", host.name);
@@ -77,7 +77,8 @@ function memberSettingsOf(host: Host, settings: KvSettings): Settings {
   const group = founders.includes(host.name) ? { members: founders, ...(restore && { restore }) } : { join: members };
   return {
     ...replicaSettingsOf(host, { ...MACHINE, ...group, canChange, port, folder, raft, timeoutUs }),
-    // Contact all servers, so that a founder that lost its disk can rejoin even if all other founders have left.
+    // Use all servers as contacts, so that an initial member that has lost its disk can rejoin even if all other
+    // initial members have left.
     contacts: members,
     ...(settings.founders !== undefined && { earlierHosts: members }),
   };

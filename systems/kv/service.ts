@@ -27,7 +27,7 @@ export class Service {
   readonly #host: Host;
   readonly #members: readonly string[];
   readonly #applied: Channel<KvAppliedRecord>;
-  /** For each session, the latest attempt of the write that this member has submitted for it. */
+  /** For each session with a write in progress, the client's latest attempt of that write, which gets the reply. */
   readonly #waiting: Map<number, Attempt<"write">> = new Map();
 
   constructor(host: Host, members: readonly string[]) {
@@ -43,8 +43,8 @@ export class Service {
     else if (request.kind === "get" && (request.isStaleOk || node.leader !== 0)) this.#read({ request, from, reply });
     else if (!node.isLeader) this.#reply(attempt, "not-leader");
     else if (request.kind === "write") this.#submit({ request, from, reply });
-    // Registering a session needs no log entry, because its first write creates it. The client numbers its writes above
-    // `highest`, so that they are not mistaken for retries from an expired session.
+    // Register a session by replying with a random id. That needs no log entry, because the first write creates the
+    // session. The client numbers its writes above `highest`, so they are not taken for retries of an expired session.
     else this.#reply(attempt, "ok", { session: drawNonce(this.#host.random), value: String(machine.sessions.highest) });
   }
 
@@ -65,8 +65,8 @@ export class Service {
     const pending = this.#waiting.get(session)?.request.sequence ?? -1;
     if (sequence < pending) return;
     this.#waiting.set(session, attempt);
-    // A retry waits for the result of its first attempt. Clients that retry faster than the log commits would otherwise
-    // fill it with duplicates, and the overload would sustain itself.
+    // Do not submit a retry of a pending write again, but let it wait for that write's result. Clients that retry
+    // faster than the log commits would otherwise fill the log with duplicates, and the overload would sustain itself.
     if (sequence === pending) this.#host.mark("kv.retry-joined");
     else
       this.member!.machine.submit(write, { client: String(session), sequence }).catch(() =>

@@ -42,10 +42,10 @@ export function applyWrite({ values }: Store, write: Write): boolean {
   }
 }
 
-/** A snapshot has an unused timestamp (8 bytes), the sessions, and the pairs of keys and values. */
+/** Encodes the store's snapshots in pieces: an unused timestamp (8 bytes), the sessions, then the key-value pairs. */
 export const STORE_PIECES: PieceCodec<Store> = {
   isIsolated: true,
-  // Strings never change, so copies of the references isolate the snapshot from later writes.
+  // Copy the keys and values into arrays, so that later writes to the map do not affect the snapshot being encoded.
   encode: ({ values, earlierSessions }, pieceBytes) =>
     encodePairs(encodeHead(earlierSessions, values.size), [...values.keys()], [...values.values()], pieceBytes),
   decode: decodeStore,

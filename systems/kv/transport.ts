@@ -27,7 +27,10 @@ export type Channel = {
 /** Called with each message from a server, and with null if the connection of the last request has failed. */
 export type ReplyHandler = (message: KvMessage | null) => void;
 
-/** Above this size, sending a request to the wrong server costs much more than a round trip to find the leader. */
+/**
+ * Size up to which a request is sent to a server that may not be the leader. For a larger request, it is cheaper to
+ * find the leader first.
+ */
 export const CHEAP_REQUEST_BYTES: number = 16_384;
 const HELLO = struct<Address>({ host: TEXT32, port: U16 });
 const CONNECT_TIMEOUT_US = 500_000;
@@ -63,7 +66,8 @@ export function sendDatagrams(host: Host, onReply: ReplyHandler): Channel {
 }
 
 /**
- * A client's TCP connection. `link` is null while it is being opened, and only the `latest` request is then sent.
+ * A client's TCP connection to one server. `link` is null until the connection is open. Of the requests made in the
+ * meantime, only the `latest` is sent.
  */
 type Dial = { latest: Uint8Array; link: Link | null; close: () => void };
 
@@ -85,7 +89,7 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
       if (to.host === lastHost) onReply(null);
     };
     const onOpen = (connection: Connection): ConnectionHandlers => {
-      // Discard the unsent part of a large request, which would compete with the next attempt for the link.
+      // After a large request, close by a reset, which discards any unsent bytes. They would slow the next attempt.
       dial.close = () => (dial.latest.length > CHEAP_REQUEST_BYTES ? connection.reset() : connection.close());
       dial.link = openLink(connection, (payload) => onReply(kvCodec.decode(payload)), onLost);
       dial.link.send([sealedFrame(HELLO, { host: host.name, port: connection.local.port }), dial.latest]);

@@ -42,7 +42,8 @@ export async function openLsm(
   options: LsmOptions = {},
   platform: Platform = {},
 ): Promise<Lsm> {
-  // Report only the `sometimes` assertions that are reached, so that a user's campaign does not list the others.
+  // Forward a `sometimes` assertion only when its condition is true. A user's campaign would otherwise list this
+  // engine's internal assertions as never reached.
   const sometimes: LsmHost["sometimes"] = (isReached, name) => (isReached ? host.sometimes(true, name) : undefined);
   return (await openLsmParts({ ...host, sometimes }, directory, options, platform)).db;
 }

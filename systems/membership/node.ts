@@ -64,8 +64,8 @@ async function startStoppable(
   const claims = claimsOn(parent.disk);
   const running = claimOf(parent, `membership in ${options.overlay.folder}`);
   const earlier = claimOf(parent, `membership of ${parent.name} on ${options.overlay.port}`);
-  // The layers number their updates and messages from 1 within a boot, so a second start in the same boot needs another
-  // boot id. The layers compare boot ids only for equality, so a random id is enough.
+  // Use a random boot id for a second start within one boot of the host, because the layers number their updates and
+  // messages from 1 for each boot id. They compare boot ids only for equality, so the id need not increase.
   const id = claims.has(earlier)
     ? (parent.random.uint32() + 1) * 0x10_0000 + parent.random.below(0x10_0000)
     : bootIdOf(parent);
@@ -77,7 +77,7 @@ async function startStoppable(
   claims.add(earlier).add(running);
   const shutDown = async (): Promise<void> => {
     await close();
-    // This pause lets the completed writes send their values to the other nodes.
+    // Yield once before closing the sockets, so that the completed writes can send their values to the other nodes.
     await host.timers.sleep(0);
     await end();
     for (const folder of folders) releaseFolder(parent, folder);
@@ -87,7 +87,10 @@ async function startStoppable(
   return { ...layers, stop: () => (stopped ??= untilHostEnds(parent, shutDown, () => undefined)) };
 }
 
-/** Starts the layers. `close` refuses further changes, and resolves when the changes in progress have completed. */
+/**
+ * Starts the protocol layers of membership. The returned `close` refuses further changes, and resolves when the changes
+ * in progress have completed.
+ */
 async function startLayers(
   host: Host,
   options: MembershipOptions,

@@ -12,7 +12,7 @@ import type { Store, Write } from "../storage/store.ts";
 import { CHANGE, type Edit, type NoteId, writerOf } from "./change.ts";
 import { type ChangeLog, keyOf } from "./change-log.ts";
 
-/** This key exists while old files of the store may still hold erased text. */
+/** The key of a marker in the store. The marker exists while the store's old files may still hold erased text. */
 const UNFINISHED = "erasure";
 
 /**
@@ -30,7 +30,7 @@ export async function eraseDeletedText(log: ChangeLog, store: Store & { compact(
 }
 
 function erasuresOf({ entries }: ChangeLog): Write[] {
-  /** The deleted characters of each note, by the note's id and their writer. */
+  /** The ranges of deleted characters, keyed by the note's id and the actor that inserted those characters. */
   const deleted = new Map<string, DotRange[]>();
   for (const edit of entries.flatMap(({ change }) => change.edits.filter((each) => each.kind === "text")))
     for (const range of edit.ops.flatMap((op) => (op.kind === "delete" ? op.ranges : []))) {

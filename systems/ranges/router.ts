@@ -280,7 +280,8 @@ export class RangeRouter implements Router {
     if (reply.kind === "redirect" && reply.to !== pending.asked) return;
     this.#replies += 1;
     if (reply.kind !== "refusal") this.#follow(reply, pending.request.key);
-    // The node read its clock before it replied. A network delay can thus hide a clock offset, but not cause an error.
+    // Record an error if the reply's timestamp is too far ahead of this client's clock. The node read its clock before
+    // it replied, so a network delay can hide a clock offset, but cannot cause a false error.
     if (reply.kind === "response" && !this.clock.update(reply.now))
       pending.clockError = new ClockOffsetError(reply.to, reply.now - this.clock.physicalUs(), this.clock.offsetUsMax);
     pending.reply = reply;

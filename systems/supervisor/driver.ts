@@ -45,8 +45,8 @@ export type LogPosition = { readonly term: number; readonly index: number };
 /** The end of a stopped member's log. */
 export type LogEnd = LogPosition & {
   /**
-   * The last entry of each term before the log's last one, from the term of the member's commit index on. Absent if the
-   * commit index is in the log's last term.
+   * The position of the last entry of each earlier term in the log, starting with the term of the member's commit
+   * index. Absent if the commit index is in the log's last term.
    */
   readonly earlierTerms?: readonly LogPosition[];
 };

@@ -18,11 +18,12 @@ export function mayHoldMoreThan(
   { generation, tasks }: Pick<State, "generation" | "tasks">,
   logs: ReadonlyMap<number, LogEnd | null>,
 ): TaskState[] {
-  // Logs from a majority suffice. To be safe, a task whose membership is uncertain counts only as an unread voter.
+  // No write can be lost if the logs of a majority of the voters were read. To be safe, a task that may or may not be a
+  // voter counts only if its log is unread, and so against that majority.
   const read = tasks.filter(({ role, number }) => role === "voter" && logs.get(number));
   const unread = tasks.filter((task) => mayVote(task) && !logs.get(task.number));
   if (seed.generation === generation && read.length > unread.length) return [];
-  // If an earlier reseed already started from this seed, check only the tasks of later clusters.
+  // If an earlier reseed has already started a cluster from the task `seed`, check only the tasks of later clusters.
   const wasChosen = tasks.some(({ source }) => source === seed.number);
   return tasks.filter((task) => {
     if (task.role === "discarded" || task.generation < seed.generation + Number(wasChosen)) return false;

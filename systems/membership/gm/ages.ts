@@ -1,7 +1,7 @@
 /**
  * Sends neighbours the ages of the membership records of unreachable nodes. A node counts a record's age from when it
- * received it. Without this exchange, each new node would keep a dead name for another day, and pass it on to the next
- * new node.
+ * received it. Without this exchange, each new node would keep the record of a dead node for another day, and pass that
+ * record on to the next new node.
  *
  * Ages have their own message type. A receiver keeps the greater age, so the message may be lost, delayed or
  * duplicated.

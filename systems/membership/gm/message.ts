@@ -12,7 +12,7 @@ export type Summary = { readonly count: number; readonly high: number; readonly 
 /** How long ago any node first received this version of a record, as far as the sender knows. */
 export type RecordAge = RecordVersion & { readonly ageUs: number };
 
-/** A message of global membership. */
+/** A message of global membership (gm), the layer that spreads every node's record to all nodes. */
 export type GmMessage =
   | TableMessage
   | { readonly type: "ages"; readonly ages: readonly RecordAge[] }

@@ -46,7 +46,7 @@ type Walk = {
   page: number;
   /** The smallest number of values that the neighbour has requested in any response to the current page. */
   wantedMin: number;
-  /** How often the current page was sent since `wantedMin` last fell. */
+  /** The number of times that the current page was sent without progress, which is a decrease of `wantedMin`. */
   tries: number;
 };
 
@@ -267,7 +267,7 @@ export class Entropy {
     const { table } = this.#parts;
     const { walk, page } = message;
     const lacks = message.keys.filter(({ key, clock }) => table.get(key)?.clock.covers(clock) !== true);
-    // A busy node does not respond, so the neighbour repeats the page later.
+    // While this node is busy, respond only if it needs no values. Without a response, the neighbour resends the page.
     if (lacks.length === 0 || !this.#parts.isBusy())
       this.#send(from, { type: "answer", boot: this.#boot, walk, page, wanted: lacks.map(({ key }) => key) });
     const neighbour = this.#neighbours.get(from);
@@ -305,8 +305,8 @@ export class Entropy {
    * remain, the page is resent early to ask what it still lacks.
    */
   #serve(peer: string, neighbour: Neighbour, walk: Walk, wanted: readonly string[]): void {
-    // Pack several values into an "entries" message only if the neighbour has answered "ranges". Release 0.11.0 knows
-    // neither message.
+    // Pack several values into one "entries" message only if the neighbour has replied to a "ranges" message. That
+    // shows that it is newer than release 0.11.0, which supports neither message.
     const sent = this.#sendEntries(peer, wanted, (walk.comparison?.step ?? 0) > 0);
     if (wanted.length >= walk.wantedMin) return;
     if (walk.wantedMin !== Number.POSITIVE_INFINITY) walk.tries = 0;

@@ -130,7 +130,7 @@ class KvStore implements MembershipKv, OwnedWrites, Receipts, Closable {
       read: (key) => this.read(key),
     });
     const take = (bytes: Uint8Array, from: string): void => this.#takeLater(bytes, from);
-    // Anti-entropy may fill only half of the pending updates, so that local callers can still write.
+    // Let values from anti-entropy use at most half of `pendingMax`, so that local callers can still write.
     const isBusy = (): boolean => this.#pendingRepairs >= options.pendingMax / 2;
     this.#entropy = new Entropy({ host, options, overlay, routes, table, take, isBusy });
     multicast.subscribe(options.topic, ({ payload }) => this.#takeLater(payload, null));

@@ -30,7 +30,7 @@ export type EntropyMessage =
       readonly wanted: readonly string[];
     }
   | { readonly type: "entry"; readonly boot: number; readonly bytes: Uint8Array }
-  /** The sender's hashes of some ranges. The response echoes `walk` and `step`. */
+  /** Asks the receiver to compare the sender's hashes of some key ranges. The response echoes `walk` and `step`. */
   | {
       readonly type: "ranges";
       readonly boot: number;
@@ -38,7 +38,7 @@ export type EntropyMessage =
       readonly step: number;
       readonly hashes: readonly RangeHash[];
     }
-  /** The response to "ranges". It lists the ranges for which the responder has another hash. */
+  /** The response to "ranges". It lists the key ranges whose hashes differ between the two nodes. */
   | {
       readonly type: "differences";
       readonly boot: number;

@@ -1,6 +1,6 @@
 /**
- * Writes that replace everything that one node, the owner, has written to a key. The balancer's directory publishes a
- * node's backends in this way.
+ * Implements an owner's write, which replaces everything that one node, the owner, has written to a key. The balancer's
+ * directory publishes a node's backends in this way.
  *
  * An ordinary write needs a new actor for each boot, because a node that has lost its disk must not supersede updates
  * that it has forgotten. An owner's write should supersede them. So all its boots share one actor, and the key's clock
@@ -15,9 +15,9 @@ import type { KvContext, KvResult, KvUpdate } from "../membership.ts";
 import { applyUpdates, type KvState, kvMap, plainValue } from "./value.ts";
 
 /**
- * The map's `requestOp` with an `owner`, whose earlier writes to the key it replaces. It is not part of the public API.
- * `updates` must add all set members that the owner publishes, and remove its other ones, so that a map which ignores
- * `owner` gets the same value. A node other than the owner may only remove members.
+ * An internal form of the map's `requestOp`. With `owner`, the write replaces that node's earlier writes to the key.
+ * `updates` must add every set member that the owner publishes, and remove those that it has withdrawn, so that a map
+ * which ignores `owner` gets the same value. A node other than the owner may only remove members.
  */
 export type OwnedWrites = {
   requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[], owner?: string): Promise<KvResult>;
@@ -26,17 +26,18 @@ export type OwnedWrites = {
 const STEP_MAX = 1_000;
 
 /**
- * Returns the first dot counter of a boot, which grows with the boot id. Small ids count boots, and are a billion
- * counters apart. Large ids are times in milliseconds, and are a thousand apart. The result is a safe integer.
+ * Returns the counter at which a boot's writes start. It grows with the boot id, and is a safe integer. A small id is a
+ * boot count, and reserves a billion counters. A large id is a time in milliseconds, and reserves a thousand.
  */
 function firstCounterOf(bootId: number): number {
   return Math.min(bootId, 1e6) * 1e9 + Math.min(bootId, 7e12) * 1e3;
 }
 
 /**
- * Applies a write that replaces the entries of `owner` to a key's clock and state. Returns true if it also removes a
- * set member that another actor has added, such as a boot of release 0.11.0. The caller must then also record it as an
- * ordinary write, because the owner's counter does not show whether a value includes that removal.
+ * Applies a write that replaces the earlier writes of `owner`, changing the key's clock and state in place. Returns
+ * true if the write also removes a set member that another actor has added, such as a boot of release 0.11.0. The
+ * caller must then record an ordinary write too, because the owner's counter does not show whether a value includes
+ * that removal.
  */
 export function applyOwned(
   host: Host,
@@ -46,9 +47,9 @@ export function applyOwned(
 ): boolean {
   const actor = `${owner}#all`;
   const known = clock.get(actor);
-  // A node other than the owner adds 1, so that it supersedes only the write that it has seen. If the owner's boot id
-  // is lower than an earlier one, its write may lose and is then repeated. The owner adds a random amount, so that two
-  // such boots are unlikely to use the same counter.
+  // Choose the write's counter. A node other than the owner adds 1, so that it supersedes only the write it has seen.
+  // The owner skips to the first counter of its boot. If its boot id has decreased, its write may lose and be repeated.
+  // The owner therefore adds a random amount, so that two such boots are unlikely to use the same counter.
   const ownCounter = (): number => Math.max(firstCounterOf(bootIdOf(host)), known + host.random.between(2, STEP_MAX));
   const counter = owner === host.name ? ownCounter() : known + 1;
   kvMap.store.reset(state.store, Clock.of([{ actor, counter }]));

@@ -9,21 +9,21 @@ export const DATAGRAM_BYTES_MAX = 16_384;
 /** The size of a burst: one response to a request for values stops once it has reached this many bytes. */
 export const BURST_BYTES = 65_536;
 /**
- * What a large value counts towards `BURST_BYTES`. Such a value is sent in acknowledged fragments, so it cannot
- * overflow the receiver's buffer, but the socket queues only 16 of them.
+ * The number of bytes that a large value counts towards `BURST_BYTES`, whatever its real size. Such a value is sent in
+ * acknowledged fragments, so it cannot overflow the receiver's buffer. But the socket queues only 16 such values.
  */
 const PIECED_VALUE_BYTES = BURST_BYTES / 16;
-/** The longest encoding of a counter. */
+/** Maximum size of an encoded counter of a key's clock. */
 const COUNTER_BYTES_MAX = 8;
 
-/** Removes the keys of the next page from the end of `entries`, and returns them in that order. */
+/** Removes the entries for the next page from the end of `entries`. Returns their keys and clocks, last entry first. */
 export function takePage(entries: KvEntry[], keysMax: number): KeyClock[] {
   const page: KeyClock[] = [];
   let bytes = 0;
   while (entries.length > 0 && page.length < keysMax) {
     const { key, clock } = entries.at(-1)!;
     bytes += sizeOfText(key) + 1;
-    // An actor's name is written once in a page, so this is an upper bound.
+    // Count each actor's name for every key. This overestimates the size, because a page encodes each name only once.
     for (const { actor } of clock.entries) bytes += 2 + sizeOfText(actor) + COUNTER_BYTES_MAX;
     if (bytes > DATAGRAM_BYTES_MAX && page.length > 0) break;
     page.push({ key, clock });
@@ -32,7 +32,10 @@ export function takePage(entries: KvEntry[], keysMax: number): KeyClock[] {
   return page;
 }
 
-/** Takes encoded entries up to about `BURST_BYTES`, and groups them by datagram: one each, unless `isPacked`. */
+/**
+ * Takes the encoded entries up to about `BURST_BYTES` in total, and groups them into datagrams. Each entry gets its own
+ * datagram, unless `isPacked`.
+ */
 export function burstOf(entries: readonly KvEntry[], isPacked: boolean): Uint8Array[][] {
   const datagrams: Uint8Array[][] = [];
   let [burstBytes, freeBytes] = [0, 0];

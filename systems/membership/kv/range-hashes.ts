@@ -15,10 +15,10 @@ const LEAVES = FANOUT * FANOUT * FANOUT;
 const QUESTION_RANGES_MAX = 512;
 
 export class RangeHashes {
-  /** Two 32-bit words for each range. */
+  /** The 64-bit hash of each range, stored as two 32-bit words: first the low word, then the high word. */
   readonly #words: Int32Array = new Int32Array(2 * (FIRST_LEAF + LEAVES));
 
-  /** Adds a version of a key, or removes it if it was added before. */
+  /** XORs the hash of a key and its clock into the ranges that contain the key. A second such call undoes the first. */
   toggle({ key, clock }: KeyClock): void {
     const hash = new Hash().text(key);
     let range = leafOf(hash);
@@ -33,7 +33,7 @@ export class RangeHashes {
     }
   }
 
-  /** Returns 53 bits of a range's hash. It is 0 for an empty range, and for a number that is no range. */
+  /** Returns 53 bits of a range's hash, or 0 if the range is empty or does not exist. */
   of(range: number): number {
     return (this.#words[2 * range + 1]! >>> 11) * 0x1_0000_0000 + (this.#words[2 * range]! >>> 0);
   }

@@ -5,7 +5,7 @@
 import type { KvEntry } from "./entry.ts";
 import { RangeHashes } from "./range-hashes.ts";
 
-/** A key's entry, in a list that is ordered by the number of each key's last change. */
+/** A node of the table's linked list of entries. The list is ordered by `change`, the number of a key's last change. */
 type Slot = { entry: KvEntry; change: number; older: Slot | null; newer: Slot | null };
 
 /** Up to this many new keys are inserted into the sorted keys one by one. For more, sorting again is faster. */

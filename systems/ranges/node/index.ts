@@ -60,7 +60,7 @@ export async function connect(
     address: nodes.every((node) => node.startsWith("127.")) ? "127.0.0.1" : "0.0.0.0",
     resolve: (name) => name,
     clusterKey,
-    // The client's port only receives replies, so it may be open. The servers enforce the cluster key, if any.
+    // Allow a client without a cluster key, as its port only receives replies. The servers enforce the key, if any.
     acceptsOpenAccess: true,
     onLog: ({ level, message }) => {
       if (level === "warn") warning = ` ${message}`;

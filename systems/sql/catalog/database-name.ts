@@ -30,7 +30,8 @@ export class DatabaseName {
     const stored = await this.#db
       .run((txn) => txn.update(DATABASE_NAME, (name) => name ?? own))
       .catch((error: unknown) => {
-        // Only this internal write is ambiguous, and not the client's transaction. So report a retryable error.
+        // Report an ambiguous commit as a retryable error. Only this internal write has an unknown outcome, and the
+        // client's own transaction does not.
         throw error instanceof AmbiguousCommitError ? new TransactionRetryError("unavailable") : error;
       });
     this.#compare(stored);

@@ -77,7 +77,7 @@ function targetsOf(statement: Node): RangeVar[] {
 
 export class OpenTables {
   readonly database: Database;
-  /** The session's database name, which is checked against the store's before a relation is used. Null skips that. */
+  /** The session's database name, which must match the store's before a relation is used. Null skips that check. */
   readonly databaseName: DatabaseName | null;
   readonly #transaction: LockingTransaction;
   readonly #held = new Map<Bytes, Held>();

@@ -58,7 +58,8 @@ export function ddlTagOf(statement: Node): string | null {
 
 export async function runDdl(statement: Node, execution: Execution, catalog: Catalog): Promise<void> {
   const { databaseName } = execution.tables;
-  // Check the database name, or give it to an unnamed store. Other statements do so when they lock a relation.
+  // Before a CREATE or a DATABASE statement, check the session's database name, or give that name to an unnamed store.
+  // Other statements do the same when they lock a relation.
   if (databaseName !== null && /^CREATE|DATABASE$/.test(ddlTagOf(statement)!)) await databaseName.claim();
   const editor = new Editor(execution, catalog);
   await editor.lockEnums("DropStmt" in statement || "CommentStmt" in statement ? [] : statement);

@@ -159,7 +159,10 @@ async function renameSequence(editor: Editor, old: RelationName, name: string): 
     editor.change(user, ({ columns }) => ({ columns: withSequences(columns, replace) }));
 }
 
-/** Unlike Postgres, this renames the session's own database, since there is no other. Open sessions continue. */
+/**
+ * Renames the store's only database. Unlike in Postgres, a session may rename the database that it is connected to, and
+ * open sessions continue.
+ */
 async function renameDatabase({ execution }: Editor, from: string, to: string): Promise<void> {
   const { transaction, waiting, environment } = execution;
   const [locked] = await transaction.lock([DATABASE_NAME], "update", waiting);

@@ -94,7 +94,8 @@ export async function runFrontEnd(
   };
   const tcp = listenTls === undefined ? [{ port: listen.port, address: listen.host }] : [];
   const isPlainPort = (port: number, protocol: string): boolean => protocol === "TCP" && port === listen.port;
-  // start.ts has already checked the authentication of SQL clients. The only other port just receives replies.
+  // Skip the host's check for ports that are open without a cluster key. start.ts has already checked that SQL clients
+  // are authenticated, and the only other port just receives replies.
   const base = { ...hooks, acceptsOpenAccess: true };
   const common = { ...base, ports: { tcp }, isPlainPort };
   // The socket that receives the cluster's replies binds to loopback only if all cluster nodes are on loopback. It does
@@ -108,7 +109,8 @@ export async function runFrontEnd(
           directory: store.directory,
           format: { name: "sql", version: store.engine === undefined ? 1 : 3 },
           hasFreeBytes: hasUpkeep,
-          // The command has already checked for lost data, and honoured its `--accept-data-loss` flag.
+          // Skip the host's check for lost files. The command has already made that check, honouring
+          // `--accept-data-loss`.
           acceptsDataLoss: true,
         })
       : runStateless(program, { ...common, name: `sql-${randomUUID()}`, address, resolve: (name) => name });

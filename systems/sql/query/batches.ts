@@ -168,7 +168,10 @@ export function keyOfRow(expressions: readonly Expression[], values: Row, start 
 /** A key of a hash table in memory. */
 export type HashKey = string | number;
 
-/** Like `keyOfRow`, except that a single integer is its own key, which is several times as fast to look up. */
+/**
+ * Returns the hash table key of a row. It is `keyOfRow`, except that a single integer is returned as a number, which is
+ * several times as fast to look up.
+ */
 export function hashKeyOf(expressions: readonly Expression[], values: Row): HashKey {
   const type = expressions.length === 1 && values[0] !== null ? expressions[0]!.type : null;
   const isInteger = type === TYPES.int4 || type === TYPES.int8 || type === TYPES.int2;

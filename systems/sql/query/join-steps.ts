@@ -26,12 +26,12 @@ const BATCH_SIZE = 256;
 /** An index lookup, and each row that it fetches, cost about as much as scanning this many rows into a hash table. */
 const ROWS_PER_FETCH = 12;
 /**
- * Beyond this many lookups and fetched rows, a lookup join also scans the table to build a hash table. It spends as
- * much on the scan as on its past lookups and those expected for outer rows already read. So it costs at most about
- * twice as much as the better of the two plans.
+ * After this many index lookups and fetched rows, a lookup join also starts to scan the table into a hash table. The
+ * scan gets as much work as the lookups so far, plus the lookups expected for the outer rows already read. The join
+ * therefore costs at most about twice as much as the better of the two plans.
  */
 const FETCHES_BEFORE_HASH = 512;
-/** The number of lookups from which the cost of later ones is estimated. */
+/** The number of index lookups that a join must have made before it estimates the cost of further lookups. */
 const SAMPLE_LOOKUPS = 16;
 /**
  * Maximum size of the hash table that a lookup join builds alongside its lookups: half of a statement's default memory
@@ -163,7 +163,7 @@ export function lookupJoin(
       let added = 0;
       for (const found of rows) {
         const values = inner.map(({ column }) => columnOf(found, column!.index));
-        // Charge twice the stored size, because decoding the row later needs about as much memory again.
+        // Count twice the row's stored size as memory, because decoding it later needs about as much again.
         added += add(buckets, found, values, sizeOfRow([]) + 2 * found.stored.length);
       }
       if (bytes + added > OPTIONAL_HASH_BYTES_MAX || !memory.tryCharge(added)) {
@@ -190,7 +190,8 @@ export function lookupJoin(
       }
     }
     const isScanDue = (ahead: number): boolean => {
-      // Include the expected lookups for the `ahead` outer rows, unless the query has a limit and may stop before them.
+      // Estimate the lookups for the `ahead` outer rows that are still to come, as a share of the lookups so far. Leave
+      // them out if the query has a limit, because it may stop before those rows.
       const share = wanted === Infinity && done.lookups >= SAMPLE_LOOKUPS ? ahead / done.lookups : 0;
       return (done.fetches * (1 + share) - FETCHES_BEFORE_HASH) * ROWS_PER_FETCH > done.scanned;
     };

@@ -32,7 +32,7 @@ export async function openDirectory(directory: string, format: DataFormat, isDis
   if (typeof directory !== "string" || directory === "")
     throw new StorageError("INVALID_ARGUMENT", "The directory must be a path.");
   try {
-    // `openStore` detects lost files itself, and reports them as a StorageError.
+    // Skip the host's check for lost files. `openStore` detects them itself, and reports them as a StorageError.
     return await openHost({ directory, format, isDiskOrdered, acceptsDataLoss: true });
   } catch (error) {
     if (!(error instanceof StartError)) throw error;

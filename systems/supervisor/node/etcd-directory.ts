@@ -126,7 +126,7 @@ function readLog(directory: string): Log {
       if (type === RECORD.state) commit = fields.number(3);
       if (type === RECORD.snapshot) snapshot = { term: fields.number(2), index: fields.number(1) };
       if (type !== RECORD.entry) continue;
-      // An entry record overwrites all earlier entries from its index on.
+      // In etcd's log, an entry replaces all earlier entries with the same or a higher index, so drop those first.
       const entry = { term: fields.number(2), index: fields.number(3) };
       while (entries.length > 0 && entries.at(-1)!.index >= entry.index) entries.pop();
       entries.push(entry);

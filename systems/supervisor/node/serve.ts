@@ -48,7 +48,7 @@ export async function serveSupervisor(config: SupervisorConfig): Promise<void> {
     await runProgram((host) => run(host, config, layout, listener), {
       directory,
       format: { name: "supervisor", version: 1 },
-      // `verify` does this check instead: it refuses a directory that has had members but has lost its state.
+      // Skip the host's check for lost files. `verify` refuses a directory that has had members but lost its state.
       acceptsDataLoss: true,
       verify: (disk) => verify(disk, directory, layout),
     });
