@@ -7,8 +7,8 @@ import { COMMON_SETTINGS, type Setting, type SettingsSpec } from "../run/setting
 import type { RunSizes } from "./load.ts";
 
 /**
- * Returns the run classes of a workload. `bulkSize` is the number of operations in a run with `hasBulk`, which makes
- * thousands at once, in percent of the usual number. It is undefined if the workload has no such runs.
+ * Returns the run classes of a workload. A run with `hasBulk` makes thousands of calls at once. `bulkSize` is the
+ * number of operations in such a run, in percent of the usual number, or undefined if the workload has no such runs.
  */
 export function classesOf({ small, medium, full }: RunSizes, bulkSize: number | undefined): RunClass[] {
   const ofSize = (size: number, own: RunClass["settings"] = {}): Pick<RunClass, "cost" | "settings"> => ({
@@ -32,16 +32,17 @@ export function classesOf({ small, medium, full }: RunSizes, bulkSize: number | 
   ];
 }
 
-/** A run that every campaign has: the number at the end of its seed, its class, and further settings. */
+/** One of the first runs of every campaign. `run` is the number at the end of its seed, as in "base/2". */
 type FirstRun = { readonly run: number; readonly class?: string; readonly settings?: RunClass["settings"] };
 
 const CALM = { hasFaults: false, healing: "all" };
 
 /**
- * A campaign begins with small runs, whose failures come early and are easy to read. Only a run without faults can
- * treat every error or hang as a failure, and a short campaign would often draw no such run. So four of the first 20
- * runs have no faults, each with a different kind of concurrency. The first of them has no bursts of calls, which would
- * excuse a timeout. One run has `hasBulk`, which fewer than one seed in a hundred may draw.
+ * The classes and settings of a campaign's first runs. Small runs come first, because their failures are quick to find
+ * and easy to read. Only a run without faults can treat every error or hang as a failure, and a short campaign would
+ * often draw no such run. So four of the first 20 runs have no faults, each with a different kind of concurrency. The
+ * first of those four has no bursts of calls, which would excuse a timeout. Run 30 has `hasBulk` (thousands of calls at
+ * once), which fewer than one seed in a hundred may draw.
  */
 const FIRST_RUNS: readonly FirstRun[] = [
   { run: 0, class: "small", settings: { startsOnDemand: false } },
@@ -65,8 +66,8 @@ const FIRST_RUNS: readonly FirstRun[] = [
 ];
 
 /**
- * Returns the workload's settings with `hasFaults` and `hasUnreliableNetwork` added. Each setting's `inRuns` gets the
- * values that `FIRST_RUNS` fixes.
+ * Returns the workload's settings with `hasFaults` and `hasUnreliableNetwork` added. The values that `FIRST_RUNS` fixes
+ * for a setting are copied into that setting's `inRuns`.
  */
 export function withClassSettings(classes: readonly RunClass[], sizes: RunSizes, settings: SettingsSpec): SettingsSpec {
   const { hasFaults } = COMMON_SETTINGS;
@@ -82,7 +83,7 @@ export function withClassSettings(classes: readonly RunClass[], sizes: RunSizes,
   return Object.fromEntries(Object.entries<Setting>(all).map(withFirstRuns));
 }
 
-/** Declares the setting of runs that are short and dense, and whose only faults are a very unreliable network. */
+/** Declares `hasUnreliableNetwork`: a short run with overlapping calls, whose only faults are late or lost messages. */
 function unreliableSetting({ medium }: RunSizes, settings: SettingsSpec): Setting {
   return {
     kind: "boolean",
@@ -93,8 +94,8 @@ function unreliableSetting({ medium }: RunSizes, settings: SettingsSpec): Settin
       hasFaults: [true],
       healing: ["all"],
       runSize: [medium],
-      // Require that the setting `storm` is not given. This kind of run has no other faults, so it must not be drawn if
-      // `--set` asks for a storm of faults.
+      // The empty list keeps this setting from being drawn if `--set` fixes `storm`. A run with an unreliable network
+      // has no other faults, so it could not have the requested storm.
       storm: [],
       ...("hasVolleys" in settings && { hasVolleys: [true] }),
       ...("hasBulk" in settings && { hasBulk: [false] }),

@@ -15,7 +15,7 @@ export type Ledger = {
   readonly remove: Map<string, Entry[]>;
   /** For each item that may have been updated, the names of its fields before the first update. */
   readonly updated: Map<string, readonly string[]>;
-  /** For each key or item, the values that its updates wrote. `overwrite` has the outcomes of those updates. */
+  /** For each key or item, the values of all attempted updates. `overwrite` lists the acknowledged updates. */
   readonly offered: Map<string, readonly string[]>;
   readonly overwrite: Map<string, Entry[]>;
 };

@@ -120,7 +120,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     problemWith: ({ cas }) => (cas && !hasCas ? "cas() is not called unless the workload has hasCas: true." : null),
     killsParticipants: false,
     coldStarts: !isCache && { readsFirst: true },
-    // The entries of a cache expire.
+    // A cache's entries expire, so its guarantee depends on the clock, and clock steps are not injected by default.
     measuresTime: isCache,
     usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
@@ -228,7 +228,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
       operations: spreadWithReserve(OPERATIONS, (random, id) =>
         random.chance(700_000) ? { f: "add", value: `e${id}` } : READ,
       ),
-      // Add a new element in each round. The checker would report a repeated one as read before it was added.
+      // Add a new element in each round. If an element were added twice, the checker would report it as read too early.
       livenessOperations: (process, { clients }, round = 0) =>
         stepsOf(process, { f: "add", value: `last${round * clients.length + process + 1}` }),
       finalOperations: (context) => byEach(context, READ),

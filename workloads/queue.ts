@@ -228,7 +228,8 @@ function invoker(
     await workFor(host, context, host.random.below(isLong ? jobUs : Math.ceil(jobUs / 20)));
     report(host, job, "finished", queue);
   };
-  // This function runs in the first event of the participant's boot.
+  // Offer `handle` to the participant's child processes and threads. `current()` identifies the participant's boot,
+  // because this code runs in that boot's first event.
   childFunctions.set(current()!, (child) => ({
     handle: (job: unknown, queue: Name = names[0]) => handle(child, queue, job),
   }));

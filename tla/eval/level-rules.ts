@@ -115,7 +115,10 @@ function levelIn(operators: Operators, node: Node, within: LevelScope): number {
   }
 }
 
-/** Adds bound variables to a scope, at constant level. They may shadow a state variable that is declared later. */
+/**
+ * Returns a scope with the bound variables `names` added at constant level. They hide state variables of the same name,
+ * which a module may declare later.
+ */
 function withBound(names: readonly string[], within: LevelScope): LevelScope {
   if (names.length === 0) return within;
   return { scope: within.scope, locals: new Map([...within.locals, ...names.map((name) => [name, 0] as const)]) };

@@ -47,7 +47,10 @@ export function levelOf(node: Node, scope: Scope): number {
   }
 }
 
-/** Returns the scope inside a quantifier or LAMBDA, whose variables hide any state variables that are declared later. */
+/**
+ * Returns the scope for the body of a quantifier or LAMBDA. Its bound variables hide state variables of the same name,
+ * which a module may declare later.
+ */
 function binderScope(node: Node, scope: Scope): Scope {
   const hiding = namesBoundBy(node).filter((name) => lookup(scope, name)?.kind === "variable");
   if (hiding.length === 0) return scope;

@@ -136,9 +136,9 @@ function isReplaced({ override, value }: DefinitionEntity): boolean {
 }
 
 /**
- * Applies a configuration's override, such as `Send <- MCSend`, to the instances of the module too, as TLC does. It
- * then holds inside `I!Next`, while `MCSend` can still call the original as `I!Send`. An instance that substitutes a
- * constant or variable keeps its own definition, because the override refers to those of the specification.
+ * Applies a configuration's override, such as `Send <- MCSend`, to the instances of the module too, as TLC does. The
+ * override then applies inside `I!Next`, while `MCSend` can still call the original as `I!Send`. An instance that
+ * substitutes a constant or variable keeps its own definition, because the override uses the unsubstituted names.
  */
 function replaceInInstances(library: Library, replaced: DefinitionEntity): void {
   const declared = [...replaced.scope.names].filter(([, { kind }]) => kind === "constant" || kind === "variable");

@@ -157,7 +157,7 @@ export function toJson(m: Machine, value: Value): unknown {
 export function fromJson(m: Machine, data: unknown): Value {
   if (typeof data === "boolean" || typeof data === "string") return typeof data === "string" ? m.u.string(data) : data;
   if (typeof data === "number")
-    // TLC drops the fraction of a number.
+    // Truncate a fractional number, as TLC does.
     return Math.abs(data) <= Number.MAX_SAFE_INTEGER
       ? Math.trunc(data) + 0
       : fail(`the JSON number ${data} is too large`);
@@ -252,7 +252,8 @@ export const tlcModules: Readonly<Record<string, BuiltinModule>> = {
       ToJson: pure(1, (m, args) => m.u.string(JSON.stringify(toJson(m, args[0]!)))),
       ToJsonArray: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonArray(m, args[0]!)))),
       ToJsonObject: pure(1, (m, args) => m.u.string(JSON.stringify(toJsonObject(m, args[0]!)))),
-      // As in TLC, reading a file or the environment is constant-level, so a definition that loads a trace runs once.
+      // As in TLC, operators that read a file or the environment count as constants. A definition that loads a trace is
+      // therefore evaluated only once.
       JsonDeserialize: pure(1, (m, args) => readJson(m, args[0]!, false)),
       ndJsonDeserialize: pure(1, (m, args) => readJson(m, args[0]!, true)),
       JsonSerialize: refuseWriting,

@@ -55,8 +55,8 @@ export function asserting(assert: Assertion): Check {
 }
 
 /**
- * Returns the arguments for each call of the user's `assert`: one call for the final reads, and one for those after
- * each cold start. They are kept apart because an assertion may sum up its final reads.
+ * Returns the arguments for each call of the user's `assert`. It is called once with the first final reads, and again
+ * with the final reads after each cold start. The rounds are separate because an assertion may add up its final reads.
  */
 function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Pick<Failure, "calls" | "finals">[] {
   if (spans.length === 0) return [{ calls: all, finals: [] }];
