@@ -8,7 +8,7 @@ export const REPLICAS = ["n1", "n2", "n3"];
 export const QUORUM = 2;
 
 type Seat = { promised: number; accepted: { term: number; guest: string } | null };
-/** Without a guest, a request asks for the promise to refuse lower terms. With a guest, it asks to accept that guest. */
+/** A Paxos request. Without a guest, it asks for a promise to refuse lower terms. Otherwise it proposes the guest. */
 type Request = { seat: number; term: number; guest?: string };
 type Vote = Seat & { isGranted: boolean };
 
@@ -31,7 +31,7 @@ export async function startReplica(host: Host) {
       }
     },
   });
-  // One call is enough: Seedbed reads the function again after each event. Make it once the data is loaded.
+  // Expose the state to the invariants, once it is loaded. Seedbed calls this function again after each event.
   host.observe("state", () => ({ seats }));
   protocol.serve(host, { vote: (request) => journal.append(request) });
 }
@@ -84,7 +84,7 @@ import { QUORUM, REPLICAS, startClient, startReplica } from "./paxos.js";
 const CLIENTS = ["c1", "c2", "c3"];
 const PAIRS = CLIENTS.flatMap((one, i) => CLIENTS.slice(i + 1).map((other) => [one, other]));
 
-// Each must be true after every event. \`states\` has what each host exposes, or exposed last if it is down.
+// Each invariant must hold after every event. \`states\` has each host's exposed state, or its last one if it is down.
 const invariants: Invariants = {
   "acknowledged-on-quorum": ({ states, calls }) =>
     calls
