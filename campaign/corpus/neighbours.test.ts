@@ -3,7 +3,7 @@ import type { Fault, Plan } from "../../nemesis/index.ts";
 import { chaosEndUs, SETUP_US } from "../../run/timeline.ts";
 import { resolveInput } from "../../run/resolve.ts";
 import { loadScenario } from "../catalog.ts";
-import { costOf, neighboursWithin, neighbourOf, type Origin } from "./neighbours.ts";
+import { costOf, MOVES, neighboursWithin, neighbourOf, type Origin } from "./neighbours.ts";
 import { withUnresolvedTargets } from "../shrink/plans.ts";
 
 const kv = await loadScenario({ name: "kv", file: null });
@@ -80,6 +80,15 @@ test("both origins are searched in any order, and one without a plan gets only o
   expect(neighbours([bare, full])).toEqual(inputs);
   expect(inputs[0]).toEqual({ seed: "bare", reseeds: [{ atEvent: 1, seed: "bare~near/0" }] });
   expect(new Set(inputs.map(({ seed }) => seed))).toEqual(new Set(["bare", "1"]));
+});
+
+test("the smallest budget tries every move, and twice that budget tries each move with both origins", () => {
+  const inputs = neighbours([full, { ...full, isShrunk: true, input: { ...full.input, seed: "2" } }]);
+  const reseededAt = (some) => some.map(({ reseeds }) => reseeds[0].atEvent).sort();
+  const expected = MOVES.map(({ keptShare }) => 1 + keptShare * full.events).sort();
+  expect(reseededAt(inputs.slice(0, MOVES.length))).toEqual(expected);
+  for (const origin of ["1", "2"])
+    expect(reseededAt(inputs.slice(0, 2 * MOVES.length).filter(({ seed }) => seed === origin))).toEqual(expected);
 });
 
 test("long runs get fewer variations in a short campaign, and all of them in a long one", () => {
