@@ -77,7 +77,7 @@ function crashes(stage: Stage, all: readonly string[], when: When, forUs: number
   });
 }
 
-/** Divides the replicas that may crash into minorities. If no replica may stay down, the only minority is empty. */
+/** Returns minorities that cover the replicas that may crash. If none may stay down, the only minority is empty. */
 function minoritiesOf(random: Random, replicas: readonly string[], crashing: readonly string[]): string[][] {
   const size = (replicas.length - 1) >> 1;
   const left = random.shuffle(replicas.filter((host) => crashing.includes(host)));

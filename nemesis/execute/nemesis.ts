@@ -139,7 +139,7 @@ export class Nemesis {
     }
   }
 
-  /** Ends those active faults of cold starts for which `isEnded` returns true. */
+  /** Ends each active fault for which `isEnded` is true. After `healAll`, only faults of cold starts are active. */
   healAfterReads(isEnded: (fault: Fault) => boolean): void {
     for (const execution of this.#executions)
       if (execution.state === "active" && isEnded(execution.fault)) this.#heal(execution);

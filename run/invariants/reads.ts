@@ -31,7 +31,7 @@ export class Reads {
   readonly #all: Read[] = [];
   readonly #readsMax: number;
 
-  /** After `readsMax` reads, each further read throws, which ends the evaluation. */
+  /** Once more than `readsMax` reads are recorded, each further read throws, which ends the evaluation. */
   constructor(readsMax: number) {
     this.#readsMax = readsMax;
   }

@@ -18,7 +18,7 @@ export type Standing = "reachable" | "unreachable" | "gone";
 
 export class Listing {
   readonly #published: readonly Omit<PublishedBackend, "isReachable">[];
-  /** Each publishing node's status at the time when `#backends` was built. It is null until the first build. */
+  /** Each publishing node's status at the time when `#backends` was built. Each is null until the first build. */
   readonly #standings: Map<string, Standing | null>;
   #backends: readonly PublishedBackend[] = [];
 

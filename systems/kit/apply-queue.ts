@@ -106,7 +106,10 @@ export class ApplyQueue {
     if (!this.#isPolling) this.#host.spawn("apply", () => this.#poll());
   }
 
-  /** Measures how long a promise stays pending. It uses `sleep`, which unlike a timer keeps a Node process alive. */
+  /**
+   * Marks the queue as stuck if the promise that `apply` returned stays pending for `#waitSeconds`. It polls with
+   * `sleep`, which unlike a timer keeps a Node process alive.
+   */
   async #poll(): Promise<void> {
     if (this.#isPolling) return;
     this.#isPolling = true;

@@ -54,7 +54,7 @@ export class SnapshotDraft {
     return this.unsyncedBytes > BACKLOG_BLOCKS_MAX * this.#folder.blockBytes;
   }
 
-  /** Appends bytes, which must not change afterwards. It does no I/O, so a `sync` handler may call it. */
+  /** Appends bytes, which must not change afterwards. It does no I/O, and queues no microtask. */
   add(bytes: Uint8Array): void {
     const { blockBytes } = this.#folder;
     this.#rest = new Chunks([...this.#rest.parts, bytes]);

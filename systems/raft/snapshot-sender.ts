@@ -45,7 +45,10 @@ export class SnapshotSender {
     this.#init = init;
   }
 
-  /** Sends a chunk of `snapshot`, and reads its data from the file if needed. A `sync` handler may call this. */
+  /**
+   * Sends a chunk of `snapshot`. Data in a file is read and sent in a later event. So this call queues no microtask,
+   * and is safe in a callback that was registered with `sync: true`.
+   */
   send(chunk: SnapshotChunk | RepairChunk, snapshot: Snapshot): void {
     const { host, folder, send } = this.#init;
     if (!(snapshot.data instanceof FiledData)) {

@@ -326,7 +326,7 @@ export type CampaignPage = {
   readonly notes?: readonly string[];
   /** A sentence on the runs that were repeated to check determinism. */
   readonly determinism?: string;
-  /** Everything that was skipped, never reached or tested too little. */
+  /** What was skipped, never reached or tested too little, apart from the lines in `vacuous`. */
   readonly leftOut: readonly string[];
   /** The table that compares costs with the baseline. The first row has the headings. */
   readonly costs?: readonly { readonly cells: readonly string[]; readonly ratio: number; readonly change: string }[];

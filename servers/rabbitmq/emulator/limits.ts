@@ -9,8 +9,8 @@ const RESUME_SHARE = 0.8;
 const LATENESS = { ms: 5, messagesMax: 32 };
 
 /**
- * An AMQP channel that publishes. Once the broker has confirmed all its messages, it counts as notified that a queue is
- * full, so that queue accepts no more from it.
+ * An AMQP channel that publishes. A full quorum queue accepts a few more messages, until its notice to stop has reached
+ * the channel (`LATENESS`). A channel whose messages are all confirmed is assumed to have received that notice.
  */
 export type Publisher = { readonly hasAllConfirms: boolean };
 
