@@ -12,16 +12,11 @@ import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
 import { sweep } from "../sweep.ts";
-import { blocksOf, pageNames, readPage, repository } from "./pages.ts";
+import { blocksOf, linksOf, pageNames, readPage, repository } from "./pages.ts";
 
 test("every link of every page leads to a file", () => {
   const broken = pageNames().flatMap((name) =>
-    [
-      ...readPage(name)
-        .replace(/^```go\n.*?^```/gms, "")
-        .matchAll(/\]\((?!https?:)([^)#\s]+)/g),
-    ]
-      .map(([, target]) => path.join(path.dirname(name), target!))
+    linksOf(name)
       .filter((target) => !fs.existsSync(path.join(repository, target)))
       .map((target) => `${name}: ${target}`),
   );

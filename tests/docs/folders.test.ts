@@ -4,7 +4,7 @@ import * as path from "node:path";
 import { globSync } from "tinyglobby";
 import { expect, test } from "vitest";
 import { SOURCE_FOLDERS } from "../../runtime/sources/layers.ts";
-import { folderPages, pageNames, readPage, repository } from "./pages.ts";
+import { folderPages, linksOf, pageNames, readPage, repository } from "./pages.ts";
 
 /** The scenarios' page names files by the system of each section, and is no map of its folder. */
 const MAPS = folderPages().filter((name) => name !== "scenarios/README.md");
@@ -46,8 +46,11 @@ test("ARCHITECTURE.md or the README above links to each folder's README", () => 
   expect(folderPages().filter((name) => !isLinked(name))).toEqual([]);
 });
 
-test("the package has every page, so that links between pages also work in an installation", () => {
+test("the package has every page and every file that they link to, so that links work in an installation", () => {
   const { files } = JSON.parse(readPage("package.json"));
   const packed = globSync(files, { cwd: repository, ignore: ["**/node_modules/**", "dist/**"] });
-  expect(pageNames().filter((name) => !packed.includes(name))).toEqual([]);
+  const linked = packed.filter((name) => name.endsWith(".md")).flatMap(linksOf);
+  const isPacked = (target) => packed.some((name) => name === target || name.startsWith(path.join(target, "/")));
+  expect(linked.length).toBeGreaterThan(1_000);
+  expect([...new Set([...pageNames(), ...linked])].filter((target) => !isPacked(target))).toEqual([]);
 });

@@ -36,6 +36,12 @@ export function pageNames(): string[] {
   return [...pages, ...folderPages()];
 }
 
+/** The files and folders that a page links to, relative to the repository. Calls of Go generics resemble links. */
+export function linksOf(name: string): string[] {
+  const text = readPage(name).replace(/^```go\n.*?^```/gms, "");
+  return [...text.matchAll(/\]\((?!https?:)([^)#\s]+)/g)].map(([, target]) => path.join(path.dirname(name), target!));
+}
+
 /** The files of a project in examples/, by their path in it. */
 export function exampleFiles(name: string): { [file: string]: string } {
   const folder = path.join(repository, "examples", name);
