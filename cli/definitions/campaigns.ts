@@ -40,7 +40,7 @@ const CAMPAIGN_INPUT = {
   flags: {
     seed: list("run exactly this seed"),
     seeds: text(
-      "N: this many for each scenario, and a few more if they test too little; unlimited: until --time-limit or --bail; A..B: exactly these, without the corpus",
+      "N: this many for each scenario, and a few more if they test too little; unlimited: until --time-limit or --bail; A..B: these, and any needed runs without faults, but not the corpus",
     ),
     base: BASE,
     set: SET,

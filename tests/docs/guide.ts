@@ -9,12 +9,11 @@ export function guidePages(): string[] {
   return [...readPage("docs/README.md").matchAll(/^\d+\. .*\((guide\/\S+\.md)\)$/gm)].map(([, page]) => `docs/${page}`);
 }
 
-/** Without what depends on the machine or on the exact sources: real times, digests and lines of compiled files. */
+/** Without what depends on the machine or on the exact sources: real times and digests. */
 function masked(text: string): string {
   return text
     .replace(/ in [\d.]+ s \(/g, " in N s (")
     .replace(/digest [\da-f]{16}/g, "digest N")
-    .replace(/\.js:\d+/g, ".js:N")
     .replace(/^\n+/, "");
 }
 
