@@ -4,7 +4,7 @@ import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed("services", "pglite"), 600_000);
+beforeAll(() => project.addSeedbed("services"), 600_000);
 afterAll(() => project.remove(), 120_000);
 
 /** A directory with each named block of a page as a file. */

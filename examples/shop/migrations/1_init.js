@@ -1,4 +1,5 @@
 exports.up = (knex) =>
   knex.raw(`CREATE TABLE orders (product_id int, quantity int);
-  CREATE TABLE products AS SELECT 1 AS id, 1000 AS stock`);
+  CREATE TABLE products (id int PRIMARY KEY, stock int);
+  INSERT INTO products VALUES (1, 1000)`);
 exports.down = (knex) => knex.raw("DROP TABLE orders, products");
