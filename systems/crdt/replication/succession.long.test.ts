@@ -4,6 +4,7 @@ import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
 import { Random } from "../../../sim/random.ts";
+import { sweep } from "../../../tests/sweep.ts";
 import { makeFolder, replaceFile } from "../../kit/files.ts";
 import * as crdt from "../index.ts";
 import { NAMES, type OpenStage, runFor, simulate } from "./cluster.fixture.ts";
@@ -128,7 +129,7 @@ describe.each(Object.entries(MODES))("a bounded counter (%s)", (_name, mode) => 
       expect(values()).toEqual([0, 0, 0]);
     }));
 
-  it.each(["1", "2", "3"])(
+  it.each(Array.from({ length: sweep(3, 60) }, (_, i) => `${i + 1}`))(
     "stays at or above 0 under restores and partitions, and loses no right (seed %s)",
     (seed) => {
       let isWriting = true;
