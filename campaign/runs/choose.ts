@@ -83,7 +83,8 @@ export type RunChoice = {
    */
   readonly coversSettings?: boolean;
   /**
-   * Fault kinds that should have an effect. The campaign adds seeds until they do, unless the user chose the faults.
+   * Families of fault kinds, in each of which at least one kind should have an effect. The campaign adds seeds until
+   * that is so, or no suitable seed is left. Ignored if the user chose the faults.
    */
   readonly wantedFaults?: readonly WantedFaults[];
   /** Restricts the campaign to the runs of this shard. */

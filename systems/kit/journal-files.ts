@@ -2,11 +2,11 @@
  * The files of a journal, and how a boot distinguishes disk damage from a write that a crash interrupted.
  *
  * A power loss can keep any sectors of an unsynced write, so intact records after a broken record do not prove damage.
- * A seal does: it is a frame that is written only after a sync has completed, so all bytes before it were durable. A
- * snapshot is synced before it is renamed into place, and also ends with a seal.
+ * A seal (a sync marker) does: it is a frame that is written only after a sync has completed, so all bytes before it
+ * were durable. A snapshot is synced before it is renamed into place, and also ends with a seal.
  *
  * Format 1 has no seals. `openJournal` wrote it in release 0.6.0, with an empty record at the start of the snapshot,
- * and the other libraries up to 0.11.0.
+ * and the libraries that keep a journal themselves, such as CRDT replicas, wrote it up to 0.11.0.
  */
 import { getU32 } from "./bytes.ts";
 import { type DiskHost, readFile } from "./files.ts";

@@ -85,8 +85,8 @@ export function requiredIn(
   const required = stepsSoFar();
 
   // choose.ts picks further steps from the optional lines. Exclude lines with `sort: "file"` but no `file`, which show
-  // the start of a file call or a journal's snapshot. They explain little, so they are shown only if a rule selects
-  // them.
+  // that a file call starts, or that a journal writes a snapshot. Such lines explain little, so they are shown only if
+  // a rule selects them.
   const isOptional = (line: Line): boolean => !marks.has(line) && (line.sort !== "file" || line.file !== undefined);
   const rest = before.filter((line) => required.has(line) || isOptional(line));
   const isLater = (line: Line): boolean => line.event > (last?.event ?? Infinity);

@@ -9,8 +9,8 @@ import type { Case } from "./rules.ts";
 const CALLS_MAX = 4;
 
 /**
- * Returns the last call that a violated invariant read, and the last change of each value that the invariant read. The
- * deliveries and timers that started those changes follow, latest first.
+ * Returns the lines behind a violated invariant: the last call of a client that it inspected, and the last change of
+ * each value that it read. The deliveries and timers that started those changes follow, latest first.
  */
 export function settingChangesOf({ evidence, recording, before, traffic, causal, focus }: Case): (Line | undefined)[] {
   const changes = focus.compared!.map(({ host, path, isPrevious }) => {

@@ -39,7 +39,10 @@ export type Conflict = {
 const CONFLICTS_MAX = 1_000;
 
 export class Reordering {
-  /** The conflicts between file calls that this simulation has avoided by delaying a call. A rerun can reverse one. */
+  /**
+   * The recorded cases in which this simulation delayed a file call, because that call would have changed a result that
+   * another process had already seen. A rerun can execute the calls of one such conflict in the opposite order.
+   */
   readonly conflicts: Conflict[] = [];
   /** In a rerun, the conflict whose calls are to be executed in the opposite order. Null in a first simulation. */
   readonly wanted: Conflict | null;

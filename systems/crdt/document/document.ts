@@ -213,8 +213,8 @@ export class CrdtDocument<F extends RecordFields> {
   }
 
   /**
-   * Creates a document without a record, for a server that stores and forwards documents. It has no editors, and
-   * learns the fields from the bytes that it receives. It is empty if `saved` is undefined.
+   * Creates a document without a `crdtRecord` type, for a server that only stores and forwards documents. The document
+   * learns its fields from the bytes that it receives, and cannot edit them. It starts empty if `saved` is undefined.
    */
   static open(saved?: Uint8Array | ArrayBuffer, options?: DocumentOptions): CrdtDocument<RecordFields> {
     return saved === undefined ? new CrdtDocument(NO_RECORD, options) : CrdtDocument.load(NO_RECORD, saved, options);

@@ -73,7 +73,11 @@ export class Succession<S, O> {
     this.#wake();
   }
 
-  /** True if every peer has confirmed at least one of `parts`. The peers need not have confirmed the same part. */
+  /**
+   * True if every peer has confirmed, for at least one of `parts`, that this replica has all updates of its earlier
+   * boots. A part is the whole replica, one object, or a node of the Merkle tree. Peers may confirm different parts,
+   * because a confirmation for a node covers all objects below it.
+   */
   isConfirmed(parts: readonly string[]): boolean {
     return this.#peers.every((peer) => parts.some((part) => this.#confirmed.get(part)?.has(peer)));
   }

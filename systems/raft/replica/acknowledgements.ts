@@ -53,7 +53,11 @@ export class Acknowledgements {
     if (message.kind === "heartbeat") this.#remember(message.to, message.commit);
   }
 
-  /** Checks a received Raft message for signs of lost entries. Returns false if the message must be dropped. */
+  /**
+   * Returns false if a received Raft message must be dropped. A heartbeat is dropped if it shows that this member has
+   * lost entries that it acknowledged, and the loss is reported. A request for a vote is dropped while this member
+   * waits for its peers to confirm that it has lost no entries.
+   */
   admits(message: Message): boolean {
     const { node } = this.#owner;
     if (node === null || message.to !== node.id) return true;
