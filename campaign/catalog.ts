@@ -24,7 +24,12 @@ const SEE_LIST = "Run seedbed list for the built-in scenarios. A path that ends 
 export type ScenarioRef = { readonly name: string; readonly file: string | null };
 
 /** A loaded scenario with its reference. */
-export type Cataloged = { readonly ref: ScenarioRef; readonly scenario: Scenario };
+export type Cataloged = {
+  readonly ref: ScenarioRef;
+  readonly scenario: Scenario;
+  /** If `--nemesis` has removed fault kinds from `scenario`, the scenario with all its kinds, as workers load it. */
+  readonly unrestricted?: Scenario;
+};
 
 export type Selection = {
   /** Names, globs with * and ?, or paths of files, optionally followed by `#name`. Empty: every default scenario. */

@@ -92,5 +92,6 @@ export function restrictKinds(entry: Cataloged, kinds: readonly string[]): Catal
   return {
     ref: entry.ref,
     scenario: { ...scenario, faults: { ...faults, kinds: faults.kinds.filter(isKept), variant, ...ofClients } },
+    unrestricted: scenario,
   };
 }

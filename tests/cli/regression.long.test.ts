@@ -129,6 +129,16 @@ test("a known kind neither stops --bail nor sets the exit code, in shards, range
   }
 });
 
+test("a known entry with other faults than those of --nemesis still runs", async () => {
+  await keep("often", " --known open");
+  const file = path.join(cwd, "corpus/two.jsonl");
+  const entry = JSON.parse(fs.readFileSync(file, "utf8"));
+  entry.input.plan.faults = [{ kind: "pause", hosts: ["n1"], atUs: 260_000, forUs: 10_000 }];
+  fs.writeFileSync(file, `${JSON.stringify(entry)}\n`);
+  const { corpus } = await report("--seeds 1..20 --nemesis kill", { BUGS: "often" });
+  expect(corpus).toMatchObject({ known: 1, refused: [], gone: [] });
+});
+
 test("a campaign whose runs nearly all end in a known failure is unknown", async () => {
   await keep("always", " --known open", { BUGS: "always" });
   const { code, vacuous } = await report("--seeds 10 --base b", { BUGS: "always" });
