@@ -1,6 +1,6 @@
 /**
- * A reference model of the gateway's configuration. It follows docs/systems/gateway.md, and shares no code with the
- * gateway.
+ * A reference model of the gateway's configuration. It follows systems/gateway/docs/gateway.md, and shares no code with
+ * the gateway.
  */
 
 /** The fields that a configuration record of any kind may have. */

@@ -1,4 +1,7 @@
-/** The checks of the event gateway as monitors, one for each property. docs/systems/gateway.md lists the properties. */
+/**
+ * The checks of the event gateway as monitors, one for each property. systems/gateway/docs/gateway.md lists the
+ * properties.
+ */
 import type { Monitor, Violation } from "../monitor.ts";
 import { checkAccounting } from "./accounting.ts";
 import { Caches } from "./caches.ts";

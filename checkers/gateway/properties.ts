@@ -1,4 +1,4 @@
-/** The names of the event gateway's correctness properties. docs/systems/gateway.md defines them. */
+/** The names of the event gateway's correctness properties. systems/gateway/docs/gateway.md defines them. */
 
 export const PROPERTIES = [
   "no-dangling-reference",

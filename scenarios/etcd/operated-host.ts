@@ -13,9 +13,9 @@ const ASK_EVERY_US = 250_000;
 const SNAPSHOT_BYTES = 6_000;
 
 /**
- * Runs a member as an operator would (docs/systems/serve-etcd.md). The host erases data that fails verification, and
- * retries the start until the member is added again. If the member is removed, the host erases its data and exits. This
- * calls `serveMember` directly, because `etcdMember` neither erases nor retries.
+ * Runs a member as an operator would (systems/etcd/docs/serve-etcd.md). The host erases data that fails verification,
+ * and retries the start until the member is added again. If the member is removed, the host erases its data and exits.
+ * This calls `serveMember` directly, because `etcdMember` neither erases nor retries.
  */
 export async function runOperatedHost(host: Host, context: EtcdContext): Promise<void> {
   const founding = memberOptions(host, context);

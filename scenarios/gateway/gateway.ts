@@ -1,5 +1,6 @@
 /**
- * Scenarios that run the unmodified event gateway and etcd as guests on simulated hosts. See docs/systems/gateway.md.
+ * Scenarios that run the unmodified event gateway and etcd as guests on simulated hosts. See
+ * systems/gateway/docs/gateway.md.
  */
 import { CONNECTION_KINDS } from "../../nemesis/kinds/connections.ts";
 import type { Limits } from "../../checkers/gateway/traffic.ts";

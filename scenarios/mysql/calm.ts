@@ -13,7 +13,8 @@ const ROLES = ["active", "standby", "backup"] as const;
 const SPLIT_STEPS = { copied: "split-reads", reads: "split-writes", serving: "split-cleanup" } as const;
 
 /**
- * Returns possible requests for one pool, each with whether docs/systems/mysql.md allows it in the current topology.
+ * Returns possible requests for one pool, each with whether systems/mysql/docs/mysql.md allows it in the current
+ * topology.
  */
 function candidatesOf(host: Host, topology: mysql.Topology, chosen: mysql.Pool): Candidate[] {
   const { name: pool, state, range, parent, primary, replicas } = chosen;

@@ -1,4 +1,4 @@
-/** `seedbed/etcd`: the etcd store as a Program for any Host, and its client. See docs/systems/etcd.md. */
+/** `seedbed/etcd`: the etcd store as a Program for any Host, and its client. See systems/etcd/docs/etcd.md. */
 export { type Bytes, bytesOfText, endOfPrefix, textOfBytes } from "./bytes.ts";
 export { EtcdClient, type EtcdClientOptions, type EtcdClientSettings, type Outcome } from "./client.ts";
 export { EtcdError } from "./errors.ts";

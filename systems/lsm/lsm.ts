@@ -1,4 +1,4 @@
-/** An LSM tree on any Host. See docs/systems/lsm.md. */
+/** An LSM tree on any Host. See systems/lsm/docs/lsm.md. */
 import { invalid } from "../storage/arguments.ts";
 import { crc32OfRange } from "../kit/checksum.ts";
 import { type Destination, writeCheckpoint } from "./checkpoint.ts";

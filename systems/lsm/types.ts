@@ -1,4 +1,4 @@
-/** The interface of the LSM tree. See docs/systems/lsm.md. */
+/** The interface of the LSM tree. See systems/lsm/docs/lsm.md. */
 import type { Cursor, Data, KeyRange, Store, Write, WriteOptions } from "../storage/store.ts";
 
 /** Folds one operand into a value. It must be pure, because reads and compactions call it at any later time. */

@@ -1,6 +1,6 @@
 /**
  * `seedbed/mysql`: a manager for range-sharded MySQL, and a simulated server to test it with. See
- * docs/systems/mysql.md.
+ * systems/mysql/docs/mysql.md.
  */
 export type {
   Checksum,

@@ -1,4 +1,7 @@
-/** `seedbed/ranges`: a sorted map that is divided into ranges, each its own Raft group. See docs/systems/ranges.md. */
+/**
+ * `seedbed/ranges`: a sorted map that is divided into ranges, each its own Raft group. See
+ * systems/ranges/docs/ranges.md.
+ */
 export type { ReplicaView } from "../../checkers/ranges/record.ts";
 export { type Bytes, bytesOfText, textOfBytes } from "../kit/byte-string.ts";
 export type { HybridClock, Timestamp } from "../kit/hybrid-clock.ts";

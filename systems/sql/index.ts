@@ -1,4 +1,4 @@
-/** `seedbed/sql`: a Postgres-compatible front end on `seedbed/transactions`. See docs/systems/sql.md. */
+/** `seedbed/sql`: a Postgres-compatible front end on `seedbed/transactions`. See systems/sql/docs/sql.md. */
 export { type ErrorFields, LimitError, SqlError, UnsupportedError } from "./errors.ts";
 export { SQL_LIMITS, type SqlLimits } from "./limits.ts";
 export type { ConnectOptions } from "./session/context.ts";

@@ -1,5 +1,6 @@
 /**
- * The configurable limits of a SQL front end. docs/systems/serve-sql.md describes what happens when each is exceeded.
+ * The configurable limits of a SQL front end. systems/sql/docs/serve-sql.md describes what happens when each is
+ * exceeded.
  */
 import { refuseUnknown } from "../../sim/unknown-options.ts";
 import { checkInteger } from "../ranges/options.ts";

@@ -9,7 +9,7 @@ export const DECLARATION: Declaration = {
       from: "3.1.0",
       below: "4.0.0",
       install: "3",
-      sharedAdvice: 'use "seedbed/lsm" or "seedbed/blink" directly (docs/systems/engines.md)',
+      sharedAdvice: 'use "seedbed/lsm" or "seedbed/blink" directly (systems/storage/docs/engines.md)',
     },
   },
 };

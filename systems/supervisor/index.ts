@@ -1,4 +1,6 @@
-/** `seedbed/supervisor`: keeps an etcd cluster at its size, and reseeds it. See docs/systems/supervisor.md. */
+/**
+ * `seedbed/supervisor`: keeps an etcd cluster at its size, and reseeds it. See systems/supervisor/docs/supervisor.md.
+ */
 export { type AgentDriverOptions, agentDriver } from "./agent-driver.ts";
 export { type AgentOptions, etcdAgent } from "./agent.ts";
 export type { AgentReport, Driver, LogEnd, LogPosition, Member, MemberStatus, Remains, Start, Task } from "./driver.ts";

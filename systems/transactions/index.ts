@@ -1,4 +1,6 @@
-/** `seedbed/transactions`: distributed transactions on the range store. See docs/systems/transactions.md. */
+/**
+ * `seedbed/transactions`: distributed transactions on the range store. See systems/transactions/docs/transactions.md.
+ */
 export { Cancellation } from "./cancellation.ts";
 export type { TransactionClient, TransactionClientOptions, TransactionOptions } from "./client.ts";
 export { transactionClient } from "./client.ts";

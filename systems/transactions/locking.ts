@@ -1,4 +1,4 @@
-/** Sessions and locking transactions, as the application sees them. See docs/systems/locks.md. */
+/** Sessions and locking transactions, as the application sees them. See systems/transactions/docs/locks.md. */
 import type { Timestamp } from "../kit/hybrid-clock.ts";
 import type { Cancellation } from "./cancellation.ts";
 import type { ScanOptions } from "./encoding.ts";

@@ -276,7 +276,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   // The example of serve-etcd.md, on ports that no other etcd has.
   serveEtcd: async (project) => {
     const [client, peer] = [await stablePort(), await stablePort()].map((port) => `http://127.0.0.1:${port}`);
-    const { text } = blocksOf(readPage("docs/systems/serve-etcd.md"))[0]!;
+    const { text } = blocksOf(readPage("systems/etcd/docs/serve-etcd.md"))[0]!;
     const [start, ...commands] = text.trimEnd().split("\n");
     const server = start!.replace(/^npx | &.*/g, "");
     const ended = project.run(
@@ -296,42 +296,46 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   strictServers: strictServersExample,
   lsm: async (project) => {
     project.write({
-      "lsm.mjs": blocksOf(readPage("docs/systems/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text,
+      "lsm.mjs": blocksOf(readPage("systems/lsm/docs/lsm.md")).find(({ info }) => info === "js lsm.mjs")!.text,
     });
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 2\n");
     expect(await project.expect("node lsm.mjs")).toBe("order/2 tea\ntea 4\n");
   },
   ranges: async (project) => {
-    const { text } = blocksOf(readPage("docs/systems/ranges.md")).find(({ info }) => info === "js store.mjs")!;
+    const { text } = blocksOf(readPage("systems/ranges/docs/ranges.md")).find(({ info }) => info === "js store.mjs")!;
     const own = project.at("ranges");
     own.write({ "store.mjs": text.replace("7400", `${await stablePort()}`) });
     expect(await own.expect("node store.mjs")).toBe("true 100000 0 uploaded\n");
     expect(await own.expect("node store.mjs")).toBe("false 100000 1 uploaded\n");
   },
   transactions: async (project) => {
-    const { text } = blocksOf(readPage("docs/systems/transactions.md")).find(({ info }) => info === "js transfer.mjs")!;
+    const { text } = blocksOf(readPage("systems/transactions/docs/transactions.md")).find(
+      ({ info }) => info === "js transfer.mjs",
+    )!;
     const own = project.at("transactions");
     own.write({ "transfer.mjs": text.replace("7400", `${await stablePort()}`) });
     expect(await own.expect("node transfer.mjs")).toBe("account/ann 90\naccount/bob 10\n");
     expect(await own.expect("node transfer.mjs")).toBe("account/ann 80\naccount/bob 20\n");
-    const locking = blocksOf(readPage("docs/systems/locks.md")).find(({ info }) => info === "js withdraw.mjs")!;
+    const locking = blocksOf(readPage("systems/transactions/docs/locks.md")).find(
+      ({ info }) => info === "js withdraw.mjs",
+    )!;
     own.write({ "withdraw.mjs": locking.text });
     expect(await own.expect("node withdraw.mjs")).toBe("70\n");
   },
   sql: async (project) => {
-    const { text } = blocksOf(readPage("docs/systems/sql.md")).find(({ info }) => info === "js stock.mjs")!;
+    const { text } = blocksOf(readPage("systems/sql/docs/sql.md")).find(({ info }) => info === "js stock.mjs")!;
     const own = project.at("sql");
     own.write({ "stock.mjs": text });
     expect(await own.expect("node stock.mjs")).toBe("7\n");
     expect(await own.expect("node stock.mjs")).toBe("4\n");
   },
   blink: async (project) => {
-    const { text } = blocksOf(readPage("docs/systems/blink.md")).find(({ info }) => info === "js blink.mjs")!;
+    const { text } = blocksOf(readPage("systems/blink/docs/blink.md")).find(({ info }) => info === "js blink.mjs")!;
     project.write({ "blink.mjs": text });
     expect(await project.expect("node blink.mjs")).toBe("fruit/apple 2\nfruit/pear 0\ntrue 3\n");
   },
   level: async (project) => {
-    const { text } = blocksOf(readPage("docs/systems/engines.md")).find(({ info }) => info === "js level.mjs")!;
+    const { text } = blocksOf(readPage("systems/storage/docs/engines.md")).find(({ info }) => info === "js level.mjs")!;
     project.write({
       "lsm-level.mjs": text,
       "blink-level.mjs": text.replaceAll("LsmLevel", "BlinkLevel").replace("people", "others"),
@@ -345,7 +349,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
   gateway: gatewayExample,
   mariadb: mysqlExample,
   gatewayScenarios: async (project) => {
-    const [command] = /seedbed campaign .*/.exec(readPage("docs/systems/gateway.md"))!;
+    const [command] = /seedbed campaign .*/.exec(readPage("systems/gateway/docs/gateway.md"))!;
     expect(await project.expect(`${command} --base acceptance --workers 1`)).toContain("held: 4 runs");
   },
   membershipAndBalancer: libraryExamples,
@@ -356,12 +360,14 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     expect(await project.expect("node discovery.mjs")).toBe(textOf("discovery.txt"));
   },
   mysql: async (project) => {
-    const { text } = blocksOf(readPage("docs/systems/mysql.md")).find(({ info }) => info === "js mysql.mjs")!;
+    const { text } = blocksOf(readPage("systems/mysql/docs/mysql.md")).find(({ info }) => info === "js mysql.mjs")!;
     project.write({ "mysql.mjs": text });
     expect(await project.expect("node mysql.mjs")).toBe("db2 Ada refused\n");
   },
   supervisor: async (project) => {
-    const { text } = blocksOf(readPage("docs/systems/supervisor.md")).find(({ info }) => info === "js supervisor.mjs")!;
+    const { text } = blocksOf(readPage("systems/supervisor/docs/supervisor.md")).find(
+      ({ info }) => info === "js supervisor.mjs",
+    )!;
     project.write({ "supervisor.mjs": text });
     expect(await project.expect("node supervisor.mjs")).toBe("complete 2 3\n");
   },

@@ -1,4 +1,4 @@
-/** The example of docs/systems/gateway.md, with free ports in place of its own. */
+/** The example of systems/gateway/docs/gateway.md, with free ports in place of its own. */
 import { once } from "node:events";
 import * as net from "node:net";
 import { expect, onTestFinished } from "vitest";
@@ -21,7 +21,7 @@ export async function gatewayExample(project: Project): Promise<void> {
   const [etcd] = await servers.found(1);
   const ports = { 2379: etcd.port, 4000: await stablePort(), 4001: await stablePort(), 8000: await stablePort() };
   const blockOf = (info: string): string =>
-    blocksOf(readPage("docs/systems/gateway.md"))
+    blocksOf(readPage("systems/gateway/docs/gateway.md"))
       .find((block) => block.info === info)!
       .text.replace(/\b(2379|4000|4001|8000)\b/g, (port) => `${ports[port]}`);
   project.write({ "greet.cjs": blockOf("js greet.cjs"), "gateway.mjs": LIBRARY_PROGRAM });

@@ -1,4 +1,4 @@
-/** The examples of docs/systems/mysql-cli.md, with free ports in place of its own. */
+/** The examples of systems/mysql/docs/mysql-cli.md, with free ports in place of its own. */
 import { expect, onTestFinished } from "vitest";
 import { blockOf, Servers } from "../mysql/servers.ts";
 import type { Project } from "./project.ts";

@@ -155,7 +155,8 @@ test("commands run at the same time, round-trip, and refuse bad input", { timeou
 
 test("the library example of the manual runs", { timeout: TIMEOUT_MS }, async () => {
   project.write({
-    "notes.mjs": blocksOf(readPage("docs/systems/organizer.md")).find(({ info }) => info === "js notes.mjs")!.text,
+    "notes.mjs": blocksOf(readPage("systems/organizer/docs/organizer.md")).find(({ info }) => info === "js notes.mjs")!
+      .text,
   });
   expect(await project.expect("node notes.mjs")).toBe("0 Trip to Lisbon note\n1 Book flights open\n");
 });

@@ -182,7 +182,7 @@ test("the examples of the library page pass against the package", () => {
 });
 
 test("seedbed/etcd runs the example of etcd.md, and serve etcd names the package that it lacks", async () => {
-  const { text } = blocksOf(readPage("docs/systems/etcd.md")).find(({ info }) => info === "js etcd.mjs")!;
+  const { text } = blocksOf(readPage("systems/etcd/docs/etcd.md")).find(({ info }) => info === "js etcd.mjs")!;
   const [peer, client] = [`${await stablePort()}`, `${await stablePort()}`];
   project.write({ "etcd.mjs": text.replaceAll("23800", peer).replaceAll("23790", client) });
   expect(await project.run("node etcd.mjs")).toMatchObject({ code: 0, stdout: "hello\n" });

@@ -1,4 +1,5 @@
 /** The examples of the pages about the servers, with free ports in place of theirs. */
+import * as path from "node:path";
 import { expect } from "vitest";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { runNode, serving } from "../serve/servers.fixture.ts";
@@ -11,25 +12,25 @@ function blockOf(page: string, info: string): string {
 }
 
 export async function serveExample(project: Project): Promise<void> {
-  expect(await runExample(project, "serve")).toContain("milk");
+  expect(await runExample(project, "docs/systems/serve.md")).toContain("milk");
 }
 
 export async function serveRangesExample(project: Project): Promise<void> {
-  expect(await runExample(project, "serve-ranges", "shop.mjs")).toContain("hello");
+  expect(await runExample(project, "systems/ranges/docs/serve-ranges.md", "shop.mjs")).toContain("hello");
 }
 
 export async function serveSqlExample(project: Project): Promise<void> {
-  expect(await runExample(project, "serve-sql")).toContain("apple");
+  expect(await runExample(project, "systems/sql/docs/serve-sql.md")).toContain("apple");
 }
 
 /** Lines that end in "&" start servers. The comment is the output of the line before it. Returns the last output. */
 async function runExample(project: Project, name: string, program?: string): Promise<string> {
-  let page = readPage(`docs/systems/${name}.md`);
+  let page = readPage(name);
   for (const port of new Set(page.match(/\b7\d{3}\b/g)))
     page = page.replace(new RegExp(`\\b${port}\\b`, "g"), String(await stablePort()));
   const textOf = (info: string): string => blocksOf(page).find((block) => block.info === info)!.text;
   const script = textOf("sh serve");
-  const folder = project.at(name);
+  const folder = project.at(path.basename(name, ".md"));
   if (program !== undefined) folder.write({ [program]: textOf(`js ${program}`) });
   let output = "";
   for (const line of script.trimEnd().split("\n")) {
@@ -45,8 +46,9 @@ async function runExample(project: Project, name: string, program?: string): Pro
 /** The example of serve-supervisor.md. */
 export async function supervisorExample(project: Project): Promise<void> {
   const http = await stablePort(5);
-  const script = blockOf("docs/systems/serve-supervisor.md", "sh long").replace(/\b(7580|24\d\d)\b/g, (port) =>
-    String(port === "7580" ? http : http + Number(port) - 2_478),
+  const script = blockOf("systems/supervisor/docs/serve-supervisor.md", "sh long").replace(
+    /\b(7580|24\d\d)\b/g,
+    (port) => String(port === "7580" ? http : http + Number(port) - 2_478),
   );
   const [start, ...commands] = script.trimEnd().split("\n");
   const server = `${start!.replace(/^npx | &.*/g, "")} --listen-http ${http} --client-port ${http + 1}`;

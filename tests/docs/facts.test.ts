@@ -12,7 +12,7 @@ import { main } from "../../cli/program.ts";
 import { COMMANDS, FLAGS } from "../../cli/words.ts";
 import { OPERATIONS } from "../../sim/disk/service-queue.ts";
 import { sweep } from "../sweep.ts";
-import { blocksOf, linksOf, pageNames, readPage, repository } from "./pages.ts";
+import { blocksOf, linksOf, pageNames, readPage, repository, systemPages } from "./pages.ts";
 
 test("every link of every page leads to a file", () => {
   const broken = pageNames().flatMap((name) =>
@@ -28,7 +28,9 @@ test("every page that a source file names exists", () => {
     fs.readdirSync(path.join(repository, folder), { recursive: true }).map((file) => `${folder}/${file}`),
   )
     .filter((file) => /\.(tsx?|mjs)$/.test(file) && !/\.test\.|node_modules|planted-import/.test(file))
-    .flatMap((file) => [...readPage(file).matchAll(/\bdocs\/[\w/-]+\.md/g)].map(([page]) => ({ file, page })));
+    .flatMap((file) =>
+      [...readPage(file).matchAll(/\b(?:systems\/\w+\/)?docs\/[\w/-]+\.md/g)].map(([page]) => ({ file, page })),
+    );
   expect(named.length).toBeGreaterThan(100);
   expect(named.filter(({ page }) => !fs.existsSync(path.join(repository, page)))).toEqual([]);
 });
@@ -55,6 +57,12 @@ test("every link to a section leads to a heading", () => {
       .map(([link]) => `${name}: ${link}`),
   );
   expect(broken).toEqual([]);
+});
+
+test("the index of the other systems leads to each of their pages", () => {
+  const linked = linksOf("docs/systems/README.md");
+  expect(systemPages().length).toBeGreaterThan(10);
+  expect(systemPages().filter((name) => !linked.includes(name))).toEqual([]);
 });
 
 test("the index leads to every page of the manual", () => {

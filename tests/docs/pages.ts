@@ -23,6 +23,11 @@ export function folderPages(): string[] {
   return globSync(patterns, { cwd: repository }).sort();
 }
 
+/** The manual's pages on the other systems, which are kept next to their code. */
+export function systemPages(): string[] {
+  return globSync("systems/*/docs/*.md", { cwd: repository }).sort();
+}
+
 /** The pages at the root (README.md, ARCHITECTURE.md, …) and in the folders below, relative to the repository. */
 export function pageNames(): string[] {
   const pagesIn = (folder: string): string[] =>
@@ -33,7 +38,7 @@ export function pageNames(): string[] {
   const pages = [".", "docs", "examples", "tests", path.dirname(SKILL)].flatMap((folder) =>
     pagesIn(folder).map((name) => path.join(folder, name)),
   );
-  return [...pages, ...folderPages()];
+  return [...pages, ...systemPages(), ...folderPages()];
 }
 
 /** The files and folders that a page links to, relative to the repository. Calls of Go generics resemble links. */

@@ -1,6 +1,6 @@
 /**
- * Where our answers are not those of etcd 3.4.23, because these break what etcd promises. docs/systems/etcd.md has the
- * table; a test compares.
+ * Where our answers are not those of etcd 3.4.23, because these break what etcd promises. systems/etcd/docs/etcd.md has
+ * the table; a test compares.
  */
 import type { Json } from "../../systems/etcd/json.ts";
 import { type Compared, textOf } from "./replay.ts";

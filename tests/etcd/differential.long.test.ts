@@ -59,7 +59,7 @@ describe("two clients", () => {
 });
 
 test("the table of differences is that of the page", () => {
-  const page = fs.readFileSync(new URL("../../docs/systems/etcd.md", import.meta.url), "utf8");
+  const page = fs.readFileSync(new URL("../../systems/etcd/docs/etcd.md", import.meta.url), "utf8");
   for (const { name, source } of DIFFERENCES)
     expect(page).toContain(`| ${name} | [${source.split("/").at(-1)}](${source}) |`);
 });

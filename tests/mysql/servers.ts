@@ -1,4 +1,4 @@
-/** Real MariaDB and MySQL servers on loopback, with the options and accounts of docs/systems/mysql-cli.md. */
+/** Real MariaDB and MySQL servers on loopback, with the options and accounts of systems/mysql/docs/mysql-cli.md. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
@@ -44,7 +44,7 @@ const SMALL = {
 const AS_USER = process.getuid?.() === 0 ? ["--user=root"] : [];
 
 export function blockOf(info: string): string {
-  return blocksOf(readPage("docs/systems/mysql-cli.md")).find((block) => block.info === info)!.text;
+  return blocksOf(readPage("systems/mysql/docs/mysql-cli.md")).find((block) => block.info === info)!.text;
 }
 
 export class Server {

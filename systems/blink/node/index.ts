@@ -1,4 +1,4 @@
-/** `seedbed/blink`: a persistent latch-free B-link tree. See docs/systems/blink.md. */
+/** `seedbed/blink`: a persistent latch-free B-link tree. See systems/blink/docs/blink.md. */
 import { nativeCrc32, openStore } from "../../storage/node/directory.ts";
 import { openBlink } from "../database.ts";
 import { type BlinkOptions, settingsOf } from "../options.ts";

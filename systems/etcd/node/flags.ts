@@ -1,6 +1,6 @@
 /**
- * The flags of `seedbed serve etcd`. Names, formats and defaults are etcd's, unless docs/systems/serve-etcd.md says
- * otherwise.
+ * The flags of `seedbed serve etcd`. Names, formats and defaults are etcd's, unless systems/etcd/docs/serve-etcd.md
+ * says otherwise.
  */
 export const ETCD_FLAGS = {
   name: 'the name of this member (default: "default")',

@@ -1,4 +1,4 @@
-/** Runs an etcd member in this process, and serves etcd's gRPC API. See docs/systems/serve-etcd.md. */
+/** Runs an etcd member in this process, and serves etcd's gRPC API. See systems/etcd/docs/serve-etcd.md. */
 import type * as Grpc from "@grpc/grpc-js";
 import { StartError } from "../../../runtime/real/errors.ts";
 import { logLine } from "../../../runtime/real/log.ts";

@@ -1,4 +1,4 @@
-/** The routes of the configuration API. See docs/systems/gateway.md. */
+/** The routes of the configuration API. See systems/gateway/docs/gateway.md. */
 import type { ZodType } from "zod";
 import { HttpError, parseBody, type Request, type Route } from "../../kit/node/routes.ts";
 import type { Cache } from "./cache.ts";

@@ -1,4 +1,7 @@
-/** The events API: decides whether an event is accepted, and responds to its sender. See docs/systems/gateway.md. */
+/**
+ * The events API: decides whether an event is accepted, and responds to its sender. See
+ * systems/gateway/docs/gateway.md.
+ */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { messageOf } from "../../../runtime/real/errors.ts";
 import { readBytes } from "../../kit/node/http.ts";

@@ -1,4 +1,6 @@
-/** `seedbed/gateway`: an event gateway on etcd. It needs `cloudevents` and `etcd3`. See docs/systems/gateway.md. */
+/**
+ * `seedbed/gateway`: an event gateway on etcd. It needs `cloudevents` and `etcd3`. See systems/gateway/docs/gateway.md.
+ */
 import { openGateway } from "./gateway.ts";
 import { type GatewayOptions, settingsOf } from "./options.ts";
 import { loadPackages } from "./packages.ts";

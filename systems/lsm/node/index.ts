@@ -1,4 +1,4 @@
-/** `seedbed/lsm`: an LSM tree on the real disk. See docs/systems/lsm.md. */
+/** `seedbed/lsm`: an LSM tree on the real disk. See systems/lsm/docs/lsm.md. */
 import { readdirSync } from "node:fs";
 import { invalid } from "../../storage/arguments.ts";
 import { nativeCrc32, openDirectory, openStore } from "../../storage/node/directory.ts";

@@ -1,4 +1,4 @@
-/** `seedbed/organizer`: notes and tasks that sync between devices. See docs/systems/organizer.md. */
+/** `seedbed/organizer`: notes and tasks that sync between devices. See systems/organizer/docs/organizer.md. */
 export { StorageError } from "../../storage/store.ts";
 export type { NoteId, Status } from "../change.ts";
 export { type NewNote, Notebook, NotebookError, type NotebookHost, type Target } from "../notebook.ts";

@@ -1,6 +1,6 @@
 /**
  * `seedbed/ranges/client`: connects an ordinary Node program to `seedbed serve ranges`. See
- * docs/systems/serve-ranges.md.
+ * systems/ranges/docs/serve-ranges.md.
  */
 import { refuseUnknown } from "../../../sim/unknown-options.ts";
 import { randomUUID } from "node:crypto";

@@ -1,4 +1,4 @@
-/** `seedbed/level`: both storage engines as abstract-level databases. See docs/systems/engines.md. */
+/** `seedbed/level`: both storage engines as abstract-level databases. See systems/storage/docs/engines.md. */
 import type { AbstractDatabaseOptions, AbstractOpenOptions } from "abstract-level";
 import { type Blink, type BlinkOptions, open as openBlink } from "../../blink/node/index.ts";
 import { type Lsm, type LsmOptions, open as openLsm } from "../../lsm/node/index.ts";

@@ -1,4 +1,6 @@
-/** Runs the scheduler as this process, with local processes as members. See docs/systems/serve-supervisor.md. */
+/**
+ * Runs the scheduler as this process, with local processes as members. See systems/supervisor/docs/serve-supervisor.md.
+ */
 import { randomUUID } from "node:crypto";
 import fs from "node:fs";
 import { join, resolve } from "node:path";

@@ -1,4 +1,4 @@
-/** The differences from Postgres that docs/systems/sql.md lists and that generated statements can show. */
+/** The differences from Postgres that systems/sql/docs/sql.md lists and that generated statements can show. */
 import { type Compared, isDifferent } from "./compare.fixture.ts";
 
 /** What operands of random types can run into, outside the supported SQL. */

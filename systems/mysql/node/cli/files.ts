@@ -12,7 +12,7 @@ import { type Layout, serversOfLayout } from "../../layout.ts";
 import type { OpenManagerOptions } from "../index.ts";
 import { parseServer } from "../session.ts";
 
-const SEE = "See docs/systems/mysql-cli.md.";
+const SEE = "See systems/mysql/docs/mysql-cli.md.";
 const NAME = z.string().min(1);
 const ID = z.int().min(0);
 
