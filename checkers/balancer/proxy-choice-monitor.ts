@@ -1,5 +1,5 @@
 /**
- * Checks which backend a TCP proxy chooses, by the rules of docs/libraries/balancer.md. The load, the latency and the
+ * Checks which backend a TCP proxy chooses, by the rules of systems/balancer/pool.ts. The load, the latency and the
  * circuit breaker of each backend are derived from the events at the proxy's sockets.
  */
 import { addViolation, designRule } from "../design-rule.ts";

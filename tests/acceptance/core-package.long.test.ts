@@ -99,7 +99,7 @@ describe("a project that has only seedbed-core", () => {
   });
 
   test("relays a document between two records, through a server that knows neither", async () => {
-    alone.write({ "relay.mjs": blockOf("docs/libraries/crdt-formats.md", "js relay.mjs") });
+    alone.write({ "relay.mjs": blockOf("docs/libraries/crdt-sync.md", "js relay.mjs") });
     expect(await alone.expect("node relay.mjs")).toBe("{ text: 'Hello' }\n");
   });
 

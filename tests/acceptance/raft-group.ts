@@ -1,17 +1,16 @@
-/** The program and the procedures of changing-a-group.md, on real processes, under continuous writes and kills. */
+/** The program and the procedures of raft-operations.md, on real processes, under continuous writes and kills. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, vi } from "vitest";
-import { blocksOf, readPage } from "../docs/pages.ts";
+import { readPage } from "../docs/pages.ts";
 import { stablePort } from "../ports.ts";
 import type { Project } from "./project.ts";
 
 const PATIENCE = { timeout: 120_000, interval: 50 };
 const NAMES = ["n1", "n2", "n3"];
-const PAGE = "docs/libraries/changing-a-group.md";
 
 class Members {
   readonly #folder: Project;
@@ -122,7 +121,7 @@ class Clients {
 export async function raftGroupExample(project: Project): Promise<void> {
   const folder = project.at("raft-group");
   const port = await stablePort(6);
-  const { text } = blocksOf(readPage(PAGE)).find(({ info }) => info === "js member.mjs")!;
+  const text = readPage("examples/raft/member.mjs");
   folder.write({ "member.mjs": text.replace(/= 700([01]);/g, (_, i) => `= ${port + Number(i)};`) });
   const members = new Members(folder, port);
   await Promise.all([members.start("n1", "--new"), members.start("n2"), members.start("n3")]);

@@ -96,9 +96,12 @@ test(
 test("the example of seedbed/kv runs in a campaign and as processes", () => FEATURES.kv(project), 600_000);
 
 test("a group is recovered from a survivor, whose old folder is then refused", async () => {
-  const folder = filesOf("docs/libraries/backups.md", "recovery");
+  const folder = project.at("recovery");
   const base = await stablePort(6);
-  const program = folder.read("recoverable.mjs").replace(/= 700([01]);/g, (_, i) => `= ${base + Number(i)};`);
+  const program = readPage("examples/raft/recoverable.mjs").replace(
+    /= 700([01]);/g,
+    (_, i) => `= ${base + Number(i)};`,
+  );
   folder.write({ "recoverable.mjs": program });
   const member = (i: number, ...flags: string[]): Started => start(folder, "recoverable.mjs", `n${i + 1}`, ...flags);
   const replies = (i: number, line: string, text: string): Promise<void> =>

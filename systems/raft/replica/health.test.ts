@@ -123,7 +123,7 @@ test("changes and snapshots are logged, at a limited rate", () => {
 
 test("the manual's check allows a restart only once the other members respond and have caught up", () =>
   withHosts({ members: THREE }, async (hosts) => {
-    const page = readFileSync(new URL("../../../docs/libraries/group-health.md", import.meta.url), "utf8");
+    const page = readFileSync(new URL("../../../docs/libraries/raft-operations.md", import.meta.url), "utf8");
     const source = /```js may-restart.mjs\n(.*?)```/s.exec(page)![1]!.replace("export ", "");
     const obstacles = new Function(`${source}; return obstacles;`)();
     await hosts.start(THREE, {}, true);

@@ -254,7 +254,7 @@ export class Machine<State, Command> implements PiecewiseMachine {
     const message =
       `options.apply threw for the command at index ${index} while the log was replayed: ${text} If it used the ` +
       "replica, which does not exist yet during a replay, the state may now lack that command. See " +
-      "docs/libraries/replica-calls.md.";
+      "docs/libraries/replication.md.";
     host.log(message, undefined, "warn");
   }
 

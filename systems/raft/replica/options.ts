@@ -99,7 +99,7 @@ export type VersionOptions<State, Command, Result> = {
   /**
    * The version of this code's state machine, an integer up to 65535. Raise it whenever `apply` changes its behaviour.
    * The group moves to a version once all voters have it, and a member with a lower version then stops serving. See
-   * docs/libraries/deploying.md. Code without this option has version 0.
+   * docs/libraries/raft-operations.md. Code without this option has version 0.
    */
   readonly version: number;
   /**
