@@ -19,9 +19,14 @@ export const RESTART_US_MAX = 30_000_000;
  */
 const STATUS = /^(?:process\.exit\(|exit status )(-?\d+)/;
 
+/** Matches the exit reason of a workload's participant whose `start`, `work` or `subscribe` threw. */
+const THREW = /^(\w+)\(\) threw /;
+/** The time from such an error to the participant's exit. Without this delay, its restarts would spin. */
+export const THROWN_EXIT_US = 1_000_000;
+
 /**
  * A service's exit with status 0 counts as a crash if its first boot ran more than this many times as long as the boot
- * that exited.
+ * that exited, or if the service exited at the instant of booting.
  */
 const CLEAN_EXIT_RATIO = 10;
 
@@ -48,7 +53,7 @@ export class Crashes {
   /** True if the last exit had status 0. */
   isClean = false;
   lastOutput: Output | null = null;
-  /** The time of the first of the consecutive crashes. */
+  /** The time of the first of the consecutive crashes, or of the error that a participant threw before it. */
   firstUs = 0;
   /** The number of consecutive crashes since healing, or since the last boot that the supervisor did not initiate. */
   #sinceFault = 0;
@@ -67,6 +72,14 @@ export class Crashes {
    * so that later clean exits do not count as crashes.
    */
   #firstLivedUs: number | null = null;
+
+  /** The participant's function whose error caused the last exit, such as "start". Undefined after any other exit. */
+  thrownBy: string | undefined;
+
+  /** True if the program is known to be meant to keep running, as a guest service or a workload's participant is. */
+  get isService(): boolean {
+    return this.guest === "service" || this.thrownBy !== undefined;
+  }
 
   booted(nowUs: number, isBySupervisor: boolean): void {
     this.#bootedUs = nowUs;
@@ -96,20 +109,23 @@ export class Crashes {
 
   /**
    * Called after `ended` if the program exited by itself. Decides whether the exit counts as a crash. An exit without a
-   * status may be deliberate, so it counts only if it happened at the instant of booting.
+   * status may be deliberate, so it counts only if it follows an error, or happened at the instant of booting.
    */
   exited(reason: string, uncaught?: string, output?: Output): void {
     const status = STATUS.exec(reason)?.[1];
     const isImmediate = this.#livedUs === 0;
-    const isFailure = uncaught !== undefined || (status === undefined ? isImmediate : status !== "0");
+    this.thrownBy = THREW.exec(reason)?.[1];
+    const hasError = uncaught !== undefined || this.thrownBy !== undefined;
+    const isFailure = hasError || (status === undefined ? isImmediate : status !== "0");
     this.isClean = uncaught === undefined && status === "0";
-    const isEarly = this.guest === "service" && this.#livedUs * CLEAN_EXIT_RATIO < (this.#firstLivedUs ?? 0);
+    const isEarly =
+      this.guest === "service" && (isImmediate || this.#livedUs * CLEAN_EXIT_RATIO < (this.#firstLivedUs ?? 0));
     if (this.isClean && !isEarly) this.#firstLivedUs = 0;
     // If the program is allowed to refuse to run, as after disk damage, count any exit as such a refusal, whatever its
-    // status. One example is the exit of a participant whose `start` function threw.
+    // status.
     const isRefusal = this.mayRefuse();
-    const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < RECOVERED_US;
-    if (this.count === 0) this.firstUs = this.#endedUs;
+    const isCrash = (isFailure || isRefusal || (this.isClean && isEarly)) && this.#livedUs < this.#recoveredUs;
+    if (this.count === 0) this.firstUs = this.#endedUs - (this.thrownBy === undefined ? 0 : THROWN_EXIT_US);
     this.lastOutput = output ?? null;
     this.#sinceFault = isCrash ? this.#sinceFault + 1 : 0;
     this.count = isCrash ? this.count + 1 : 0;
@@ -123,7 +139,7 @@ export class Crashes {
    * takes real time but no virtual time, so without back-off a crash loop would dominate the run's real time.
    */
   restartDelayUs(usualUs: number): number {
-    const usMax = this.guest === "service" || this.mayRefuse() ? this.backOffUsMax : null;
+    const usMax = this.isService || this.mayRefuse() ? this.backOffUsMax : null;
     const crashes = usMax === null ? this.#whileLoading : this.#sinceFault;
     const doublings = Math.min(Math.max(0, crashes - PROMPT_RESTARTS), 20);
     return Math.max(usualUs, Math.min(usualUs * (1 << doublings), usMax ?? RESTART_US_MAX));
@@ -142,9 +158,14 @@ export class Crashes {
     return this.mayRefuse() && this.isLooping(nowUs);
   }
 
+  /** A participant whose `start` threw has never served, however long that took. */
+  get #recoveredUs(): number {
+    return this.thrownBy === "start" ? Number.POSITIVE_INFINITY : RECOVERED_US;
+  }
+
   #hasRecovered(nowUs: number): boolean {
     return (
-      this.#bootedUs !== null && nowUs - this.#bootedUs >= Math.min(2 * this.#livedUsMax + 1_000_000, RECOVERED_US)
+      this.#bootedUs !== null && nowUs - this.#bootedUs >= Math.min(2 * this.#livedUsMax + 1_000_000, this.#recoveredUs)
     );
   }
 }

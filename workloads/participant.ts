@@ -8,6 +8,7 @@ import { SETUP_US } from "../run/timeline.ts";
 import { ERROR_LENGTH_MAX } from "../run/verdict/text-kinds.ts";
 import { warn } from "../run/warnings.ts";
 import { DefinitionError } from "../runtime/command/errors.ts";
+import { THROWN_EXIT_US } from "../sim/crashes.ts";
 import { handleOf, offerHandle } from "../sim/handles.ts";
 import type { Host } from "../sim/host.ts";
 import type { Neighbors, Startable } from "./definition.ts";
@@ -41,9 +42,6 @@ export type Contract<Functions> = {
   /** An extra validation of the participant's functions. Returns what is wrong, or null. */
   readonly problemWith?: ((functions: Functions) => string | null) | undefined;
 };
-
-/** Delay before a participant that failed to start is restarted, so that it does not spin. */
-const RESTART_US = 1_000_000;
 
 export class Participant<Functions> {
   readonly host: Host;
@@ -101,7 +99,7 @@ export class Participant<Functions> {
     } catch (error) {
       this.#notReady = `${name}() threw ${describe(error)}`;
       this.host.log(this.#notReady);
-      this.host.timers.after(RESTART_US, () => this.host.exit(this.#notReady));
+      this.host.timers.after(THROWN_EXIT_US, () => this.host.exit(this.#notReady));
       return false;
     }
   }

@@ -1,7 +1,9 @@
 /**
- * Detects a scenario that is not worth further runs. It throws the same error for most seeds, or none of its operations
- * ever succeeds, or a simulated server refuses a request in each of its first runs.
+ * Detects a scenario that is not worth further runs. It throws the same error for most seeds, or one of its programs
+ * cannot start even without faults, or none of its operations ever succeeds, or a simulated server refuses a request in
+ * each of its first runs.
  */
+import { CRASH_LOOP_PROPERTY, WITHOUT_FAULT } from "../../run/stuck/crash-loops.ts";
 import { SETUP_US } from "../../run/timeline.ts";
 import { UNANSWERED } from "../../run/verdict/connections.ts";
 import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
@@ -28,12 +30,18 @@ export class RepeatedError {
     if (line.happened?.wasRefused && ++this.#refusedRuns === this.#runs && this.#runs >= REPEATED_ERRORS_MIN)
       this.example = line;
     const error = line.properties.find(({ name }) => name === SCENARIO_PROPERTY);
-    if (error === undefined) return;
-    const key = error.reason.replace(/(, found |\n).*/s, "").replace(/\d+/g, "#");
+    const key = error?.reason.replace(/(, found |\n).*/s, "").replace(/\d+/g, "#") ?? failedStartOf(line);
+    if (key === undefined) return;
     const count = (this.#counts.get(key) ?? 0) + 1;
     this.#counts.set(key, count);
     if (count >= REPEATED_ERRORS_MIN && count * 2 > this.#runs) this.example = line;
   }
+}
+
+/** Returns the key under which to count a run in which a program has crashed at every start since before any fault. */
+function failedStartOf(line: RunLine): string | undefined {
+  const loop = line.properties.find(({ name, verdict }) => name === CRASH_LOOP_PROPERTY && verdict === "invalid");
+  return loop?.reason.includes(WITHOUT_FAULT) && !isKnown(line) ? loop.name : undefined;
 }
 
 /**

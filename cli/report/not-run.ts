@@ -1,6 +1,7 @@
 /** Formats the lines of a campaign's summary about runs that were not executed. */
 import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { REPEATED_ERRORS_MIN } from "../../campaign/failures/repeated-error.ts";
+import { CRASH_LOOP_PROPERTY } from "../../run/stuck/crash-loops.ts";
 import { SCENARIO_PROPERTY } from "../../run/verdict/run-error.ts";
 import { counted, grouped } from "./style.ts";
 
@@ -35,7 +36,9 @@ export function notRunLines({ stopped, scenarios, totals, verdict, seeds, setAsi
     ({ hasRepeatedError, operations: { ok }, failures }) =>
       hasRepeatedError && ok === 0 && failures[0]?.property !== SCENARIO_PROPERTY,
   );
-  const failures = isFruitless ? "runs without a successful operation" : "identical scenario errors";
+  const cannotStart = cut.some((it) => it.hasRepeatedError && it.failures[0]?.property === CRASH_LOOP_PROPERTY);
+  const others = isFruitless ? "runs without a successful operation" : "identical scenario errors";
+  const failures = cannotStart ? "runs in which a program could not start" : others;
   const repeated = `after ${REPEATED_ERRORS_MIN} ${cut.some((it) => it.wasRefused) ? "runs that a server refused" : failures}`;
   const why =
     broken === cut.length ? `stopped ${repeated}` : STOPPED_BY[stopped] + (broken > 0 ? `, or ${repeated}` : "");

@@ -84,11 +84,13 @@ test("a last write is tried often enough to get through a pool of dead connectio
   expect((await outcomeOf(pooled, [PAUSE])).verdict).toBe("held");
 });
 
-test("a start() that keeps throwing is printed, and cuts the overtime short", async () => {
+test("a start() that keeps throwing where crashes are tolerated is printed, and cuts the overtime short", async () => {
   const participant = () => ({ start: throwing(new SyntaxError("bad file")), edit() {}, read: () => [] });
-  const { reason } = await outcomeOf(replicas({ withinUs: 10 * SECOND, participant, participants: 1 }));
-  expect(reason).toMatch(/boots of n1, start\(\) threw SyntaxError: bad file/);
-  expect(reason).toMatch(/had not recovered after 2\d s, when the failing starts of n1/);
+  const { reason } = await outcomeOf(
+    replicas({ withinUs: 10 * SECOND, participant, participants: 1, uncaughtIsFailure: false }),
+  );
+  expect(reason).toMatch(/n1 never came back from a crash loop: start\(\) threw SyntaxError: bad file/);
+  expect(reason).toMatch(/had not recovered after 1\d s, when the failing starts of n1/);
 });
 
 test("values vary in length, and a compare-and-set still expects a written one", async () => {

@@ -37,6 +37,7 @@ export function handOver(from: Slot, to: Slot, wake: (slot: Slot) => void): void
   if (left.length === 0) return;
   const wasIdle = isIdle(to);
   from.queue = [];
+  from.next = 0;
   to.queue = [...to.queue, ...left.map((each) => ({ ...each, process: to.place }))];
   if (wasIdle) wake(to);
 }

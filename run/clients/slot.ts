@@ -85,6 +85,10 @@ export function processOf(slot: Slot): number {
   return slot.process;
 }
 
+/** True if `call` is an attempt of the client's current operation, and that operation must succeed. */
+export const isRequired = (slot: Slot, call: Call): boolean =>
+  slot.mustSucceed && slot.queue[slot.next - 1] === call.operation;
+
 /** Requeues the client's last operation for a retry. The client's `nextAttempt` may substitute another operation. */
 export function repeatLast(slot: Slot): void {
   slot.next--;

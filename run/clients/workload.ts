@@ -20,6 +20,7 @@ import {
   hasRoom,
   isIdle,
   isQuiet,
+  isRequired,
   newProcess,
   newSlot,
   processOf,
@@ -50,6 +51,7 @@ export class Workload {
    * "f".
    */
   readonly #succeeded: Set<string> = new Set();
+  #fulfilled = 0;
   /** The shared operations, which any free client may take, that are not taken yet. The next one is at the end. */
   #shared: PlannedOperation[] = [];
   /** The client that has taken a shared operation but not yet invoked it, or null. */
@@ -72,11 +74,12 @@ export class Workload {
 
   /**
    * Sets the client of a host that has booted, or null if the host stays down. Operations that were outstanding in an
-   * earlier boot stay pending forever.
+   * earlier boot stay pending forever. One that must succeed is invoked again.
    */
   setClient(place: number, client: Client | null): void {
     const slot = this.#slots[place]!;
     slot.client = client;
+    if ([...slot.outstanding].some((call) => isRequired(slot, call))) repeatLast(slot);
     if (slot.outstanding.size + slot.detached.size > 0) slot.process = newProcess(slot);
     slot.outstanding.clear();
     slot.detached.clear();
@@ -97,6 +100,7 @@ export class Workload {
     this.#deadlineUs = options.deadlineUs;
     this.#backOffUntilUs = options.backOffUntilUs;
     this.#succeeded.clear();
+    this.#fulfilled = 0;
     const queues: PlannedOperation[][] = this.#slots.map(() => []);
     for (const each of operations) if (!each.isShared) queues[each.process % this.#slots.length]!.push(each);
     this.#shared = operations.filter(({ isShared }) => isShared).reverse();
@@ -134,6 +138,11 @@ export class Workload {
 
   get backlog(): PlannedOperation[] {
     return this.#slots.flatMap(({ inbox }) => [...inbox]);
+  }
+
+  /** The number of operations of the current phase that had to succeed, and that need no further attempt. */
+  get fulfilled(): number {
+    return this.#fulfilled;
   }
 
   /** True when no process has an operation outstanding or waiting. */
@@ -295,9 +304,9 @@ export class Workload {
     if (isDetached) this.#offerShared();
     if (isDetached) this.onIdle?.();
     if (isDetached || slot.outstanding.size > 0) return;
-    const isAgain =
-      slot.mustSucceed && slot.queue[slot.next - 1] === operation && !this.#isDone(slot, operation, outcome.type);
+    const isAgain = isRequired(slot, call) && !this.#isDone(slot, operation, outcome.type);
     if (isAgain) repeatLast(slot);
+    else if (isRequired(slot, call)) this.#fulfilled++;
     slot.retries = isAgain ? slot.retries + 1 : 0;
     this.#scheduleNext(slot, isAgain);
     this.#offerShared();

@@ -10,6 +10,8 @@ import { withErrors } from "../verdict/errors.ts";
 import { faultBefore, type Stuck, stuckVerdict } from "./stuck.ts";
 
 export const CRASH_LOOP_PROPERTY = "no-crash-loop";
+/** The words of a failure whose program began to crash before any fault. */
+export const WITHOUT_FAULT = ", without any fault";
 
 /** The number of further boots that a node in a crash loop gets to recover. */
 const CHANCES = 3;
@@ -32,9 +34,9 @@ export async function awaitCrashLoops(
   { nodes, deadlineUs }: CrashLoopRules,
   runUntil: (timeUs: number) => Promise<boolean>,
 ): Promise<void> {
-  // For a guest service, even one crash may be the start of a slow loop.
+  // For a service, even one crash may be the start of a slow loop.
   const isInDoubt = (machine: Machine): boolean =>
-    machine.crashes.isLooping(control.nowUs, machine.crashes.guest === "service" ? 1 : undefined);
+    machine.crashes.isLooping(control.nowUs, machine.crashes.isService ? 1 : undefined);
   while (deadlineUs !== null && control.nowUs < deadlineUs && candidates(control, nodes).some(isInDoubt))
     if (!(await runUntil(Math.min(deadlineUs, control.nowUs + STEP_US)))) return;
   const before = new Map(looping(control, nodes).map((machine) => [machine, machine.incarnationNumber]));
@@ -55,7 +57,7 @@ export function checkCrashLoops(control: Control, { nodes, deadlineUs }: CrashLo
   const isExcused = control.hosts.some(({ isHeldDown, disk }) => isHeldDown || disk.lastingHarm.length > 0);
   const fails = ({ name, crashes }: Machine): boolean => {
     if (deadlineUs === null || isExcused || crashes.guest === "script") return false;
-    if (isOverdue) return crashes.guest === "service";
+    if (isOverdue) return crashes.isService;
     // Require an unclean exit that followed a fault, because otherwise the program may be exiting by design.
     return control.nowUs >= deadlineUs && !crashes.isClean && faultBefore(control, name, crashes.firstUs) !== null;
   };
@@ -76,7 +78,8 @@ function sentenceOf({ name, crashes }: Machine): string {
 function cannotRestart(control: Control, { name, crashes }: Machine): Stuck["verdict"] {
   const fault = faultBefore(control, name, crashes.firstUs);
   const [status = ""] = crashes.cause.split("\n");
-  const lines = crashes.lastOutput?.lines() ?? [];
+  // The error of a participant's function is in its exit reason, and any later output would only hide it.
+  const lines = (crashes.thrownBy === undefined && crashes.lastOutput?.lines()) || [];
   // Find the error's message, which is the last unindented line: its stack and fields follow as indented lines and a
   // brace.
   const at = lines.findLastIndex((line) => /^[^\s}\])]/.test(line));
@@ -87,7 +90,7 @@ function cannotRestart(control: Control, { name, crashes }: Machine): Stuck["ver
   // Omit the error text after "f() threw" from the signature, to match the signatures that users have stored.
   const signature = words === status ? kind.replace(/(?<=^[^:]*: \w+\(\) threw) .*/, "") : kind;
   const verdict = stuckVerdict(CRASH_LOOP_PROPERTY, signature, [
-    `${name} exits at every start${fault === null ? ", without any fault" : ` since ${fault}`}: ${words}`,
+    `${name} exits at every start${fault === null ? WITHOUT_FAULT : ` since ${fault}`}: ${words}`,
     `It ended ${crashes.count} times in a row, last with ${status}${shown.length > 0 ? ", after this output:" : "."}`,
     ...shown.map((line) => `  | ${line}`),
   ]);
@@ -99,12 +102,12 @@ function looping(control: Control, nodes: readonly string[]): Machine[] {
 }
 
 /**
- * Returns the nodes and guest services that are expected to restart. Omits those kept down, and those with permanent
+ * Returns the nodes and services that are expected to restart. Omits those kept down, and those with permanent
  * disk damage, which may rightly refuse to start.
  */
 function candidates(control: Control, nodes: readonly string[]): Machine[] {
   return control.hosts.filter(
     ({ name, crashes, isHeldDown, disk }) =>
-      (nodes.includes(name) || crashes.guest === "service") && !isHeldDown && disk.lastingHarm.length === 0,
+      (nodes.includes(name) || crashes.isService) && !isHeldDown && disk.lastingHarm.length === 0,
   );
 }
