@@ -182,7 +182,7 @@ export type Application = {
    */
   readonly episodes?: boolean;
   /**
-   * With `episodes`: also varies the flows to reach other states, and tests races in those (docs/services/states.md).
+   * With `episodes`: also varies the flows to reach other states, and tests races in those (docs/services/episodes.md).
    * Default: true.
    */
   readonly searchesStates?: boolean;

@@ -1,7 +1,7 @@
 /**
  * Searches for states in which the request under test (A) conflicts with another request: each has an effect alone, and
  * one acts differently after the other. Every state is reached by sending requests. The search only proposes pairs, and
- * races.ts checks them (docs/services/states.md).
+ * races.ts checks them (docs/services/episodes.md).
  *
  * A request is repeated up to 11 times until its behaviour changes, or up to 101 times if it reads its own effects.
  */
