@@ -458,8 +458,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
    */
   readonly drawsIndependently?: boolean | string;
   /**
-   * Combinations of settings that a campaign must cover. Each is given to one of its early runs (docs/campaigns/ci.md).
-   * Default: none.
+   * Combinations of settings that a campaign must cover. Each is given to one of its early runs
+   * (docs/simulation/scenarios.md). Default: none.
    */
   readonly covers?: readonly Combination[];
 };

@@ -1,4 +1,4 @@
-# `.ci/run --all`, the verification of the corpus, and the nightly campaign of docs/guide/corpus-and-nightly.md on
+# `.ci/run --all`, the verification of the corpus, and the nightly campaign of examples/nightly.yml on
 # the core systems.
 name: nightly
 on:

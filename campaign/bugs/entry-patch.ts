@@ -1,5 +1,5 @@
 /**
- * Reads the patch that reintroduces the bug of a corpus entry (docs/campaigns/ci.md). A patch is applied only in
+ * Reads the patch that reintroduces the bug of a corpus entry (docs/campaigns/corpus.md). A patch is applied only in
  * memory, so it never changes the user's files.
  */
 import * as fs from "node:fs";

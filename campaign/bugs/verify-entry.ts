@@ -1,5 +1,5 @@
 /**
- * Checks that a corpus entry still finds its bug (docs/campaigns/ci.md). Workers with the bug's patch execute the
+ * Checks that a corpus entry still finds its bug (docs/campaigns/corpus.md). Workers with the bug's patch execute the
  * recorded runs, then their variations, and then fresh seeds. A failure counts only if the same run does not fail in
  * that way without the patch.
  */

@@ -1,6 +1,6 @@
 /**
  * Creates the runs that corpus/ adds to a campaign: replays of fixed failures and of known failures
- * (docs/campaigns/ci.md).
+ * (docs/campaigns/corpus.md).
  */
 import * as path from "node:path";
 import { nearest } from "../../sim/suggest.ts";

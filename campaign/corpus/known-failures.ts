@@ -1,4 +1,6 @@
-/** Decides which failed runs are tolerated because they match a known failure in the corpus (docs/campaigns/ci.md). */
+/**
+ * Decides which failed runs are tolerated because they match a known failure in the corpus (docs/campaigns/corpus.md).
+ */
 import type { ResolvedInput } from "../../run/result.ts";
 import { isNeighbour } from "./neighbours.ts";
 import { isKindOf, isKnown, type Kinds, namesOf } from "../failures/kinds.ts";

@@ -1,8 +1,8 @@
 /**
  * Runs the corpus entries. Each entry is replayed exactly, and then its variations run in a fixed order until one fails
- * (docs/campaigns/ci.md). An entry has one result however many runs it took, so shards, `--resume` and `merge` need no
- * special handling. The runs of an entry are numbered, and the lowest-numbered run that ends the search counts, so the
- * result does not depend on the number of workers.
+ * (docs/campaigns/corpus.md). An entry has one result however many runs it took, so shards, `--resume` and `merge` need
+ * no special handling. The runs of an entry are numbered, and the lowest-numbered run that ends the search counts, so
+ * the result does not depend on the number of workers.
  *
  * Known failures run first, because their results determine which other failures are tolerated.
  */

@@ -1,4 +1,4 @@
-/** Groups a campaign's failures by kind (docs/guide/reading-the-output.md). A run with two kinds counts under both. */
+/** Groups a campaign's failures by kind (docs/guide/read-a-failure.md). A run with two kinds counts under both. */
 import { compareText } from "../../checkers/values.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { compareSeeds } from "../runs/seed-order.ts";

@@ -31,8 +31,8 @@ export type FailureReport = {
   readonly seed: string;
   readonly property: string;
   /**
-   * The first violated property with its anomaly. `kinds` has all kinds of the failure (docs/campaigns/ci.md). Both are
-   * absent if no evidence was kept.
+   * The first violated property with its anomaly. `kinds` has all kinds of the failure (docs/guide/read-a-failure.md).
+   * Both are absent if no evidence was kept.
    */
   readonly signature?: string;
   readonly kinds?: readonly string[];

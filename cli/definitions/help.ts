@@ -78,16 +78,16 @@ export const HELP: { readonly [command: string]: Help } = {
       "replay lesson-stale-read --seed 13": "repeat one seed",
       "replay 2 --break-at violation": "stop at the violation, in Chrome or VS Code",
     },
-    page: "guide/replay-shrink-explain.md",
+    page: "guide/read-a-failure.md",
     groups: { ...ONE_RUN, Debugger: "inspect break-at inspect-port", "Real processes": "times isolation" },
   },
   shrink: {
     examples: { "shrink 1": "shrink failure 1 further, with no time limit" },
-    page: "guide/replay-shrink-explain.md",
+    page: "campaigns/shrinking.md",
   },
   explain: {
     examples: { "explain 2": "print the cause of failure 2 of the last campaign" },
-    page: "guide/replay-shrink-explain.md",
+    page: "guide/read-a-failure.md",
   },
   report: {
     examples: { "report --open": "show the last campaign in the browser" },
@@ -119,7 +119,7 @@ export const HELP: { readonly [command: string]: Help } = {
       "corpus fixed 9c41e377": "end a known failure",
       "corpus verify --renew": "check that the entries still find their bugs",
     },
-    page: "guide/corpus-and-nightly.md",
+    page: "guide/regressions.md",
   },
   mutate: {
     examples: { "mutate my.scenario.ts --files src": "see which bugs the scenario would miss" },

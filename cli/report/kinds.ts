@@ -1,4 +1,6 @@
-/** Formats a campaign's kinds of failure as a table, and their comparison with a baseline (docs/campaigns/ci.md). */
+/**
+ * Formats a campaign's kinds of failure as a table, and their comparison with a baseline (docs/campaigns/nightly.md).
+ */
 import type { FailureReport } from "../../campaign/summary/aggregate.ts";
 import type { FailureKindReport } from "../../campaign/failures/kinds.ts";
 import type { StoredReport } from "../../campaign/store/stored-campaign.ts";

@@ -99,6 +99,14 @@ test("each message of troubleshooting.md has all its fixed parts in one source f
   expect(messages.filter((message) => !occurs(message))).toEqual([]);
 });
 
+test("each table of troubleshooting.md is ordered by its messages", () => {
+  for (const section of readPage("docs/start/troubleshooting.md").split("\n## ").slice(1)) {
+    const messages = [...section.matchAll(/^\| `[… ]*([^`]+)`/gm)].map(([, message]) => message!.toLowerCase());
+    expect(messages.length).toBeGreaterThan(0);
+    expect(messages).toEqual(messages.toSorted());
+  }
+});
+
 test("the tutorial lists the server of examples/bank", () => {
   expect(readPage("docs/start/tutorial-service.md")).toContain(readPage("examples/bank/server.js"));
 });

@@ -1,7 +1,7 @@
 /** Follows the guide and the skill literally, with the installed package. guide.ts has the conventions of blocks. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Project } from "../acceptance/project.ts";
-import { guidePages, isShownAs } from "./guide.ts";
+import { CONTINUING_PAGES, guidePages, isShownAs } from "./guide.ts";
 import { blocksOf, readPage, SKILL } from "./pages.ts";
 
 const project = Project.create();
@@ -15,12 +15,15 @@ function flagsFor(command: string): string {
   return ` --workers 1 --run-timeout 3m${command.includes("--no-shrink") ? "" : " --shrink-attempts 2000"}`;
 }
 
+let ids = "";
+
 /** Runs a line of a page, checks its exit code, and returns its stdout. */
 async function run(line: string): Promise<string> {
   // The project's programs are on the PATH, and npx would only add its own start-up time.
   const [, command, exitCode = "0"] = /^(?:npx )?(.*?)(?:\s+# exit (\d+))?$/.exec(line)!;
-  const { code, stdout, output } = await project.run(command + flagsFor(command));
+  const { code, stdout, output } = await project.run(command.replace("IDS", ids) + flagsFor(command));
   expect(code, `${line}\n${output}`).toBe(Number(exitCode));
+  ids = /corpus fixed ([\da-f ]+)$/m.exec(stdout)?.[1] ?? ids;
   return stdout;
 }
 
@@ -30,7 +33,7 @@ function applyDiff(file: string, lines: readonly string[]): void {
   project.write({ [file]: project.read(file).replace(without("+"), without("-")) });
 }
 
-test.each([...guidePages(), SKILL])(
+test.each([...guidePages(), ...CONTINUING_PAGES, SKILL])(
   "the commands of %s give the exit codes and the output that it shows",
   async (page) => {
     let output = "";
@@ -45,7 +48,7 @@ test.each([...guidePages(), SKILL])(
       } else if (language === "diff") applyDiff(name, lines);
       else if (language === "yaml" && project.has(name)) expect(project.read(name)).toContain(text);
       else if (name?.includes(".")) project.write({ [name]: text });
-      else expect(["sh long", "text diagram"]).toContain(info);
+      else expect(["sh long", "yaml"]).toContain(info);
     }
     expect(output, "the page runs no command").not.toBe("");
   },

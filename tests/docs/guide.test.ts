@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { selectScenarios } from "../../campaign/catalog.ts";
 import { CORE_SYSTEMS } from "../../cli/report/core-systems.ts";
-import { guidePages, isShownAs } from "./guide.ts";
+import { CONTINUING_PAGES, guidePages, isShownAs } from "./guide.ts";
 import { blocksOf, pageNames, readPage, SKILL } from "./pages.ts";
 
 test("the index lists every page of the guide, and each ends with a link to the next", () => {
@@ -11,6 +11,11 @@ test("the index lists every page of the guide, and each ends with a link to the 
   expect(pages.toSorted()).toEqual(pageNames().filter((name) => name.startsWith("docs/guide/")));
   const nextOf = (page: string) => /\nNext: \[.*\]\((.*)\)\.\n$/.exec(readPage(page))?.[1];
   expect(pages.slice(0, -1).map(nextOf)).toEqual(pages.slice(1).map((page) => path.basename(page)));
+});
+
+test("every page with commands for the guide's project is tested", () => {
+  const pages = pageNames().filter((name) => readPage(name).includes("```sh guide\n"));
+  expect(pages.toSorted()).toEqual(["README.md", ...guidePages(), ...CONTINUING_PAGES, SKILL].sort());
 });
 
 test("the README's failure has commands and output that the guide's test verifies", () => {

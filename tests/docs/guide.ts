@@ -1,6 +1,7 @@
 /**
  * The guide as its tests read it. A block `sh guide` has commands that run in one project, in the order of the pages.
  * A block `text` is their whole output, except that `…` stands for any text in a line, or alone for any lines.
+ * `IDS` in a command stands for the ids of corpus entries that an earlier command has printed.
  */
 import { readPage } from "./pages.ts";
 
@@ -8,6 +9,9 @@ import { readPage } from "./pages.ts";
 export function guidePages(): string[] {
   return [...readPage("docs/README.md").matchAll(/^\d+\. .*\((guide\/\S+\.md)\)$/gm)].map(([, page]) => `docs/${page}`);
 }
+
+/** The pages of the reference whose commands continue in the project of the guide. */
+export const CONTINUING_PAGES: readonly string[] = ["docs/campaigns/nightly.md", "docs/campaigns/costs.md"];
 
 /** Without what depends on the machine or on the exact sources: real times and digests. */
 function masked(text: string): string {

@@ -31,9 +31,8 @@ function seedbed(...words: string[]): { readonly code: number | null; readonly s
 }
 
 /** The commands of a workflow in their order. */
-function linesOf(page: string): string[] {
-  const block = blocksOf(readPage(`docs/guide/${page}`)).find(({ info }) => info.startsWith("yaml "));
-  return [...block!.text.matchAll(/^ +- run: (.*)$/gm)].map(([, line]) => line!);
+function linesOf(workflow: string): string[] {
+  return [...workflow.matchAll(/^ +- run: (.*)$/gm)].map(([, line]) => line!);
 }
 
 /** What the runner puts into a line and its environment. A night is cut down to a few runs. */
@@ -69,7 +68,8 @@ function job(
 }
 
 test("the workflow for pull requests holds, and fails with an annotation once the snapshots are empty", () => {
-  const [campaign, verification, ...more] = linesOf("ci.md");
+  const workflow = blocksOf(readPage("docs/guide/ci.md")).find(({ info }) => info.startsWith("yaml "))!.text;
+  const [campaign, verification, ...more] = linesOf(workflow);
   expect(more).toEqual([]);
   expect(job(verification!).code).toBe(0);
   const held = job(campaign!);
@@ -100,7 +100,9 @@ test("the workflow for pull requests holds, and fails with an annotation once th
 
 test("the workflow of the night runs four shards and merges them", () => {
   fs.rmSync(path.join(folder, "seedbed-results"), { recursive: true, force: true });
-  const [install, campaign, again, rotate, merge, save, verification, ...more] = linesOf("corpus-and-nightly.md");
+  const [install, campaign, again, rotate, merge, save, verification, ...more] = linesOf(
+    readPage("examples/nightly.yml"),
+  );
   expect([install, again, more]).toEqual(["npm ci", "npm ci", []]);
   for (const shard of [0, 1, 2, 3]) {
     const { code, log } = job(campaign!, shard);
