@@ -45,8 +45,8 @@ export type Evidence = {
    */
   readonly sort?: "safety" | "liveness";
   /**
-   * The index of the history entry that shows the violation. By default, it is the first entry with which the check
-   * fails.
+   * The index of the history entry that shows the violation. By default, it is the completion of the last operation in
+   * `proof`, or without a proof, the first entry with which the check fails.
    */
   readonly entry?: number;
   /**
@@ -129,6 +129,22 @@ export type Named = {
   /** True if the values were lost: the first of `calls` wrote them, and the other calls should have found them. */
   readonly isLost?: boolean;
 };
+
+/**
+ * Returns the operation of the proof that is the violation: the one that the evidence blames, or else the last to
+ * complete of those that its first line mentions. Every report marks this operation. Undefined if the violation is no
+ * completed operation, as in a failure of liveness.
+ */
+export function violatingOperation({ proof, entry, details, named, sort, timeUs }: Evidence): Operation | undefined {
+  const completed = proof.filter(({ isPending }) => !isPending);
+  if (entry !== undefined) return completed.find((each) => each.return === entry);
+  if (sort === "liveness" || timeUs !== undefined) return undefined;
+  // The write of a lost value was correct, so only a call that missed the value can be the violation.
+  const calls = named?.isLost ? named.calls.slice(1) : named?.calls.length ? named.calls : undefined;
+  const mentioned = completed.filter(({ call }) => calls?.includes(call) ?? true);
+  const blamed = completed.find(({ id }) => id === Object(details).failing);
+  return blamed ?? mentioned.sort((x, y) => x.return - y.return).at(-1);
+}
 
 /** Describes a lost value for the evidence of a violation. The first of `calls` must be the call that wrote it. */
 export function namedLoss(value: unknown, key: unknown, calls: readonly number[]): Named {

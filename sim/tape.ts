@@ -65,8 +65,6 @@ export const TIES = "ties";
 export const RANDOM = "random/";
 
 export class Tape {
-  /** The latencies of the packets and disk operations that have used an entry of a stored tape so far. */
-  readonly latencies: { readonly kind: string; readonly timeUs: number; readonly us: number }[] = [];
   readonly #data: TapeData;
   /** The tape entries from which this run takes its outcomes. Undefined if outcomes come from the seed. */
   #given: TapeData["entries"];
@@ -77,7 +75,6 @@ export class Tape {
   readonly #used: Set<TapeEntry> = new Set();
   /** True if the current entry was taken at exactly its recorded time, so that its shift is the stored one. */
   #isExact = false;
-  #kind = "";
   #limited = 0;
 
   constructor(data: TapeData) {
@@ -123,7 +120,6 @@ export class Tape {
     const [timeUs = nowUs, shiftUs = 0, , ...draws] = this.#take(kind, fingerprint, nowUs) ?? [];
     const dueUs = timeUs + shiftUs - nowUs;
     this.#isExact = timeUs === nowUs;
-    this.#kind = kind;
     this.#open = [nowUs, draws.length > 0 && Math.abs(dueUs) <= SHIFT_US_MAX ? dueUs : 0, fingerprint, ...draws];
     if (!this.#entries.has(kind)) this.#entries.set(kind, []);
     this.#entries.get(kind)!.push(this.#open);
@@ -140,8 +136,6 @@ export class Tape {
     const us = Math.max(minUs, Math.min(maxUs, drawnUs + entry[1]!));
     if (this.#isExact && us !== drawnUs + entry[1]!) this.#limited++;
     entry[1] = us - drawnUs;
-    if (this.#data.recording === undefined && entry.length > DRAWS_AT)
-      this.latencies.push({ kind: this.#kind, timeUs: entry[0]!, us });
     return us;
   }
 

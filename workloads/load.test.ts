@@ -118,9 +118,7 @@ test("a storm's failure shrinks to one fault in a few attempts, and names its th
   );
   expect(record.before.faults).toBeGreaterThan(5);
   expect(record.after.faults).toBe(1);
-  expect(failureLines(smallest.details, [], new Chalk({ level: 0 })).at(-1)).toContain(
-    "faults: storm (restarts): kill",
-  );
+  expect(failureLines(smallest.details, [], new Chalk({ level: 0 })).at(-1)).toContain("faults: kill");
 });
 
 test("most runs of a client library are gentle, and most runs of the user's own server are not", () => {

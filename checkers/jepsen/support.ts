@@ -5,7 +5,7 @@ import { numberOf } from "../marked-values.ts";
 import type { NamedChecker } from "../named-checker.ts";
 import { isQuery } from "../results.ts";
 import { canonicalText } from "../values.ts";
-import { namedLoss, thin, type Verdict } from "../verdict.ts";
+import { namedLoss, violatingOperation, thin, type Verdict } from "../verdict.ts";
 
 export type Outcome = "ok" | "fail" | "info";
 
@@ -139,7 +139,17 @@ export function conclude({ checker, property, calls, violations, unknown, detail
     const { lost, calls: own } = violations[0]!;
     const entries = own.map(({ invoke }) => invoke.index);
     const loss = lost !== undefined && { named: namedLoss(lost, own[0]?.invoke.key, entries) };
-    const evidence = { property, lines, ...named, ...loss, proof: inOrder, details };
+    // The proof has the calls of several violations, but the first line describes only the first violation.
+    const blamed = violatingOperation({ property, lines, ...loss, proof: own.map(operationOfCall) });
+    const evidence = {
+      property,
+      lines,
+      ...named,
+      ...loss,
+      ...(blamed && { entry: blamed.return }),
+      proof: inOrder,
+      details,
+    };
     return { kind: "invalid", checker, operations, evidence };
   }
   if (unknown !== undefined) return thin(unknownOf(checker, operations, unknown));

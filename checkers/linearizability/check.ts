@@ -86,6 +86,7 @@ function withNamedAnomaly<S>(evidence: Evidence, operations: readonly Operation[
     ...evidence,
     lines: [`${anomaly.name}: ${anomaly.text}`],
     signatureLine: evidence.lines[0] ?? "",
+    ...(anomaly.operations[0]?.isPending === false && { entry: anomaly.operations[0].return }),
     proof: proof.sort((left, right) => left.call - right.call),
   };
   return withMismatch(plain, { about, differences, kinds: [anomaly.name] });

@@ -16,6 +16,7 @@ export type Anomaly = {
   readonly name: string;
   /** A description of the anomaly: one sentence, without the final period. */
   readonly text: string;
+  /** The operations that `text` mentions. The first is the one with the wrong result. */
   readonly operations: readonly Operation[];
   /** The actual and the expected value, if `text` shows them truncated. */
   readonly values?: { readonly actual: PlainJson; readonly expected: PlainJson };

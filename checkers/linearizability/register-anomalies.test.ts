@@ -1,6 +1,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { sweep } from "../../tests/sweep.ts";
+import { violatingOperation } from "../verdict.ts";
 import { isLinearizable } from "./brute-force.ts";
 import { checkLinearizability } from "./check.ts";
 import { kvModel } from "./models/register.ts";
@@ -21,6 +22,16 @@ const get = (process, value, call, end) => [process, "get", null, value, call, e
 const cas = (process, from, to, isOk, call, end) => [process, "cas", [from, to], isOk, call, end];
 
 describe("the anomalies of a register", () => {
+  it.each([
+    [[get(0, 7, 0, 1), put(1, 7, 2, 3)], 0],
+    [[put(0, 1, 0, 1), put(0, 2, 2, 3), get(1, 1, 5, 6), get(2, 1, 7, 8)], 1],
+    [[put(0, 1, 0, 1), get(1, null, 2, 9), get(2, null, 3, 4)], 2],
+  ])("the violating operation is the one that the sentence blames: %j", (rows, process) => {
+    const evidence = evidenceOf(...rows);
+    expect(evidence.lines[0]).toContain(`: process ${process} read`);
+    expect(violatingOperation(evidence).process).toBe(process);
+  });
+
   it.each([
     [
       [put(0, "v65", 0, 2), get(0, null, 1003, 1004)],

@@ -71,7 +71,7 @@ const twoWinners: Rule = (access, register) => {
   const text =
     `${who(first)} replaced ${show(found)}${at(first)} by ${show(first.wrote)}, and ${who(second)} replaced it by ` +
     `${show(second.wrote)}, although nothing wrote ${show(found)} again`;
-  return named("two winners of a cas", text, [first, second]);
+  return named("two winners of a cas", text, [second, first]);
 };
 
 const overwritten: Rule = (access, register) => {
@@ -92,7 +92,7 @@ const overwritten: Rule = (access, register) => {
   const values = [found, value].some((each) => show(each).endsWith("..."))
     ? { values: { actual: found, expected: value } }
     : {};
-  const anomaly = (name: string, text: string): Anomaly => ({ ...named(name, text, [newer, access]), ...values });
+  const anomaly = (name: string, text: string): Anomaly => ({ ...named(name, text, [access, newer]), ...values });
   if (newer.wrote === undefined) {
     // `newer` is a read. If its value cannot have been written after the one found now, blame that earlier read
     // instead.
@@ -149,7 +149,7 @@ const refused: Rule = (access, register) => {
       ? "nothing had replaced that initial value"
       : `${whose(last, access)} ${what(last)} had completed ${gap(last.operation, operation)}earlier, and nothing else was written`;
   const text = `${who(access)}'s cas did not find ${show(missed)}${at(access)}, although ${reason}`;
-  return named("cas refused wrongly", text, last === undefined ? [access] : [last, access]);
+  return named("cas refused wrongly", text, last === undefined ? [access] : [access, last]);
 };
 
 /**

@@ -128,7 +128,7 @@ export async function explainOutcome(
   let recorded: Recording | undefined;
   const draft = (recording: Recording): void => {
     const story = onDraft && annotated(draftOf(recording, scenario), recording, [], scenario, false);
-    if (story) onDraft?.([...explanationLines({ story, wrong: null }, outcome), ...pointers]);
+    if (story) onDraft?.([...explanationLines({ story }, outcome), ...pointers]);
     onDraft = undefined;
   };
   // If the rerun that records state changes will take longer than `DRAFT_MS`, first print a draft explanation from the

@@ -49,11 +49,6 @@ export class CampaignProgress {
     if (this.#recentMs.length > Math.min(RECENT_MAX, Math.ceil(this.#seeds / 2))) this.#recentMs.shift();
   }
 
-  /** True if no further seed will start, so that only repeated runs and those in progress remain. */
-  get isFinishing(): boolean {
-    return this.#isStopping || this.#runs.done >= this.#runs.total;
-  }
-
   text(elapsedMs: number): string {
     const { done, total } = this.#runs;
     const { entriesToReplay = 0, nearRuns, nearRunsMax } = this.#search;

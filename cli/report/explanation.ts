@@ -9,7 +9,7 @@ import { brief } from "../../explain/story/lines/brief.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { type ClientNames, clientsOf, withClientNames } from "../../run/clients/client-names.ts";
-import { noResultText, noteLines, operationLines, timesText } from "./failure.ts";
+import { noResultText, noteLines, describeOperation, timesText } from "./failure.ts";
 import { invariantIn } from "../../explain/story/focus/compared.ts";
 import { failedIn, shownProof } from "../../explain/story/focus/violation.ts";
 import { cut, ms } from "../../explain/story/lines/words.ts";
@@ -27,33 +27,19 @@ export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
 };
 
 /** Returns the lines that `seedbed explain` prints. `outcome` is the run that is explained. */
-export function explanationLines(
-  { story = [], wrong }: Pick<Explanation, "story" | "wrong">,
-  outcome: RunOutcome,
-): readonly string[] {
-  const failed = failedIn(outcome);
-  // Use the evidence for the whole history, as the campaign does. A checker may name a different anomaly for a prefix
-  // of the history.
-  const { evidence } = failed;
+export function explanationLines({ story = [] }: Pick<Explanation, "story">, outcome: RunOutcome): readonly string[] {
+  const { name, evidence } = failedIn(outcome);
   const eventWidth = `#${outcome.result.events}`.length;
   const clients = clientsOf(outcome.trace);
-  const first = sentenceOf(wrong?.evidence ?? evidence);
-  // Mention the evidence for a prefix of the history only if it involves other operations, since it may merely word the
-  // same ones differently.
-  const isOther = wrong?.evidence.proof.some(({ call }) => !evidence.proof.some((each) => each.call === call));
-  const earlier =
-    first === sentenceOf(evidence) || !isOther
-      ? []
-      : [`In the history up to the marked step: ${withClientNames(first.replace(/:$/, ""), clients)}`];
   // Print the evidence's remaining lines if they list the values that an invariant read, or if the first sentence ends
   // with a colon and so introduces them.
   const hasDetails = invariantIn(evidence) || sentenceOf(evidence).endsWith(":");
   return [
-    ...paragraph("", withClientNames(`${failed.name} fails: ${sentenceOf(evidence)}`, clients)),
+    ...paragraph("", withClientNames(`${name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
     ...(hasDetails ? evidence.lines.slice(1) : []).flatMap((line) => paragraph("  ", line)),
     ...shownProof(evidence).flatMap((each) => operationParagraph(each, clients, evidence.named?.values ?? [])),
-    ...[...earlier, ...noteLines(outcome.result)].flatMap((line) => paragraph("", line)),
+    ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
       return [...(heading === undefined ? [] : [heading]), ...printed(line, story, eventWidth)];
@@ -66,7 +52,7 @@ export function explanationLines(
  * keep their ends.
  */
 function operationParagraph(operation: Operation, clients: ClientNames, values: readonly string[]): readonly string[] {
-  const line = `  ${withClientNames(operationLines([operation], 1)[0]!.trimStart(), clients)}`;
+  const line = `  ${withClientNames(describeOperation(operation), clients)}`;
   if (line.length <= WIDTH_MAX) return [line];
   const { process, f, key, input, output, isPending } = operation;
   const textOf = (value: unknown): string => brief(readable(value)!, WIDTH_MAX + WIDTH_MAX / 2, values);

@@ -30,7 +30,18 @@ function textOf(properties: readonly PropertyResult[], change: Partial<FailureTe
 }
 
 const operation = (process: number): Operation =>
-  ({ process, f: "read", key: "k", input: null, output: 3, isPending: false, callUs: 1000, returnUs: 2500 }) as never;
+  ({
+    id: process,
+    return: process,
+    process,
+    f: "read",
+    key: "k",
+    input: null,
+    output: 3,
+    isPending: false,
+    callUs: 1000,
+    returnUs: 2500,
+  }) as never;
 
 test("differences are printed whole after a long first line, and stay out of the signature", () => {
   const failureWith = (actual) => {
@@ -76,15 +87,18 @@ test("the sentences precede the operations that prove it, and what does not fit 
     "    one",
     "    two",
     "    three",
-    `    process 0   ${"read k -> 3".padEnd(36)} 1.0 - 2.5 ms`,
+    `    process 2   ${"read k -> 3".padEnd(36)} 1.0 - 2.5 ms`,
   ]);
-  const long = textOf([broken("sane", "1\n2\n3\n4\n5")], { verdicts, clients: new Map([[0, "c1"]]) });
+  const long = textOf([broken("sane", "1\n2\n3\n4\n5")], { verdicts, clients: new Map([[3, "c1"]]) });
   expect(long.slice(5, 7)).toEqual([
     "    … 2 more lines in verdict.json",
     expect.stringMatching(/^ {4}client c1 {3}read/),
   ]);
   expect(long).toHaveLength(15);
-  expect(lines).toContain("    … and 2 more operations in verdict.json");
+  expect(lines.slice(-5, -3)).toEqual([
+    expect.stringMatching(/^ {4}process 7 .* {2}<- violation$/),
+    "    … and 2 more operations in verdict.json",
+  ]);
 });
 
 test("of many faults the last four before the failure are listed", () => {

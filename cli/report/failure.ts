@@ -4,13 +4,14 @@
  */
 import type { ChalkInstance } from "chalk";
 import { type Operation, show } from "../../checkers/history.ts";
-import type { Verdict } from "../../checkers/verdict.ts";
+import { type Verdict, violatingOperation } from "../../checkers/verdict.ts";
 import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { breaksSomething } from "../../nemesis/kinds/registry.ts";
 import { NOTE } from "../../run/verdict/denials.ts";
 import type { FaultWindow, PropertyResult, RunResult } from "../../run/result.ts";
 import { type ClientNames, withClientNames } from "../../run/clients/client-names.ts";
 import { describeFates, linksOfFates } from "../../explain/trace/fates.ts";
+import { shownProof } from "../../explain/story/focus/violation.ts";
 import { listed } from "../../explain/story/lines/words.ts";
 import { namedFaults, placeText } from "./named-faults.ts";
 import { wrapped } from "./style.ts";
@@ -109,14 +110,19 @@ function reasonsOf({ result, verdicts }: FailedRun): string[] {
     ...differences.flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX - 4, "    ")),
   ];
   const others = lines.slice(1 + differences.length);
-  if (proof.length === 0) return [...head, ...others];
+  if (evidence?.kind !== "invalid" || proof.length === 0) return [...head, ...others];
   const sentences = [
     ...head,
     ...atMost(others, SENTENCES_WITH_PROOF - 1, (more) => `… ${more} more lines in verdict.json`),
   ];
   const operationsMax = Math.max(1, Math.min(PROOF_MAX + 1, SENTENCES_WITH_PROOF + PROOF_MAX - sentences.length));
-  const rest = (more: number): string => `… and ${more} more operations in verdict.json`;
-  return [...sentences, ...atMost(proof.map(describeOperation), operationsMax, rest)];
+  const shown = shownProof(evidence.evidence, proof.length > operationsMax ? Math.max(1, operationsMax - 1) : Infinity);
+  const violation = violatingOperation(evidence.evidence);
+  return [
+    ...sentences,
+    ...shown.map((each) => `${describeOperation(each)}${each === violation ? "  <- violation" : ""}`),
+    ...(shown.length < proof.length ? [`… and ${proof.length - shown.length} more operations in verdict.json`] : []),
+  ];
 }
 
 function decidingOf({ properties }: FailedRun["result"]): PropertyResult | undefined {
@@ -147,15 +153,7 @@ function atMost(lines: readonly string[], max: number, rest: (more: number) => s
   return lines.length > max ? [...lines.slice(0, max - 1), rest(lines.length - max + 1)] : lines;
 }
 
-/**
- * Formats the operations of a proof. If there are too many, keeps the last ones, because those make the history
- * invalid.
- */
-export function operationLines(proof: readonly Operation[], linesMax: number): readonly string[] {
-  return proof.slice(-linesMax).map((operation) => `  ${describeOperation(operation)}`);
-}
-
-function describeOperation(operation: Operation): string {
+export function describeOperation(operation: Operation): string {
   const { process, f, key, input, output, isPending } = operation;
   const what = [f, key, input === null ? null : show(input)]
     .filter((word) => word !== null && word !== undefined)
@@ -223,9 +221,7 @@ function describeFaults(failure: FailedRun, windows: readonly FaultWindow[]): st
     ...(later.length > 0 ? [`${later.length} later${kinds}`] : []),
     ...(fates === null ? [] : [`${fates}${placeText(linksOfFates(choices))}`]),
   ];
-  const layers = new Set(plan?.faults.flatMap(({ layer, struck }) => (struck && layer) ?? []));
-  const storm = layers.size === 0 ? "" : `storm (${[...layers].sort().join(", ")}): `;
-  return parts.length === 0 ? "none" : `${storm}${parts.join(", ")}`;
+  return parts.length === 0 ? "none" : parts.join(", ");
 }
 
 function spanText(startUs: number, endUs: number): string {

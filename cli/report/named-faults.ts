@@ -1,5 +1,4 @@
 /** Names the faults of a run with their hosts or links, for the line `faults:` and for the output of `run`. */
-import { delayedText } from "../../explain/story/faults.ts";
 import { listed } from "../../explain/story/lines/words.ts";
 import { isHoldOfScript } from "../../nemesis/execute/scripted.ts";
 import { familyOf, isFaultKind } from "../../nemesis/kinds/registry.ts";
@@ -19,8 +18,7 @@ export function namedFaults(windows: readonly FaultWindow[], plan: Plan | null |
     const isEverywhere = injected[i] !== undefined && isFaultKind(window.kind) && familyOf(window.kind) === "network";
     const scope = isHoldOfScript(injected[i]) ? "by the script" : "all links";
     const targets = [children ?? [...hosts, ...links], order].find(({ length }) => length > 0);
-    const delayed = delayedText(injected[i]);
-    const kind = name !== undefined ? `action ${name}` : delayed !== "" ? `delay of ${delayed}` : window.kind;
+    const kind = name !== undefined ? `action ${name}` : window.kind;
     const text = `${isKeptDown ? "kept down by healing=core" : kind}${placeText(targets ?? (isEverywhere ? [scope] : []))}`;
     const isInstant = name !== undefined || kind === "kill-child";
     return { ...window, kind, text, endUs: isInstant ? startUs : window.endUs };

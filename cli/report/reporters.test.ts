@@ -4,7 +4,7 @@ import { line, reportOf } from "./report.fixture.ts";
 import { progressReporter } from "./reporters.ts";
 import { verdictLines } from "./verdict.ts";
 
-test("a campaign that takes long to finish prints its first failure before the summary", () => {
+test("a campaign that takes long to finish names its failure, and leaves the block to the summary", () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
   let text = "";
@@ -14,10 +14,10 @@ test("a campaign that takes long to finish prints its first failure before the s
   const details = { result: { ...failed, properties }, verdicts: [], faultWindows: [] };
   reporter.onEvent({ type: "run", line: failed, done: 1, total: 200, isStopping: true });
   reporter.onEvent({ type: "failure", line: failed, details });
-  expect(text).not.toContain("FAIL");
   vi.advanceTimersByTime(15_000);
   reporter.onEnd();
-  expect(text).toMatch(/FAIL +mine +seed "1".*lost element/s);
+  expect(text).toContain("found in mine");
+  expect(text).not.toContain("FAIL");
 });
 
 test("the first refusal of a scenario is printed at once, and only once", () => {

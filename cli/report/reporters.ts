@@ -5,8 +5,6 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import { isKnown, kindsOfLine, knownReason } from "../../campaign/failures/kinds.ts";
 import { CampaignProgress } from "./campaign-progress.ts";
 import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
-import { runAs } from "../../runtime/guards/kit.ts";
-import { type FailedRun, failureLines } from "./failure.ts";
 import { progressPrinter } from "./progress.ts";
 import { formatSummary, type SummaryOptions } from "./summary.ts";
 import { type Origin, runLabel } from "../../campaign/runs/run-name.ts";
@@ -72,24 +70,12 @@ export function makeReporters(names: readonly ReporterName[], terminal: Terminal
   return names.map((name) => make[name]());
 }
 
-/**
- * If a campaign is still busy this long after its last seed, for example with shrinking, its first failure is printed
- * without waiting for the summary.
- */
-const PREVIEW_MS = 15_000;
-
 /** Returns a reporter that prints a campaign's progress, but no summary. */
 export function progressReporter(terminal: Terminal, timeLimitMs?: number): Reporter {
   let printer: ReturnType<typeof progressPrinter> | undefined;
   const announce = announcer(terminal, () => printer?.clear());
   const progress = new CampaignProgress(timeLimitMs);
   let isSimulated = true;
-  let first: FailedRun | undefined;
-  let preview: NodeJS.Timeout | undefined;
-  const printFirst = (): void => {
-    printer?.clear();
-    terminal.err(`${failureLines(first!, [], terminal.style).join("\n")}\n`);
-  };
   return {
     onEvent: (event) => {
       if (event.type === "run" && terminal.isVerbose) {
@@ -105,14 +91,8 @@ export function progressReporter(terminal: Terminal, timeLimitMs?: number): Repo
       printer ??= progressPrinter(terminal);
       if (isSimulated) printer.show((elapsedMs) => progress.text(elapsedMs));
       announce(event);
-      if (event.type === "failure") first ??= { ...event.line, ...event.details };
-      if (first !== undefined && progress.isFinishing && isSimulated && !terminal.isQuiet)
-        preview ??= setTimeout(() => runAs(null, printFirst), PREVIEW_MS).unref();
     },
-    onEnd: () => {
-      clearTimeout(preview);
-      printer?.stop();
-    },
+    onEnd: () => printer?.stop(),
   };
 }
 

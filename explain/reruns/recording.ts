@@ -15,7 +15,6 @@ import { AGREE } from "../../sim/agreement.ts";
 import { STATE, STATE_CHANGE } from "../../sim/channel.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Tap } from "../../sim/world-options.ts";
-import type { Tape } from "../../sim/tape.ts";
 import { contentText } from "../../sim/trace.ts";
 import { type TypedRecord, typed } from "../../sim/trace-records.ts";
 import { type Fields, fieldsOf } from "./fields.ts";
@@ -85,8 +84,6 @@ export type Recording = FileSteps & {
   readonly journal?: readonly JournalStep[];
   /** The first call of `host.agree` for each key. */
   readonly agreed?: readonly JournalStep[];
-  /** The latencies that were set by the run's tape of recorded random choices. */
-  readonly latencies?: Tape["latencies"] | undefined;
   /** The goroutines of each host at the end of the run, by host name. */
   readonly waiting?: ReadonlyMap<string, readonly Waiting[]> | undefined;
 };
@@ -132,14 +129,12 @@ export async function record(
   const tapped = { contents: new Map<number, string>(), journal: [], agreed: [] };
   let waiting: Recording["waiting"];
   let files: FileSteps = {};
-  let latencies: Recording["latencies"];
   let callLog: CallLog | undefined;
   let errors: Control["world"]["properties"]["uncaught"] = [];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
     files = followFiles(control, storing);
-    latencies = control.world.tape?.latencies;
     callLog = callLogOf(control);
     errors = control.world.properties.uncaught;
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
@@ -151,7 +146,7 @@ export async function record(
   const blamed = callLog && blamedIn(callLog, outcome);
   const places = { sites, libraryCalls: calls, uncaught: errors[0]?.error };
   const recorded = withoutSecrets({ reports, blamed, ...places, ...files, waiting, ...tapped });
-  return { ...recorded, outcome, latencies };
+  return { ...recorded, outcome };
 }
 
 function blamedIn({ all, errors }: CallLog, { verdicts }: RunOutcome): BlamedCall | undefined {

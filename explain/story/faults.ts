@@ -262,7 +262,7 @@ export function variantOf(fault: Fault): { readonly remarks: string; readonly la
  * Describes the messages that a delay fault selects, such as '"put" messages with their retries'. Empty for a delay
  * without a selection, and for other faults.
  */
-export function delayedText(fault: Fault | undefined): string {
+function delayedText(fault: Fault | undefined): string {
   if (fault?.kind !== "delay" || !(fault.type || fault.includesRetries)) return "";
   return `${fault.type ? `"${fault.type}" messages` : "datagrams"}${fault.includesRetries ? " with their retries" : ""}`;
 }

@@ -10,7 +10,7 @@ import { failsLike } from "../../run/script/records.ts";
 import type { Settings } from "../../run/settings.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
-import { counted, grouped } from "../../runtime/text/numbers.ts";
+import { counted } from "../../runtime/text/numbers.ts";
 import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
 import { typed } from "../../sim/trace-records.ts";
 import type { Explanation, StoryLine } from "../reruns/explain.ts";
@@ -25,8 +25,7 @@ import { serviceFindings } from "./requests/service.ts";
 import type { TracedLine } from "./lines/sources.ts";
 import { onsetsOf, tailOf, waitingLines } from "./stalls/stall.ts";
 import { type Step, stepsOf } from "./state/steps.ts";
-import { failedIn, refutationIn, wrongRecord } from "./focus/violation.ts";
-import { ms } from "./lines/words.ts";
+import { failedIn, wrongRecord } from "./focus/violation.ts";
 
 /** A recording of the failing run repeated without one suspected fault, for comparison. */
 export type Contrast = { readonly suspect: Suspect; readonly recording: Recording };
@@ -57,7 +56,6 @@ export function storyOf(
   const ofFaults = part("fault", [
     ...neededSentences(suspects, explanation, outcome),
     otherFaultsSentence(suspects, explanation, outcome),
-    tapeSentence(recording),
   ]);
   if (hasAllSteps) return [...ofFaults, ...stepsTo({ ...failure, hasAllSteps })];
 
@@ -72,7 +70,6 @@ export function storyOf(
     ...steps.filter((line) => line.part !== "note"),
     // If the scenario's sentences explain the run but yield no final values, omit what the hosts keep doing as well.
     ...part("end", isNarratedIn(failure) && steps.every((line) => line.part !== "end") ? [] : stall.texts),
-    ...part("note", [refutationIn(outcome, explanation.wrong)]),
     ...steps.filter((line) => line.part === "note"),
     ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null]),
   ];
@@ -117,26 +114,6 @@ function serviceSteps(failure: Failure, scenario: Setting): readonly TracedLine[
   const strikes = suspects.flatMap((each) => plannedStrikes(each, trace));
   const findings = serviceFindings({ trace, evidence, end, clients, strikes });
   return findings && stepsTo({ ...failure, findings });
-}
-
-const LATENCIES_MAX = 3;
-
-/**
- * Returns a sentence on the latencies that the run's tape (its recorded random choices) sets, or null if it has
- * none.
- */
-function tapeSentence({ latencies = [] }: Recording): string | null {
-  const own = latencies.toSorted((x, y) => y.us - x.us);
-  const texts = own.slice(0, LATENCIES_MAX).map(({ kind, timeUs, us }) => {
-    const [, sort, hosts = "", name] = /^(\w+)\/(\S+) (.*)$/.exec(kind) ?? [];
-    const article = /^[aeiou]/.test(name ?? "") ? "an" : "a";
-    const what =
-      sort === "disk" ? `${article} ${name} on the disk of ${hosts}` : `a packet from ${hosts.replace(">", " to ")}`;
-    return `${ms(us)} for ${what} at ${ms(timeUs)}`;
-  });
-  const count = `${grouped(own.length)} ${own.length === 1 ? "latency" : "latencies"}`;
-  const which = own.length > LATENCIES_MAX ? ", of which the longest are" : ":";
-  return own.length === 0 ? null : `Its tape sets ${count}${which} ${texts.join("; ")}. All others are the median.`;
 }
 
 /**

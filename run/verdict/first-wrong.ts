@@ -1,6 +1,6 @@
 /** Finds the entry of a history at which a check begins to fail. */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import type { Evidence, Verdict } from "../../checkers/verdict.ts";
+import { type Evidence, type Verdict, violatingOperation } from "../../checkers/verdict.ts";
 import { installGuards } from "../../runtime/guards/guards.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { guarded } from "../definition/checked-scenario.ts";
@@ -22,8 +22,8 @@ export type FirstWrong = {
 };
 
 /**
- * Finds the shortest prefix of the history that has the run's first violation, by bisection. Returns null if no check
- * of the history failed, or if the check threw for a prefix.
+ * Finds the entry that shows the run's first violation. If the evidence names no violating operation, this is the end
+ * of the shortest prefix that fails. Returns null if no check of the history failed, or if the check threw for a prefix.
  */
 export function firstWrong(
   scenario: Scenario,
@@ -41,34 +41,21 @@ export function firstWrong(
       check.check({ ...context, ...known, history: history.slice(0, length), stepsMax: STEPS_MAX });
     const whole = checkPrefix(history.length);
     if (whole.kind !== "invalid") return null;
+    const operation = violatingOperation(whole.evidence);
+    if (operation !== undefined) return { entry: operation.return, evidence: whole.evidence };
     const found = bisect(history, whole.evidence, checkPrefix);
     const isEarly = history.some(
       ({ index, timeUs }) => index === found.entry && timeUs <= chaosEndUs(context.settings),
     );
     const needsFinal = scenario.checks?.find(({ name }) => name === check.name)?.needsFinal === true;
-    // A check with `needsFinal` treats the last reads of a prefix as the final reads, and may blame a valid read. Use
-    // the end of its proof instead.
-    if (needsFinal && isEarly) return endOfProof(history, whole.evidence);
-    // If the prefix fails differently, at an operation that the reported proof does not name, use the end of that proof
-    // instead.
-    const isNamed = history.some((event) => event.index === found.entry && endsAnyOf(whole.evidence, event));
-    const isOther = String(found.evidence.kinds) !== String(whole.evidence.kinds);
-    return (isOther && !isNamed && endOfProof(history, whole.evidence)) || found;
+    // A check with `needsFinal` treats the last reads of a prefix as the final reads, and may blame a valid read.
+    return needsFinal && isEarly ? null : found;
   } catch (error) {
     if (runErrorOf(error) === null) throw error;
     return null;
   } finally {
     removeGuards();
   }
-}
-
-export function endOfProof(history: readonly HistoryEvent[], evidence: Evidence): FirstWrong | null {
-  const last = history.findLast((event) => endsAnyOf(evidence, event));
-  return last === undefined ? null : { entry: last.index, evidence };
-}
-
-function endsAnyOf({ proof }: Evidence, { type, process, timeUs }: HistoryEvent): boolean {
-  return type !== "invoke" && proof.some((each) => each.process === process && each.returnUs === timeUs);
 }
 
 function bisect(

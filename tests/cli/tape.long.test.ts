@@ -74,10 +74,9 @@ test("one call and one latency are left, with any number of workers", async () =
   expect(await seedbed("replay again.json", 1)).toContain("= recorded");
 });
 
-test("explain names the latency and writes the story, and show follows a value", async () => {
+test("explain writes the story, and show follows a value", async () => {
   const { value } = JSON.parse(read(shrunk)).input.workload[0];
   const text = (await seedbed(`explain ${shrunk} -j 1`, 1)).replace(/\s+/g, " ");
-  expect(text).toMatch(/Its tape sets 1 latency: 9\d\.\d+ ms for a packet from/);
   expect(text).toContain(`for grep: ${folder}/shrunk.story.txt`);
   const step = new RegExp(`<#\\d+ +op1 +n1 sends {"type":"echo","value":"${value}"}`);
   expect(read(`${folder}/shrunk.story.txt`)).toMatch(step);

@@ -54,11 +54,6 @@ const CHECKS: readonly Check[] = [
       sendsOf(run, host).some((each) => each.event === Number(event) && each.data!["to"] === to),
   ],
   [
-    /^Later, (\S+) .* at ([\d.]+) ms \(#(\d+)\)\. Until then/,
-    ([host, at, event], { trace }) =>
-      trace.some((each) => each.host === host && each.timeUs === usOf(at) && each.event === Number(event)),
-  ],
-  [
     /^The label "fault" marks \d+ of the (\d+) lost or delayed/,
     ([count], { trace }) =>
       trace.filter(({ action, data }) => action === "net.late" || data?.["reason"] === "choice").length ===

@@ -97,6 +97,8 @@ export type PageProperty = {
   }[];
   /** The indexes in `operations` of the operations that prove the violation. */
   readonly proof: readonly number[];
+  /** The index in `operations` of the operation that is the violation, if one is. */
+  readonly violation?: number | undefined;
   /** The time of the violation, if the run continued after it. */
   readonly timeUs?: number;
 };

@@ -1,16 +1,17 @@
 /** Locates the record of a trace at which a failure became visible. */
-import type { Evidence } from "../../../checkers/verdict.ts";
+import { type Evidence, violatingOperation } from "../../../checkers/verdict.ts";
 import { callsOf } from "../../../run/place.ts";
 import type { RunOutcome } from "../../../run/result.ts";
 import { CRASH_LOOP_PROPERTY } from "../../../run/stuck/crash-loops.ts";
-import { endOfProof, type FirstWrong } from "../../../run/verdict/first-wrong.ts";
+import type { FirstWrong } from "../../../run/verdict/first-wrong.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
-import { describeRecord } from "../../trace/describe.ts";
-import { ms } from "../lines/words.ts";
 
 /** Returns the first violated property with its evidence. Throws RangeError if the run did not fail. */
-export function failedIn({ verdicts }: RunOutcome): { readonly name: string; readonly evidence: Evidence } {
+export function failedIn({ verdicts }: Pick<RunOutcome, "verdicts">): {
+  readonly name: string;
+  readonly evidence: Evidence;
+} {
   for (const { name, verdict } of verdicts) if (verdict.kind === "invalid") return { name, evidence: verdict.evidence };
   throw new RangeError("only a run that failed can be explained");
 }
@@ -32,15 +33,20 @@ export function errorSentences({ outcome, uncaught }: Recording): string[] {
 const OPERATIONS_MAX = 3;
 
 /**
- * Returns the operations to print below the violation's heading: those that the evidence names or the model rejects,
- * then the latest others. Operations that share the rejected call's first argument are preferred.
+ * Returns at most `max` operations of the proof: the violation and those that the evidence names, then the latest
+ * others. Operations that share the violation's first argument are preferred.
  */
-export function shownProof({ proof, details, named }: Evidence): Evidence["proof"] {
-  const { failing } = Object(details) as { readonly failing?: number };
-  const [key = null] = [proof.find(({ id }) => id === failing)?.input].flat();
-  const rankOf = ({ id, call, input }: Evidence["proof"][number]): number =>
-    id === failing || named?.calls.includes(call) ? 2 : Number(key !== null && [input].flat().includes(key));
-  const best = proof.toSorted((x, y) => rankOf(x) - rankOf(y)).slice(-OPERATIONS_MAX);
+export function shownProof(evidence: Evidence, max: number = OPERATIONS_MAX): Evidence["proof"] {
+  const { proof, named } = evidence;
+  const violation = violatingOperation(evidence);
+  const [key = null] = [violation?.input].flat();
+  const rankOf = (each: Evidence["proof"][number]): number =>
+    each === violation
+      ? 3
+      : named?.calls.includes(each.call)
+        ? 2
+        : Number(key !== null && [each.input].flat().includes(key));
+  const best = proof.toSorted((x, y) => rankOf(x) - rankOf(y)).slice(-max);
   return proof.filter((each) => best.includes(each));
 }
 
@@ -50,25 +56,12 @@ export function shownProof({ proof, details, named }: Evidence): Evidence["proof
  */
 export function wrongRecord(outcome: RunOutcome, wrong: FirstWrong | null): number | null {
   const { evidence } = failedIn(outcome);
-  const named = evidence.entry ?? (wrong && evidence.sort !== "liveness" ? blamedIn(wrong) : undefined);
-  const reported = named === undefined ? violationIn(outcome) : undefined;
-  if (reported !== undefined) return reported;
-  const isOfProof = named === undefined && evidence.sort === "safety" && evidence.timeUs === undefined;
-  return recordOf(isOfProof ? endOfProof(outcome.history, evidence)?.entry : named, outcome);
+  const entry =
+    evidence.entry ?? violatingOperation(evidence)?.return ?? (evidence.sort === "liveness" ? undefined : wrong?.entry);
+  return entry === undefined ? (violationIn(outcome) ?? null) : recordOf(entry, outcome);
 }
 
-/**
- * If the marked result became wrong only when a later call completed, returns a sentence about that completion.
- * Otherwise returns null.
- */
-export function refutationIn(outcome: RunOutcome, wrong: FirstWrong | null): string | null {
-  const record = wrong && blamedIn(wrong) < wrong.entry && outcome.trace[recordOf(wrong.entry, outcome) ?? -1];
-  if (!record) return null;
-  const step = `${record.host} ${describeRecord(record)} at ${ms(record.timeUs)} (#${record.event})`;
-  return `Later, ${step}. Until then, that call could have explained the marked result.`;
-}
-
-function recordOf(index: number | undefined, { trace, history }: RunOutcome): number | null {
+function recordOf(index: number, { trace, history }: RunOutcome): number | null {
   const entry = history.find((each) => each.index === index);
   if (entry === undefined) return null;
   // A process may complete several operations at the same time, so match history entries to trace records by their
@@ -79,14 +72,6 @@ function recordOf(index: number | undefined, { trace, history }: RunOutcome): nu
     (each) => each.timeUs === timeUs && each.data.process === process,
   );
   return records[alike.indexOf(entry)]?.at ?? null;
-}
-
-/**
- * Returns the history index of the completion with the wrong result. It can precede `entry`, because a result may be
- * refuted only when another call ends that could have explained it.
- */
-function blamedIn({ entry, evidence: { proof, details } }: FirstWrong): number {
-  return Math.min(entry, proof.find(({ id }) => id === Object(details).failing)?.return ?? entry);
 }
 
 /**

@@ -22,14 +22,15 @@ export function recordOf(model: RunModel, operation: number): number | null {
 
 /**
  * Returns the record at which the failure became visible. In order of preference, that is the explanation's violating
- * step, the last operation of the proof, a monitor's violation, or the last record, since an uncaught error ends the
+ * step, the violating operation, a monitor's violation, or the last record, since an uncaught error ends the
  * run.
  */
 export function failureOf(model: RunModel): number | null {
   const wrong = stepsIn(model).find(({ mark }) => mark.includes("violation"))?.record ?? null;
-  const proof = provingOf(model);
+  const { violation, proof } = model.page.properties.find(({ verdict }) => verdict === "invalid") ?? {};
+  const operation = violation ?? proof?.at(-1);
   if (wrong !== null) return wrong;
-  if (proof.length > 0) return recordOf(model, proof.at(-1)!);
+  if (operation !== undefined) return recordOf(model, operation);
   if (model.page.verdict !== "failed" || model.count === 0) return null;
   const wrongUs = model.page.properties.find(({ verdict }) => verdict === "invalid")?.timeUs;
   const from = Math.min(model.firstAt(wrongUs ?? 0), model.count - 1);
