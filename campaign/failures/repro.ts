@@ -63,12 +63,15 @@ export type Repro = {
    * is gone, the name was changed on purpose, and a campaign does not report it as unreached. An empty list is omitted.
    */
   readonly quoted?: readonly string[];
+  /** Whether the run was validated against a specification. */
   readonly isValidated?: boolean;
   /**
    * The `--run-timeout` of the recording campaign, in milliseconds. Replays and variations get at least this much time.
    */
   readonly runMsMax?: number;
+  /** A hash of the .tla and .cfg files, if that specification is the project's own. */
   readonly specificationHash?: string;
+  /** Hashes of the repro's own parts, with which `replay` detects edits. */
   readonly recorded?: { readonly [part: string]: string };
   readonly programs?: { readonly [name: string]: string };
   /** The version, file count and hash of each package that the run's guests loaded. Absent before 0.10.0. */

@@ -1,14 +1,22 @@
 /** The advice that reports give for fixing a race condition, worded for one kind of server. */
 
-/** The kinds of race that episodes report. docs/services/episodes.md defines them. */
+/** The kinds of race that episodes report. */
 export type Anomaly =
+  /** Both requests write one row, and one write is gone. */
   | "lostUpdate"
+  /** Both write one row, although a serial order refuses one of them. */
   | "staleCheck"
+  /** They write different rows, each after a read that the other's write invalidates. */
   | "writeSkew"
+  /** Both insert a row after finding none. */
   | "duplicate"
+  /** Both make one transition, and its rows, token or outside call appear twice. */
   | "repeatedEffect"
+  /** A row that one request deletes comes back. */
   | "revival"
+  /** Both give a row the same value, such as a position, where a serial order gives each its own. */
   | "duplicateValue"
+  /** Both spend one stored token, such as that of a password reset. */
   | "spentToken";
 
 export type Advice = {

@@ -74,7 +74,7 @@ test("a verifier that reads another file than the script wrote is unknown", asyn
   expect(await check("save.js --verify typo.js", 2)).toContain("never reads what the script wrote (/app/state.json");
 });
 
-// The table in docs/reference/findings.md. Each package holds up to one level, and fails the next.
+// The table in tests/bench/findings.md. Each package holds up to one level, and fails the next.
 const ROWS = [
   ["write-file-atomic", {}, "atomic", /LOST +rename/],
   ["atomically", {}, "atomic", /LOST +rename/],

@@ -35,8 +35,8 @@ export function pageNames(): string[] {
       .readdirSync(path.join(repository, folder), { encoding: "utf8", recursive: folder === "docs" })
       .filter((name) => name.endsWith(".md"))
       .sort();
-  const pages = [".", "docs", "examples", "tests", path.dirname(SKILL)].flatMap((folder) =>
-    pagesIn(folder).map((name) => path.join(folder, name)),
+  const pages = [".", "docs", "examples", "tests", "tests/bench", "tests/bench/reports", path.dirname(SKILL)].flatMap(
+    (folder) => pagesIn(folder).map((name) => path.join(folder, name)),
   );
   return [...pages, ...systemPages(), ...folderPages()];
 }

@@ -25,6 +25,6 @@ new Repo({
   storage: new Storage("documents"),
   peerId: "server",
   // Offer every document, as only then does the server resend changes lost on a broken connection
-  // (docs/reference/findings.md).
+  // (scenarios/README.md).
   sharePolicy: async () => process.env.HAS_RESEND_BUG !== "true",
 });

@@ -1,4 +1,4 @@
-// The workaround for the bug automerge-reset in docs/reference/findings.md.
+// The workaround for the bug automerge-reset in scenarios/README.md.
 import { WebSocketClientAdapter } from "@automerge/automerge-repo-network-websocket";
 
 // The published adapter throws every socket error except ECONNREFUSED, where the program cannot catch it. When it
