@@ -1,5 +1,7 @@
 /**
- * Chooses the lines that an explanation shows in addition to the required lines. explain/README.md states the rules.
+ * Chooses the lines that an explanation shows in addition to the required lines. It prefers steps with the
+ * violation's value or the ids that the system gave it (../focus/ids.ts), changes of its key, restarts, and the
+ * messages that caused a change. Nearby lines come last, and lines about other keys are skipped.
  */
 import type { CausalTrace } from "../../trace/causes.ts";
 import { type Causes, causesAmong } from "./causes.ts";

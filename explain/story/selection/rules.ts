@@ -1,6 +1,7 @@
 /**
  * The rules that select the lines which an explanation always shows, such as the violation and the faults.
- * explain/README.md describes each rule.
+ * A step gets no label for its part in the bug, because a correct system also loses unacknowledged writes and compacts
+ * old values away.
  */
 import type { Trace, TypedRecord } from "../../../sim/trace-records.ts";
 import type { CausalTrace } from "../../trace/causes.ts";
@@ -86,25 +87,35 @@ const isRaw = (failed: Case): boolean => failed.isOpen && !failed.isNarrated;
 
 export const RULES: readonly Rule[] = [
   { name: "violation", lines: ({ violation }) => [[violation, "violation"]] },
+  // The first two steps that the scenario's sentences flag as wrong, with their causes. No ranking follows.
   { name: "flaws", lines: flawLines },
+  // What the host of the violation or of a flaw logged in that event.
   {
     name: "logs",
     lines: ({ before, last, flaws }) =>
       before.filter((line) => line.sort === "log" && [last, ...flaws].some((step) => isInEventOf(step, line))),
   },
   { name: "faults", lines: ({ faults }) => faults.map(({ line, isNeeded }) => [line, isNeeded ? "fault" : ""]) },
+  // For a needed action, the next change of state on its host.
   { name: "first change of an action", lines: ({ faults }) => faults.map(({ change }) => change) },
+  // The requests on which the failure of a service rests (../requests/).
   {
     name: "findings",
     lines: ({ findings, trace }) =>
       (findings?.steps ?? []).map(({ at, text, mark, origin }) => [lineAt(trace, at, "finding", text, origin), mark]),
   },
+  // The first occurrence of a mark or log line that a stalled host keeps repeating.
   {
     name: "onset of a stall",
     lines: ({ onsets = [], before }) => onsets.map((step) => before.find((line) => isInEventOf(step, line))),
   },
+  // What a needed crash left unsynced or interrupted, and what recovery discarded. Also the last changes in a folder
+  // that the violation names.
   { name: "files", lines: filesOf },
+  // The operations that the heading names or lists.
   { name: "named calls", applies: ({ findings }) => findings === undefined, lines: namedCalls },
+  // Up to 36 steps of the call that wrote a lost element of a list, set, queue or store, and of the next call on its
+  // key.
   {
     name: "lost element",
     applies: isOpen,
@@ -114,19 +125,26 @@ export const RULES: readonly Rule[] = [
         line.at === end ? (violation ?? line) : line,
       ),
   },
+  // The delivery or timer that started the event of the violation.
   {
     name: "trigger",
     applies: ({ violation }) => violation !== undefined,
     lines: (failed) => triggerOf(failed.violation!, failed, failed.end),
   },
+  // The first call of `agree` with the key of the violation.
   { name: "disputed key", lines: disputedLines },
+  // For up to two wrong values, how each entered and was stored by each host on its way. For up to two lost values, the
+  // last step that stored each, and the next that lost, loaded or replaced it.
   { name: "trails", lines: ({ trails }) => trails.flatMap(({ steps }) => steps) },
+  // The last changes and reads of files that several processes use.
   { name: "contended files", applies: isOpen, lines: ({ before }) => contendedLines(before) },
+  // Up to three steps after the violation that have a missing value or its id.
   {
     name: "afterwards",
     applies: ({ last, isNarrated }) => last !== undefined && !isNarrated,
     lines: ({ trails, all, focus }) => laterLines(trails, all, focus),
   },
+  // For `calls-return` and `calls-succeed`, the call, its error and its unanswered requests.
   {
     name: "blamed call",
     lines: ({ recording, before }, required) =>
@@ -135,28 +153,38 @@ export const RULES: readonly Rule[] = [
         mark,
       ]),
   },
+  // The last three messages that led to the violation.
   {
     name: "chain",
     applies: (failed) => failed.isOpen && failed.end !== null,
     lines: ({ end, before, causal }) => chainTo(end!, before, causal),
     merging: "series",
   },
+  // The messages that the client received during its wrong call.
   { name: "replies", lines: ({ traffic, focus }) => repliesIn(traffic, focus), merging: "series" },
+  // The file calls that the listed operations began, also those that were still pending when they returned.
   {
     name: "file work",
     applies: isOpen,
     lines: ({ before, focus, causal }) => fileWorkIn(before, focus, causal),
     merging: "series",
   },
+  // Each crash and restart.
   { name: "outages", lines: ({ before, causal }) => outagesIn(before, causal), merging: "series" },
+  // In a liveness failure, each client's first failing call and its connections.
   {
     name: "stuck clients",
     applies: ({ evidence }) => evidence.sort === "liveness",
     lines: ({ all, focus, causal }) => stuckClientsIn(all, focus, causal),
     merging: "series",
   },
+  // For an invariant, the last change of each value that it read, what started that change, and the last call that it
+  // read.
   { name: "compared values", applies: ({ focus }) => focus.compared !== undefined, lines: settingChangesOf, least: 12 },
+  // The first steps that discard a host's latest write of the key, or of a missed value. Each comes with that write,
+  // and with the snapshot or rewrite that took its place.
   { name: "drops", applies: isRaw, lines: dropsIn, least: 5 },
+  // One message of each type that a needed action or a restart caused.
   {
     name: "messages of actions",
     applies: isRaw,
@@ -164,8 +192,12 @@ export const RULES: readonly Rule[] = [
     merging: "hosts",
     least: 8,
   },
+  // The steps that stored the key, on the first host that dropped it, stored a missed value, or gave the wrong result.
+  // For a needed crash, also the host's last rewrite before it and its first load afterwards.
   { name: "key history", applies: isRaw, lines: keyHistoryOf, least: 0 },
+  // The calls that wrote the values of the violation. For a monitor, also the last call on each object that it names.
   { name: "setting calls", applies: isOpen, lines: settingCallsOf, least: 0 },
+  // One message of each type that a needed fault lost, or that a timer first sent during the fault.
   {
     name: "messages of faults",
     applies: isRaw,
