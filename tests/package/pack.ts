@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { systemPages } from "../docs/pages.ts";
+import { globSync } from "tinyglobby";
 
 export const repository: string = path.resolve(import.meta.dirname, "../..");
 
@@ -18,7 +18,9 @@ export function stage(staged: string): void {
   // npm 10 runs this script even when it packs with --ignore-scripts.
   fs.cpSync(path.join(repository, "runtime", "prepare.mjs"), path.join(staged, "runtime", "prepare.mjs"));
   fs.cpSync(path.join(repository, "docs"), path.join(staged, "docs"), { recursive: true });
-  for (const name of ["examples", "go", "skills", ...systemPages()])
+  // This file is part of vitest's global setup, which cannot import the source modules that tests/docs/pages.ts needs.
+  const systemPages = globSync("systems/*/docs/*.md", { cwd: repository });
+  for (const name of ["examples", "go", "skills", ...systemPages])
     fs.cpSync(path.join(repository, name), path.join(staged, name), { recursive: true });
   fs.cpSync(path.join(repository, "tla", "specs"), path.join(staged, "tla", "specs"), { recursive: true });
 }
