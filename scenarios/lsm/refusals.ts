@@ -49,7 +49,7 @@ export const REFUSALS: readonly Refusal[] = [
     { families: { "": {} } },
     { families: { ["f".repeat(256)]: {} } },
     { families: { f: null } },
-    { families: { f: { unknown: undefined } } },
+    { families: { f: { unknown: () => null } } },
     { families: { f: { merge: 1 } } },
   ].map(badOptions),
   invalid((_, host) => openLsm(host, "relative")),
