@@ -70,3 +70,18 @@ test("rejects the winner of an election whose key is gone", () => {
   story.answered(1, "election/campaign", { name: "l", lease: "8" }, 3, { leader: { key: "l/8" } });
   expect(judge(story)).toEqual(["l/8 acquired the lock, though that key did not exist or was not the oldest waiter"]);
 });
+
+test.each([
+  ["lease/keepalive", { ID: "9" }, 0],
+  ["kv/range", { key: "x", serializable: true }, 0],
+  ["kv/range", { key: "x" }, 1],
+  ["lease/revoke", { ID: "9" }, 1],
+])("a later %s of %j dates a victory only if its revision cannot be stale", (method, asked, violations) => {
+  const story = lockedStory();
+  story.changes.set(3, [placeOf("l/8", 3, "8")]);
+  story.changes.set(4, [goneOf("l/7", 4)]);
+  story.nowUs += SECOND_US;
+  story.answered(1, "election/campaign", { name: "l", lease: "8" }, 3, { leader: { key: "l/8" } });
+  story.answered(0, method, asked, 3);
+  expect(judge(story)).toHaveLength(violations);
+});

@@ -3,11 +3,15 @@
  * to a client whose key was deleted. While the holder's lease is certainly alive in true time, no other client acquires
  * the lock.
  */
-import { type Answered, type Evidence, HOLDS, nameOf } from "./evidence.ts";
+import { type Answered, ENDS, type Evidence, HOLDS, nameOf } from "./evidence.ts";
 import type { Change } from "./model.ts";
+import { isLinearizable } from "./order.ts";
 import { promisedUntilUs, renewalsOf } from "./renewals.ts";
 import { type Fields, textOf } from "./requests.ts";
 import type { Violation } from "./violation.ts";
+
+/** Further methods that pass through the log, or read linearizably, and respond with the revision at that point. */
+const ORDERED: readonly string[] = [...HOLDS, ...ENDS, "election/proclaim", "lease/grant"];
 
 type Holding = {
   readonly answer: Answered;
@@ -51,8 +55,8 @@ function holdingOf(answer: Answered, evidence: Evidence, { clients, driftPpmMax 
  */
 function checkGrant({ answer, name, key }: Holding, { log, answers }: Evidence): readonly Violation[] {
   const { operation, revision } = answer;
-  const later = answers.filter((other) => other.operation.call > operation.return).map((other) => other.revision);
-  const last = Math.min(log.last, ...later);
+  const later = answers.filter((other) => other.operation.call > operation.return && isCurrent(other));
+  const last = Math.min(log.last, ...later.map((other) => other.revision));
   const standing = new Map<string, Change>();
   for (const [at, changes] of log.entries) {
     if (at > last) break;
@@ -66,6 +70,11 @@ function checkGrant({ answer, name, key }: Holding, { log, answers }: Evidence):
   if (last < revision || isOldest(key, standing)) return [];
   const message = `${key} acquired the lock, though that key did not exist or was not the oldest waiter (${nameOf(operation)})`;
   return [{ property: "lock", message, proof: [operation] }];
+}
+
+/** True if no revision that was committed before the request is above that of its response. */
+function isCurrent(answer: Answered): boolean {
+  return isLinearizable(answer) || ORDERED.includes(answer.method);
 }
 
 function isOldest(key: string, standing: ReadonlyMap<string, Change>): boolean {

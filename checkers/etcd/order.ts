@@ -76,7 +76,7 @@ function checkAnswer(answer: Answered, { log }: Evidence): readonly Violation[] 
  */
 function checkRealTime({ answers, watches }: Evidence): readonly Violation[] {
   type Moment = { readonly at: number; readonly answer: Answered; readonly isCall: boolean };
-  const strict = answers.filter(({ method, asked }) => MODELLED.includes(method) && !mayBeOld(asked));
+  const strict = answers.filter(isLinearizable);
   const seen = watches.map(({ operation, responses }): Answered => {
     const revision = Math.max(0, ...responses.flat().map(({ kv }) => kv.mod_revision));
     return { operation, method: "watch", asked: {}, answered: {}, revision };
@@ -116,6 +116,14 @@ function checkMembers(answers: readonly Answered[]): readonly Violation[] {
     }
   }
   return violations;
+}
+
+/**
+ * True if the response's revision was the store's latest at some time during the request. Other responses, such as that
+ * to a lease's renewal, carry the revision of the member that sent them, which may lag.
+ */
+export function isLinearizable({ method, asked }: Answered): boolean {
+  return MODELLED.includes(method) && !mayBeOld(asked);
 }
 
 /** True if the request may return stale data: a serializable range, or a transaction of only serializable ranges. */
