@@ -170,6 +170,7 @@ export type RaftInput =
 
 /** The Raft options that the monitors' rules depend on. systems/raft/options.ts describes them. */
 export type RaftOptionsRecord = {
+  readonly transport?: "datagrams" | "connections";
   readonly electionTimeoutUsMin: number;
   readonly electionTimeoutUsMax: number;
   readonly firstElectionUs?: number;

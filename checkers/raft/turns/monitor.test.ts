@@ -26,6 +26,21 @@ test("a leader may retransmit late, but must do so", () => {
   expect(play(beats({}))).toEqual([expect.stringContaining("replication: n1 sent node 2 nothing for")]);
 });
 
+test("over a connection, late replies to old heartbeats do not show that an append is lost", () => {
+  const over = (transport, turns) =>
+    play([{ input: { kind: "boot", options: { ...OPTIONS, transport } } }, ...turns.slice(1)]);
+  const reply = (round) => ({ input: heard("heartbeat-reply", { round }) });
+  // The reply to round 1 is followed by a reply in every tenth round, each to the oldest unanswered heartbeat.
+  const late = beats({}).flatMap((turn) => {
+    const { kind, round } = turn.input;
+    return kind !== "heartbeat-reply" ? [turn] : round % 10 === 1 || round === 40 ? [reply(Math.ceil(round / 9))] : [];
+  });
+  const silence = [expect.stringContaining("replication: n1 sent node 2 nothing for")];
+  expect(over("connections", late)).toEqual([]);
+  expect(over("datagrams", late)).toEqual(silence);
+  expect(over("connections", beats({}))).toEqual(silence);
+});
+
 test("a leader without a quorum must resign within a generous bound", () => {
   expect(play(beats({ count: 30, isAnswered: false }))).toEqual([]);
   expect(play(beats({ isAnswered: false }))).toEqual([expect.stringContaining("n1 still leads")]);

@@ -5,7 +5,7 @@
  */
 import { isVoterOf } from "../configurations.ts";
 import type { RaftMessageRecord } from "../record.ts";
-import { describe, isFromLeader, timeLimitUs, Streak, type Turn } from "./turn.ts";
+import { describe, isFromLeader, timeLimitUs, STREAK_MIN, Streak, type Turn } from "./turn.ts";
 
 type ReplicationRequest = Extract<RaftMessageRecord, { readonly kind: "append" | "snapshot-chunk" }>;
 
@@ -29,6 +29,14 @@ export class Follower {
    * Null if it is not waiting in this way.
    */
   #waitingSinceUs: number | null = null;
+  /**
+   * The number of heartbeat round trips, one after another, since `#waitingSinceUs`. The next is complete when the
+   * follower replies to a round above `#tripRound`.
+   */
+  #trips = 0;
+  #tripRound = 0;
+  /** The latest heartbeat round that was sent to the follower. */
+  #sentRound = 0;
   /** The last append or snapshot chunk that was sent to the follower, or null before the first. */
   #lastRequest: ReplicationRequest | null = null;
   #lastRequestUs = 0;
@@ -48,8 +56,8 @@ export class Follower {
   onReply({ nowUs, after }: Turn, reply: RaftMessageRecord): void {
     this.heardUs = nowUs;
     this.repliedRequestUs = this.#lastRequestUs;
-    this.#waitingSinceUs = reply.kind === "heartbeat-reply" ? (this.#waitingSinceUs ?? nowUs) : null;
-    if (reply.kind === "heartbeat-reply") this.round = Math.max(this.round, reply.round);
+    if (reply.kind === "heartbeat-reply") this.#onHeartbeatReply(reply.round, nowUs);
+    else this.#waitingSinceUs = null;
     if (reply.kind === "append-reply" && reply.isSuccess) {
       this.match = Math.max(this.match, reply.index);
       this.#inflight = this.#inflight.filter((last) => last > reply.index);
@@ -58,12 +66,21 @@ export class Follower {
       this.#isResendFutile ||= showsFutile(reply, this.#lastRequest, this.match);
   }
 
+  #onHeartbeatReply(round: number, nowUs: number): void {
+    this.round = Math.max(this.round, round);
+    if (this.#waitingSinceUs !== null && round <= this.#tripRound) return;
+    this.#trips = this.#waitingSinceUs === null ? 0 : this.#trips + 1;
+    this.#tripRound = this.#sentRound;
+    this.#waitingSinceUs ??= nowUs;
+  }
+
   check(turn: Turn): void {
     const { message, after, nowUs, violate } = turn;
     this.#checkContact(turn);
     for (const each of turn.sent) {
       if (each.to !== this.#id || !isFromLeader(each)) continue;
       this.#contactedUs = nowUs;
+      if (each.kind === "heartbeat") this.#sentRound = each.round;
       if (each.kind !== "append" && each.kind !== "snapshot-chunk") continue;
       this.#waitingSinceUs = null;
       this.#lastRequestUs = nowUs;
@@ -75,7 +92,15 @@ export class Follower {
     const isOutOfReach = isOversized && this.match < after.baseIndex;
     if (turn.isResuming || isOutOfReach || this.match >= after.lastIndex) this.#waitingSinceUs = null;
     const waitedUs = nowUs - (this.#waitingSinceUs ?? nowUs);
-    if (message?.from === this.#id && message.kind === "heartbeat-reply" && waitedUs > timeLimitUs(turn))
+    // A connection may delay its messages for any time, and then deliver old replies. Only round trips show that the
+    // last append is no longer queued in it.
+    const mayBeQueued = turn.options.transport === "connections" && this.#trips < STREAK_MIN;
+    if (
+      message?.from === this.#id &&
+      message.kind === "heartbeat-reply" &&
+      waitedUs > timeLimitUs(turn) &&
+      !mayBeQueued
+    )
       violate("raft.replication", `sent node ${this.#id} nothing for ${waitedUs} us, though it responds and lags`);
   }
 
