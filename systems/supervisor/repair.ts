@@ -38,6 +38,11 @@ export class Repair {
     return (await this.#remove(health)) ?? (await this.#admit(health)) ?? (await this.#grow(health));
   }
 
+  /** Restarts the timeout of a task that is well. Call it in every round, even if the health check then fails. */
+  noteWell({ number }: Task): void {
+    this.#unwellUs.delete(number);
+  }
+
   #listingOf(task: Task, members: readonly Member[]): Member | undefined {
     return members.find(({ peerUrl }) => peerUrl === this.#options.driver.peerUrlOf(task));
   }

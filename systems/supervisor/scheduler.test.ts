@@ -11,8 +11,8 @@ import { clientAddressOf } from "./protocol.ts";
 const SECOND = 1_000_000;
 const TIMING = { attemptTimeoutUs: SECOND / 2, requestTimeoutUs: 4 * SECOND, backoffUsMax: SECOND / 10 };
 
-/** A scheduler, whose `scheduler` or `error` is that of its latest boot, and three agents. */
-function withWorld(use, { options = {}, state = null } = {}) {
+/** A scheduler, whose `scheduler` or `error` is that of its latest boot, and its agents. */
+function withWorld(use, { options = {}, state = null, agents = ["a", "b", "c"], wrap = (driver) => driver } = {}) {
   return withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: "scheduler", engine });
     const world = {
@@ -24,7 +24,7 @@ function withWorld(use, { options = {}, state = null } = {}) {
     const program = async (host) => {
       if (state !== null) await makeFolder(host, "/supervisor");
       if (state !== null) await replaceFile(host, { folder: "/supervisor", name: "state" }, state);
-      const driver = agentDriver(host, { manager: "manager" });
+      const driver = wrap(agentDriver(host, { manager: "manager" }));
       await startScheduler(host, { driver, size: 1, reseedTimeoutUs: SECOND, ...options }).then(
         (scheduler) => Object.assign(world, { scheduler, firstView: scheduler.view() }),
         (error) => Object.assign(world, { error: `${error.name}: ${error.message}` }),
@@ -32,7 +32,7 @@ function withWorld(use, { options = {}, state = null } = {}) {
     };
     control.addHost({ name: "scheduler", program });
     control.addHost({ name: "manager", program: resourceManager() });
-    for (const name of ["a", "b", "c"]) control.addHost({ name, program: etcdAgent({ manager: "manager" }) });
+    for (const name of agents) control.addHost({ name, program: etcdAgent({ manager: "manager" }) });
     control.addHost({ name: "client", program: (host) => world.task?.(host) });
     for (const { name } of control.hosts) control.boot(name, true);
     await world.run(0.1);
@@ -121,6 +121,31 @@ test("a watcher that saw a write which a reseed loses must read again, at a high
     },
     { options: { size: 3 } },
   ));
+
+test("a member's timeout restarts when it is well, even in a round whose health check fails", () => {
+  let [round, flaky] = [0, null];
+  // In turn, one member is silent, or the health check fails.
+  const wrap = (driver) => ({
+    ...driver,
+    survey: () => {
+      round += 1;
+      return driver.survey();
+    },
+    status: async (task) => (task.number === flaky && round % 2 === 0 ? null : driver.status(task)),
+    members: async (via) => (flaky !== null && round % 2 === 1 ? null : driver.members(via)),
+  });
+  return withWorld(
+    async ({ run, scheduler }) => {
+      await run(8);
+      const { members } = scheduler.view();
+      expect(members).toHaveLength(3);
+      flaky = members[0].number;
+      await run(8);
+      expect(scheduler.view().members).toEqual(members);
+    },
+    { options: { size: 3, replaceTimeoutUs: 2 * SECOND }, agents: ["a", "b", "c", "d"], wrap },
+  );
+});
 
 test("a scheduler that was stopped does nothing more", () =>
   withWorld(async ({ run, scheduler }) => {

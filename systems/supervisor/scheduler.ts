@@ -172,6 +172,7 @@ class Rounds {
       await Promise.all(running.map(async (task) => [task.number, await driver.status(task)] as const)),
     );
     const isWell = ({ number }: Task): boolean => statuses.get(number)?.hasLeader === true;
+    for (const task of running.filter(isWell)) this.#repair.noteWell(task);
     // Do not use a possible learner for the health check, because real etcd rejects most requests at a learner.
     const askable = running.filter((task) => mayVote(task) && task.role !== "promoting" && isWell(task));
     const via = askable.length === 0 ? null : this.#host.random.pick(askable);
