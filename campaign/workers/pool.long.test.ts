@@ -12,10 +12,15 @@ import { repeatMbMax } from "./runner-limits.ts";
 /** A runner that answers its jobs in turn with its process; seed "crash" ends it, seed "flags" asks for those of its engine. */
 const RUNNER = `
 let turn = Promise.resolve();
+const kept = [];
 process.send({ type: "ready" });
 process.on("message", ({ job }) => {
-  turn = turn.then(() => new Promise((then) => setTimeout(then, 20))).then(() => {
+  turn = turn.then(() => new Promise((then) => setTimeout(then, 20))).then(async () => {
     if (job.input.seed === "crash") process.exit(1);
+    if (job.input.seed.startsWith("keep ")) {
+      kept.push(Buffer.alloc(Number(job.input.seed.slice(5)) * 2 ** 20, 1));
+      await new Promise((then) => setTimeout(then, 1000));
+    }
     if (job.input.seed === "abort") { console.error("an assertion \\x1b[2Jfailed"); process.abort(); }
     if (job.input.seed === "heap") { console.error("FATAL ERROR: Reached heap limit Allocation failed - JavaScript heap out of memory"); process.abort(); }
     const digest = job.input.seed === "flags" ? process.execArgv.join(" ") : String(process.pid);
@@ -41,12 +46,13 @@ async function run(
   seeds: readonly string[],
   workers: number,
   names: readonly string[] = [],
+  residentMbMax = 900,
 ): Promise<readonly string[]> {
   const results: string[] = [];
   const pool = new Pool({
     workers,
     runMsMax: 30_000,
-    residentMbMax: 900,
+    residentMbMax,
     entry,
     onResult: (job, result) => {
       results[job.id] =
@@ -70,6 +76,13 @@ test.each([
   );
   expect(results.filter((pid) => /^\d+$/.test(pid))).toHaveLength(jobs);
   expect(new Set(results).size).toBe(processes);
+});
+
+test("a run is not killed for the memory that another scenario has left in its runner", async () => {
+  const results = await run(["keep 280", "keep 130", "3"], 1, ["large", "small", "small"], 400);
+  expect(results).toEqual([expect.stringMatching(/^\d+$/), results[2], expect.stringMatching(/^\d+$/)]);
+  expect(results[0]).not.toBe(results[1]);
+  expect(new Set(await run(["keep 280", "2"], 1, ["large"], 400)).size).toBe(1);
 });
 
 test("a runner that ends takes its own run with it and no other", async () => {

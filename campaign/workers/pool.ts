@@ -60,10 +60,14 @@ type Runner = WatchedRunner & {
   /** The groups of scenarios (see `familyOf`) that this runner has run, and whose code it has therefore compiled. */
   readonly families: Set<string>;
   readonly isEarly: boolean;
+  /** The resident memory of the process at the latest check. */
+  residentBytes: number;
 };
 
 const WATCH_MS = 100;
 const BOOT_MS_MAX = 60_000;
+/** The share of the memory limit above which a runner is replaced between two runs. */
+const BLOATED_SHARE = 0.75;
 /**
  * Default number of jobs queued at one runner: enough that it never waits, and few enough to resend if it is killed.
  */
@@ -166,6 +170,7 @@ export class Pool {
       sent: [],
       families: new Set(),
       isEarly,
+      residentBytes: 0,
       clock: loadingClock(),
       settings: null,
       killing: null,
@@ -257,7 +262,8 @@ export class Pool {
     runner.openCalls = undefined;
     // Replace a runner after a hang, because the aborted event may have left a module's state inconsistent.
     const isSpoiled = message.type === "done" && job.knownLoop === undefined && hasHung(message.summary);
-    const isReplaced = isSpoiled || (runner.isEarly && performance.now() >= this.#earlyUntilMs);
+    const isReplaced =
+      isSpoiled || this.#isBloated(runner) || (runner.isEarly && performance.now() >= this.#earlyUntilMs);
     if (isReplaced) {
       this.#waiting.unshift(...runner.sent.splice(0));
       runner.process.removeAllListeners("message").kill("SIGKILL");
@@ -267,6 +273,14 @@ export class Pool {
     if (isReplaced) this.#onExit(runner);
     else this.#feed(runner);
     this.#settleIfIdle();
+  }
+
+  /**
+   * True if a runner is so large between two runs that the next could be killed for memory that other scenarios have
+   * left. A runner with one family of scenarios is kept, because a new one would soon be as large.
+   */
+  #isBloated({ families, residentBytes }: Runner): boolean {
+    return families.size > 1 && residentBytes > BLOATED_SHARE * this.#options.residentMbMax * 1024 * 1024;
   }
 
   #clockOf({ runMsMax = 0 }: Job, start: Extract<FromRunner, { type: "start" }>): RunClock {
@@ -296,9 +310,9 @@ export class Pool {
   #check(): void {
     for (const runner of this.#runners) {
       if (runner.sent.length === 0 || runner.killing !== null) continue;
-      const bytes = runner.process.pid === undefined ? null : residentBytes(runner.process.pid);
-      if (bytes !== null && bytes > this.residentBytesPeak) this.residentBytesPeak = bytes;
-      void enforceLimits(runner, bytes ?? 0, this.#options);
+      runner.residentBytes = (runner.process.pid === undefined ? null : residentBytes(runner.process.pid)) ?? 0;
+      this.residentBytesPeak = Math.max(this.residentBytesPeak, runner.residentBytes);
+      void enforceLimits(runner, runner.residentBytes, this.#options);
     }
   }
 }
