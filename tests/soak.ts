@@ -17,6 +17,11 @@ import { install } from "./guests/install.fixture.ts";
 
 /** Every scenario gets these runs. Their median time, which leaves out the cold run, is taken as its cost. */
 const FIRST_RUNS = 3;
+/**
+ * A run of this scenario with 1,000 nodes takes minutes, and more than a worker's memory. It therefore has a campaign of
+ * its own, with the smallest size and a fixed share of the runs.
+ */
+const LARGE = { name: "membership-large", flags: ["--set", "nodes=100"], share: 0.002 } as const;
 const TEXT = { type: "string" } as const;
 
 function sweeps(pattern: RegExp): number {
@@ -29,14 +34,16 @@ function sweeps(pattern: RegExp): number {
   return spawnSync("npx", ["vitest", "run", ...files], { env, stdio: "inherit" }).status ?? EXIT.interrupted;
 }
 
-function campaigns(pattern: RegExp, { runs, limitMs }: { runs: number; limitMs: number }): number {
+type Size = { readonly runs: number; readonly limitMs: number };
+
+function campaigns(pattern: RegExp, { runs, limitMs }: Size, base: string): number {
   const listed = LISTED.filter(({ name }) => !name.startsWith("lesson-") && pattern.test(name));
   const runnable = listed.filter(({ variable }) => variable === undefined || process.env[variable]);
   if (runnable.some(({ packages }) => packages))
     for (const each of ["scenarios/guests/programs", "servers/postgres/emulator"]) install(each);
-  const base = randomBytes(4).toString("hex");
   // This folder has no corpus, so all runs are fresh.
   const cwd = path.resolve(".seedbed", "soak", base);
+  fs.rmSync(cwd, { recursive: true, force: true });
   fs.mkdirSync(cwd, { recursive: true });
   console.log(`soak: base ${base}; paths are relative to ${cwd}`);
   const endMs = performance.now() + limitMs;
@@ -48,6 +55,7 @@ function campaigns(pattern: RegExp, { runs, limitMs }: { runs: number; limitMs: 
     if (names.length === 0 || seeds <= 0 || ms <= 0 || codes.includes(EXIT.interrupted)) return;
     const out = `${base}-${codes.length}`;
     const flags = `--seeds ${seeds} --base ${out} --out ${out} --run-timeout 3m --no-shrink`.split(" ");
+    if (names.includes(LARGE.name)) flags.push(...LARGE.flags);
     if (Number.isFinite(ms)) flags.push("--time-limit", `${ms}ms`);
     const words = [...ownProgram("../cli/main", import.meta.url), "campaign", ...names, ...flags];
     const code = spawnSync(process.execPath, words, { cwd, stdio: "inherit" }).status ?? EXIT.interrupted;
@@ -63,13 +71,11 @@ function campaigns(pattern: RegExp, { runs, limitMs }: { runs: number; limitMs: 
   const timesOf = (name: string): number[] =>
     lines.filter(({ scenario }) => scenario === name).map(({ wallMs }) => wallMs);
 
-  campaign(
-    runnable.map(({ name }) => name),
-    FIRST_RUNS,
-    1,
-  );
+  const usual = runnable.map(({ name }) => name).filter((name) => name !== LARGE.name);
+  campaign(usual, FIRST_RUNS, 1);
+  if (usual.length < runnable.length) campaign([LARGE.name], Math.ceil(runs * LARGE.share), 1 / runnable.length);
   // Scenarios of about equal cost share a campaign. The cheapest come last, and make up for what the time limit cut.
-  let rest = runnable.flatMap(({ name }) => {
+  let rest = usual.flatMap((name) => {
     const ms = timesOf(name).sort((a, b) => a - b)[FIRST_RUNS >> 1];
     return ms ? [{ name, rate: 2 ** -Math.round(Math.log2(ms)) }] : [];
   });
@@ -95,24 +101,26 @@ function campaigns(pattern: RegExp, { runs, limitMs }: { runs: number; limitMs: 
   for (const { verdict, scenario, seed, repro, reason } of open)
     console.log(`${verdict}: ${scenario} ${seed} ${repro ?? reason ?? ""}`);
   const code = runnable.length === 0 ? EXIT.nothingMatched : worstExit(codes);
+  const planned = Math.max(runs, lines.length);
   const scenarios = `${new Set(lines.map(({ scenario }) => scenario)).size} of ${listed.length} scenarios`;
   console.log(
-    `soak: ${lines.length} of ${runs} runs, ${scenarios}, ${open.length} failed or unknown; base ${base}, exit ${code}`,
+    `soak: ${lines.length} of ${planned} runs, ${scenarios}, ${open.length} failed or unknown; base ${base}, exit ${code}`,
   );
   return code;
 }
 
 function partsOfArguments(): (() => number)[] {
   try {
-    const { values } = parseArgs({ options: { only: TEXT, runs: TEXT, "time-limit": TEXT, grep: TEXT } });
-    const { only, runs, "time-limit": limit, grep = "" } = values;
+    const { values } = parseArgs({ options: { only: TEXT, runs: TEXT, "time-limit": TEXT, grep: TEXT, base: TEXT } });
+    const { only, runs, "time-limit": limit, grep = "", base = randomBytes(4).toString("hex") } = values;
+    if (!/^\w[\w-]*$/.test(base)) throw new UsageError("--base may have only letters, digits, _ and -.");
     const pattern = new RegExp(grep);
     const size = {
       runs: integerOf("--runs", runs, 1) ?? 10_000,
       limitMs: limit === undefined ? Infinity : millisecondsOf("--time-limit", limit),
     };
-    if (only === undefined) return [() => sweeps(pattern), () => campaigns(pattern, size)];
-    if (only === "campaign") return [() => campaigns(pattern, size)];
+    if (only === undefined) return [() => sweeps(pattern), () => campaigns(pattern, size, base)];
+    if (only === "campaign") return [() => campaigns(pattern, size, base)];
     if (only === "sweeps" && (runs ?? limit) === undefined) return [() => sweeps(pattern)];
     throw new UsageError("--only is campaign or sweeps, and sweeps take neither --runs nor --time-limit.");
   } catch (error) {
