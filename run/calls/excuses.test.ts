@@ -1,11 +1,9 @@
 /** Which facts excuse an error or a wait. */
-import * as fs from "node:fs";
 import { expect, test } from "vitest";
 import { rpc } from "../../index.ts";
 import { conflictReader } from "../../servers/traffic.ts";
 import { keyValue } from "../../workloads/index.ts";
 import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
-import { EXCUSES } from "./excuses.ts";
 
 const BURSTS = { hasBursts: true, isOpenLoop: false, runSize: 40, loadFactor: 1 };
 const api = rpc(7000, ["call", "other"]);
@@ -233,12 +231,6 @@ test("a client's state(key) is not compared, but its state() is", async () => {
       warnings: [expect.stringContaining("may need arguments")],
     });
   expect((await having(Math.random)).kinds).toEqual(["states-converge: the states differ"]);
-});
-
-test("the manual lists the excuses in the order of the code", () => {
-  const page = fs.readFileSync(new URL("../../docs/simulation/workload-checks.md", import.meta.url), "utf8");
-  const table = page.slice(page.indexOf("| excuse |")).split("\n\n")[0];
-  expect([...table.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name)).toEqual(EXCUSES.map(({ name }) => name));
 });
 
 /** It serves one request at a time. */

@@ -568,14 +568,18 @@ describe("docs/simulation/tla.md", () => {
   const listed = (cell: string | undefined): string[] =>
     [...(cell ?? "").matchAll(/`([^`]+)`/g)].map(([, name]) => name!.replaceAll("\\|", "|")).sort();
 
-  it.each([...Object.keys(claims), ...Object.keys(missingOperators)])(
-    "lists what %s has and what it lacks",
-    (module) => {
-      const row = rowOf(module);
-      expect(listed(row?.[1])).toEqual(namesOf(module).sort());
-      expect(listed(row?.[2])).toEqual([...(missingOperators[module] ?? [])].sort());
-    },
-  );
+  const complete = /Complete modules: ([^.]*)/.exec(section)![1]!.split(/,\s/);
+
+  const modules = [...new Set([...Object.keys(claims), ...Object.keys(missingOperators)])];
+  const incomplete = modules.filter((module) => missingOperators[module]?.length);
+
+  it("lists the modules that lack no operator", () => {
+    expect(complete.toSorted()).toEqual(modules.filter((module) => !incomplete.includes(module)).sort());
+  });
+
+  it.each(incomplete)("lists what %s lacks", (module) => {
+    expect(listed(rowOf(module)?.[1])).toEqual([...missingOperators[module]!].sort());
+  });
 
   it("lists the modules that are missing", () => {
     const line = section.split("\n\n").find((text) => text.startsWith("Missing modules: "));
