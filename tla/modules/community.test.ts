@@ -570,7 +570,7 @@ describe("docs/simulation/tla.md", () => {
 
   const complete = /Complete modules: ([^.]*)/.exec(section)![1]!.split(/,\s/);
 
-  const modules = [...new Set([...Object.keys(claims), ...Object.keys(missingOperators)])];
+  const modules = [...new Set([...Object.keys(claims), ...Object.keys(missingOperators), "Json"])];
   const incomplete = modules.filter((module) => missingOperators[module]?.length);
 
   it("lists the modules that lack no operator", () => {
