@@ -12,7 +12,7 @@ import { type DocumentNode, documentScenario, type NodeOptions } from "./documen
 import { relay } from "./document-relay.ts";
 import { recordOf } from "./editor-calls.ts";
 import { catchUp, diverge, editInListener, eraseSecret, removeSecret } from "./editor-scripts.ts";
-import { call, USER, undoAlone, undoCreation, undoOwn, undoTogether } from "./undo-model.ts";
+import { call, USER, undoAlone, undoCreation, undoInDeleted, undoOwn, undoTogether } from "./undo-model.ts";
 
 const PORT = 7106;
 const PROPERTY = "document-sync";
@@ -27,6 +27,8 @@ const INCOMPATIBLE: readonly crdt.RecordFields[] = [
  * are drawn more often.
  */
 const FIELDS = [...Object.keys(recordOf(() => 0).fields), ..."title labels notes notes cards cards cards".split(" ")];
+/** Each operation runs one of these scripts, after those that it always runs. */
+const RARE_SCRIPTS = [catchUp, editInListener, eraseSecret, removeSecret, removeSecret, undoCreation, undoInDeleted];
 
 export const crdtEditors: Scenario = documentScenario("crdt-editors", { start });
 
@@ -65,7 +67,7 @@ async function start(host: Host, { nodes, logBytesMax, streamOf }: NodeOptions):
       second.expect(PROPERTY, "after an exchange, the value", second.value, main.value);
     };
     exchange();
-    const rare = random.pick([catchUp, editInListener, eraseSecret, removeSecret, removeSecret, undoCreation]);
+    const rare = random.pick(RARE_SCRIPTS);
     for (const script of [diverge, undoAlone, undoTogether, undoTogether, rare]) {
       const [own, peer] = random.shuffle([main, second]);
       script({ own: own!, peer: peer!, exchange }, { field: random.pick(FIELDS), focus: random.below(6), random });

@@ -143,6 +143,12 @@ export function undoTogether({ own, peer, exchange }: Pair, target: Target): voi
   if (random.chance(500_000)) exchange();
   undoOwn(peer, second.history);
   exchange();
+  // An undo skips an edit that the other user has hidden or overwritten. The other user's undo has brought it back.
+  if (isPredictable) {
+    if (first.history.canUndo()) undoOwn(own, first.history);
+    if (second.history.canUndo()) undoOwn(peer, second.history);
+    exchange();
+  }
   for (const { history } of [first, second]) history.stop();
   const both = (test: (call: Call) => boolean): boolean => first.calls.some(test) && second.calls.some(test);
   if (!isPredictable) return;
@@ -167,15 +173,9 @@ export function undoTogether({ own, peer, exchange }: Pair, target: Target): voi
 export function undoCreation({ own, peer, exchange }: Pair, { random }: Target): void {
   const before = own.value.cards;
   const [mine, theirs] = [own, peer].map(({ document }) => new UndoHistory(document)) as [UndoHistory, UndoHistory];
-  const edit = (user: CheckedDocument, text: string, act: (cards: Untyped) => unknown): unknown =>
-    user.call(
-      () => text,
-      { origin: undefined, isLocal: true },
-      () => act((user.document.fields as Untyped).cards),
-    );
-  const id = edit(own, "cards.push()", (cards) => cards.push());
+  const id = editCards(own, "cards.push()", (cards) => cards.push());
   exchange();
-  edit(peer, 'push("theirs") in the new card', (cards) => cards.get(id).text.push("theirs"));
+  editCards(peer, 'push("theirs") in the new card', (cards) => cards.get(id).text.push("theirs"));
   if (random.chance(500_000)) exchange();
   call(own, mine, "undo");
   exchange();
@@ -184,6 +184,45 @@ export function undoCreation({ own, peer, exchange }: Pair, { random }: Target):
   exchange();
   own.expect(PROPERTY, "after both undos, the list of cards", own.value.cards, before);
   for (const history of [mine, theirs]) history.stop();
+}
+
+/**
+ * Checks that an undo leaves the steps in a card alone while the other user has deleted that card. The card must return
+ * with its text, and disappear when both users have undone everything.
+ */
+export function undoInDeleted({ own, peer, exchange }: Pair, { random }: Target): void {
+  const before = own.value.cards;
+  const [mine, theirs] = [own, peer].map(({ document }) => new UndoHistory(document)) as [UndoHistory, UndoHistory];
+  const id = editCards(random.pick([own, peer]), "cards.push()", (cards) => cards.push());
+  exchange();
+  for (const word of ["one", "two"]) {
+    mine.endStep();
+    editCards(own, `push("${word}") in the new card`, (cards) => cards.get(id).text.push(word));
+  }
+  exchange();
+  theirs.endStep();
+  editCards(peer, "delete the new card", (cards) => cards.delete(id));
+  exchange();
+  own.expect(PROPERTY, "the outcome of an undo in a deleted card", call(own, mine, "undo"), false);
+  call(peer, theirs, "undo");
+  exchange();
+  own.expect(PROPERTY, "the text of the restored card", own.value.cards.at(-1)?.value.text, "onetwo");
+  for (const user of random.chance(500_000) ? [own, peer] : [peer, own]) {
+    while (call(user, user === own ? mine : theirs, "undo") === true);
+    if (random.chance(500_000)) exchange();
+  }
+  exchange();
+  own.expect(PROPERTY, "after all undos, the list of cards", own.value.cards, before);
+  for (const history of [mine, theirs]) history.stop();
+}
+
+function editCards(user: CheckedDocument, text: string, act: (cards: Untyped) => unknown): unknown {
+  const cause = { origin: undefined, isLocal: true };
+  return user.call(
+    () => text,
+    cause,
+    () => act((user.document.fields as Untyped).cards),
+  );
 }
 
 /**

@@ -164,6 +164,17 @@ export class DotContext {
     return hasGrown;
   }
 
+  /** Returns a new context with the dots that `other` lacks. */
+  without(other: DotContext): DotContext {
+    const rest = new DotContext();
+    this.forEachRange((actor, low, high) => {
+      const bounds = other.within(actor, low, high);
+      for (let i = 0, from = low; from <= high; from = (bounds[i + 1] ?? high) + 1, i += 2)
+        if (from < (bounds[i] ?? high + 1)) rest.addRange(actor, from, (bounds[i] ?? high + 1) - 1);
+    });
+    return rest;
+  }
+
   /** True if the context contains every dot of the clock. */
   covers(clock: Clock): boolean {
     for (const dot of clock.entries) {

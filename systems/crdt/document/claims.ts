@@ -9,6 +9,7 @@
  */
 import { type Actor, Clock } from "../causal/clock.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
+import type { MvOp } from "../types/mv-store.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import type { Flag } from "../types/registers.ts";
 import { generationOf, inGeneration } from "../types/table.ts";
@@ -49,6 +50,16 @@ export function claimsOf(shape: Shape, state: unknown, op: unknown, claimant: Cl
   const supersedes = Clock.of(presence.store.entries.flatMap(({ dot }) => (dot.actor === actor ? [dot] : [])));
   const write = { dot: presence.seen.next(actor), supersedes, value: true };
   return [...claims, inGeneration({ kind: "presence", key: edit.key, op: write }, generationOf(entry))];
+}
+
+/**
+ * Makes the delete of a key or item supersede only the deleter's own write. It still wins over the creation and the
+ * claims of others. Those stay in the flag, so that their writers can withdraw them after the delete is undone.
+ */
+export function keepingClaims(remove: { readonly op: unknown }): unknown {
+  const write = remove.op as MvOp<boolean>;
+  const supersedes = Clock.of(write.supersedes.entries.filter(({ actor }) => actor === write.dot.actor));
+  return { ...remove, op: { ...write, supersedes } };
 }
 
 function needsClaim({ store: { entries } }: Flag, actor: Actor): boolean {

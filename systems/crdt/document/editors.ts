@@ -16,6 +16,7 @@ import type { OrSetStore } from "../types/or-set.ts";
 import type { FlagType } from "../types/registers.ts";
 import { copyIn, integerCodec, type ValueCodec } from "../value-codec.ts";
 import { CrdtError, violation } from "../violation.ts";
+import { keepingClaims } from "./claims.ts";
 import type { AnyTable } from "./container.ts";
 import { type CursorSide, cursorAt, positionOf } from "./cursor.ts";
 import { erase } from "./erasure.ts";
@@ -265,7 +266,7 @@ function tableEditor(shape: TableShape, place: Place): TableEditor<unknown, obje
       return editorOf(place.at(copyIn(codec, key)));
     },
     get,
-    delete: (key) => (has(key) ? place.emit(type.remove(place.get(), place.actor, key)) : undefined),
+    delete: (key) => (has(key) ? place.emit(keepingClaims(type.remove(place.get(), place.actor, key))) : undefined),
     erase: (key) => {
       const entry = place.get<AnyTable>().get(codec.keyOf(key));
       if (entry !== undefined && !entry.presence.seen.isEmpty) erase(place, key);
@@ -295,7 +296,7 @@ function movableEditor(shape: MovableShape, place: Place): MovableListEditor<obj
     delete: (id) => {
       if (list().isErased(id)) return;
       const op = type.remove(list(), place.actor, id);
-      if (list().has(id)) place.emit(op);
+      if (list().has(id)) place.emit(keepingClaims(op));
     },
     restore: (id) => (list().has(id) ? undefined : place.emit(type.restore(list(), place.actor, id))),
     erase: (id) => {

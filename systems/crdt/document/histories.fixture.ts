@@ -66,6 +66,19 @@ function editItems(type, editor, random: Random): void {
   if (action === 2 && random.below(4) === 0) editor.restore(id);
 }
 
+/** Erases a key or an item at any depth, if there is one. */
+export function eraseRandomly(editor, random: Random): void {
+  if (!("erase" in editor)) {
+    if (!("read" in editor)) eraseRandomly(random.pick(Object.values(editor)), random);
+    return;
+  }
+  const keys = editor.ids?.() ?? Object.keys(editor.read());
+  if (keys.length === 0) return;
+  const key = random.pick(keys);
+  if (random.below(2) === 0) editor.erase(key);
+  else eraseRandomly((editor.get ?? editor.at)(key), random);
+}
+
 /** Half of the histories keep to one field, where edits meet more often. */
 export function drawHistory(seed: number, fields: object = FIELDS) {
   const random = new Random(String(seed), "history");

@@ -2,7 +2,6 @@
  * The private interface between a document and its undo histories and snapshot stores. It is separate so that an
  * application bundles their code only if it uses them.
  */
-import type { Actor } from "../causal/clock.ts";
 import type { Renaming } from "../undo/renamed-dots.ts";
 import type { ValueKey } from "../value-codec.ts";
 import type { Follower } from "./listeners.ts";
@@ -18,7 +17,7 @@ export type Recorder = {
    * Called on every history of a document when any of them has restored data under new dots, so that it can update its
    * references to the old dots.
    */
-  rename(renamings: readonly Renaming[], actor: Actor): void;
+  rename(renamings: readonly Renaming[]): void;
 };
 
 export type Internals = {

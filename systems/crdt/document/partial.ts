@@ -55,12 +55,12 @@ export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Foot
       const { seen, store } = state as Causal<unknown>;
       const part = cutStore(shape.inner, store, marks, new Clock());
       // The delta's causal context has all removed dots, and only those live dots that the delta contains.
-      let dots = without(seen, liveDotsIn(shape.inner, store));
+      let dots = seen.without(liveDotsIn(shape.inner, store));
       dots.merge(contextOf((visit) => forEachLive(shape.inner, part, visit)));
       if (marks.spans === null) {
         const erasures = new DotContext();
         seen.forEachRange((actor, _low, high) => isErasureActor(actor) && erasures.addRange(actor, 1, high));
-        if (!erasures.isEmpty) dots = without(dots, erasures);
+        if (!erasures.isEmpty) dots = dots.without(erasures);
       }
       return { seen: dots, store: part };
     }
@@ -115,7 +115,7 @@ function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): Identifier
   const gaps = new DotContext();
   omitted.sort((a, b) => a.counter - b.counter);
   for (const { actor, counter, length } of omitted) gaps.addRange(actor, counter, counter + length - 1);
-  part.seen.merge(without(list.seen, gaps));
+  part.seen.merge(list.seen.without(gaps));
   return part;
 }
 
@@ -157,18 +157,4 @@ function liveDotsIn(shape: Shape, store: unknown): DotContext {
 function forEachLive(shape: Shape, store: unknown, visit: (actor: Actor, counter: number) => void): void {
   if (shape.kind === "set" || shape.kind === "map") shape.type.store.forEachLive(store as never, visit);
   else for (const { dot } of (store as MvStore<unknown>).entries) visit(dot.actor, dot.counter);
-}
-
-/**
- * Returns the causal context `seen` minus the dots in `gaps`. A merge removes each dot that is in the context but not
- * in the state, so a delta's context must lack the dots of the values that it omits.
- */
-function without(seen: DotContext, gaps: DotContext): DotContext {
-  const rest = new DotContext();
-  seen.forEachRange((actor, low, high) => {
-    const bounds = [low - 1, ...gaps.within(actor, low, high), high + 1];
-    for (let i = 0; i < bounds.length; i += 2)
-      if (bounds[i]! + 1 < bounds[i + 1]!) rest.addRange(actor, bounds[i]! + 1, bounds[i + 1]! - 1);
-  });
-  return rest;
 }

@@ -85,7 +85,7 @@ export class Place implements Writer {
     else if (parent.shape.kind === "causal") parent.emit(op);
     else if (parent.shape.kind === "map") parent.emit(parent.shape.type.update(parent.get(), this.key, () => op));
     else if (parent.shape.kind === "record") parent.emit({ field: this.key, op }, isDecoded);
-    else if (this.#root.editsHidden || !this.#isHidden()) {
+    else if (this.#root.editsHidden || !this.isHidden()) {
       const generation = generationOf(tableOf(parent.get()).get(parent.nameOf(this.key)));
       parent.emit(inGeneration({ kind: "update", key: this.key, op }, generation), isDecoded);
     } else {
@@ -119,7 +119,7 @@ export class Place implements Writer {
 
   /** True unless this value, or a value that encloses it, is absent from its table or movable list. */
   isShown(): boolean {
-    return this.parent === null || (!this.#isHidden() && this.parent.isShown());
+    return this.parent === null || (!this.isHidden() && this.parent.isShown());
   }
 
   /**
@@ -133,7 +133,7 @@ export class Place implements Writer {
   }
 
   /** True if the parent is a table or a movable list in which this value is deleted or was never added. */
-  #isHidden(): boolean {
+  isHidden(): boolean {
     const { shape } = this.parent!;
     if (shape.kind === "movable") return !this.parent!.get<MovableList<unknown>>().has(this.key as string);
     return shape.kind === "table" && shape.type.get(this.parent!.get(), this.key) === undefined;

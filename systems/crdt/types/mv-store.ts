@@ -24,8 +24,8 @@ export type MvEntry<T> = {
   readonly value: T;
   /**
    * Present only in a fallback write: a write made by an undo, which counts only while no ordinary write is live. In a
-   * counter, the string identifies the addition that the write restores or cancels. In other types it is empty. A
-   * fallback write that unsets a register has an undefined `value`.
+   * counter, the string identifies the addition that the write restores or cancels. In other types it lists the
+   * writes that it restores, if any (undo/cell.ts). A fallback write that unsets a register has an undefined `value`.
    */
   readonly fallback?: string;
 };

@@ -30,24 +30,57 @@ export type Cell = {
   readonly writes: readonly string[];
   /** The ids of the live fallback writes (writes made by an undo) whose value equals the cell's current value. */
   readonly fallbacks: readonly string[];
+  /** The live writes of a multi-value register, a flag or a presence flag. Other cells have none. */
+  readonly entries: readonly MvEntry<unknown>[];
   readonly value: unknown;
+  /** Returns the ids of the writes with which undos have restored one of `writes`, unless another write beats them. */
+  copiesOf(writes: ReadonlySet<string>): string[];
   isEqual(a: unknown, b: unknown): boolean;
   /** Returns the value that the cell would have without the given writes. At least one other write must remain. */
   valueWithout(writes: ReadonlySet<string>): unknown;
+  /** Sets the cell to `value`. Returns true if that changes it, ignoring whether an enclosing container is hidden. */
+  write(value: unknown, fallback: Fallback): boolean;
   /**
-   * Sets the cell to `value`. With `isFallback`, the write loses to concurrent ordinary writes, if the cell's type
-   * supports that. Returns true if the cell's visible value changes, ignoring whether an enclosing container is hidden.
+   * Replaces this user's live write, and the fallback writes in `copies`, by `value`. It keeps the concurrent writes of
+   * others. Returns false if no operation is needed. This method is absent if the cell holds only one write at a time.
    */
-  write(value: unknown, options: { readonly isFallback: boolean }): boolean;
-  /**
-   * Replaces this user's live write by `value`, and keeps the concurrent writes of others. Returns false if no
-   * operation is needed. This method is absent if the cell holds only one write at a time.
-   */
-  replaceOwn?(value: unknown, options: { readonly isFallback: boolean }): boolean;
+  replaceOwn?(value: unknown, fallback: Fallback, copies?: readonly string[]): boolean;
 };
 
+/**
+ * Undefined for an ordinary write. A string makes a fallback write, which loses to concurrent ordinary writes if the
+ * cell's type supports that. The string is a result of `fallbackOf`, so that the authors of the restored writes can
+ * recognize them, and still undo them.
+ */
+export type Fallback = string | undefined;
 /** Makes a multi-value write. It supersedes the writes in `clock`, or all of them if `clock` is omitted. */
-type MvWrite = (value: unknown, isFallback: boolean, clock?: Clock) => void;
+type MvWrite = (value: unknown, fallback: Fallback, clock?: Clock) => void;
+
+/**
+ * Stands among the originals of a presence flag's fallback write if the creation of the key or item has been undone. It
+ * is then visible only for the sake of other users' edits in it.
+ */
+export const KEPT = "kept";
+/** Maximum number of restored writes that a fallback write names. */
+const ORIGINALS_MAX = 9;
+const UNTRACED = { fallbacks: [], entries: [], copiesOf: () => [] };
+
+/** Returns the ids of those of a cell's `writes` that have `value`. A fallback write stands for what it has restored. */
+export function originalsOf({ entries, isEqual }: Cell, value: unknown, writes: readonly string[]): string[] {
+  return entries
+    .filter((entry) => writes.includes(nameOf(entry.dot)) && isEqual(entry.value, value))
+    .flatMap(({ dot, fallback }) => fallback?.split(" ") ?? nameOf(dot));
+}
+
+/** True if a write of a presence flag deletes its key or item, instead of undoing a creation or a restore. */
+export function isDelete({ value, fallback }: MvEntry<unknown>): boolean {
+  return value === false && fallback === undefined;
+}
+
+/** Returns the identity of a fallback write that restores the writes with these ids. */
+export function fallbackOf(originals: readonly string[]): string {
+  return [...new Set(originals.filter((name) => name !== ""))].slice(0, ORIGINALS_MAX).join(" ");
+}
 
 export function cellOf({ aspect, place, key }: CellTarget): Cell {
   if (aspect === "register") return (place.shape as RegisterShape).readAll === null ? lwwCell(place) : mvCell(place);
@@ -70,7 +103,7 @@ function lwwCell(place: Place): Cell {
   const value = read({ current });
   return {
     writes: [current === null ? "" : nameOf({ actor: current.actor, counter: current.timeUs })],
-    fallbacks: [],
+    ...UNTRACED,
     value,
     isEqual,
     valueWithout: () => value,
@@ -89,24 +122,26 @@ function mvCell(place: Place): Cell {
   // In a map, a register or flag without any write is an absent key, so its value is undefined.
   const isInMap = place.parent!.shape.kind === "map";
   const value = isInMap && store.entries.length === 0 ? undefined : shape.read(store);
-  const write: MvWrite = (next, isFallback, clock) =>
-    place.emit(amended(shape.write(place, next) as MvOp<unknown>, isFallback, clock));
+  const write: MvWrite = (next, fallback, clock) =>
+    place.emit(amended(shape.write(place, next) as MvOp<unknown>, fallback, clock));
   return {
     writes: namesOf(store.entries.map(({ dot }) => dot)),
     fallbacks: fallbacksOf(store, (other) => shape.isEqual(other, value)),
+    entries: store.entries,
+    copiesOf: (writes) => copiesOf(store, writes),
     value,
     isEqual: shape.isEqual,
     valueWithout: (writes) => shape.read(without(store, writes)),
-    write: (next, { isFallback }) => {
+    write: (next, fallback) => {
       if (shape.isEqual(value, next)) return false;
-      if (next !== undefined) write(next, isFallback);
+      if (next !== undefined) write(next, fallback);
       else if (isInMap) place.removeFromMap();
-      else write(undefined, true);
+      else write(undefined, "");
       return true;
     },
-    replaceOwn: (next, { isFallback }) => {
+    replaceOwn: (next, fallback, copies) => {
       if (next === undefined && isInMap) place.removeFromMap(ownClockOf(place));
-      else write(next, isFallback || next === undefined, ownWriteOf(store, place));
+      else write(next, next === undefined ? "" : fallback, ownWriteOf(store, place, copies));
       return true;
     },
   };
@@ -118,7 +153,7 @@ function memberCell(place: Place, member: unknown): Cell {
   const value = entry !== undefined;
   return {
     writes: namesOf(entry?.adds.entries ?? []),
-    fallbacks: [],
+    ...UNTRACED,
     value,
     isEqual: Object.is,
     valueWithout: () => true,
@@ -138,23 +173,25 @@ function presenceCell(place: Place, key: string): Cell {
   const { type } = place.shape as TableShape | MovableShape;
   const store = snapshotOf(tableOf(place.get()).get(place.nameOf(key))?.presence.store.entries ?? []);
   const value = type.get(place.get<never>(), key) !== undefined;
-  const write: MvWrite = (next, isFallback, clock) => {
+  const write: MvWrite = (next, fallback, clock) => {
     const show = "add" in type ? type.add : type.restore;
     const edit = (next ? show : type.remove)(place.get<never>(), place.actor, key) as TableOp<unknown, unknown>;
-    place.emit(Object.assign(edit, { op: amended(edit.op as MvOp<unknown>, isFallback, clock) }));
+    place.emit(Object.assign(edit, { op: amended(edit.op as MvOp<unknown>, fallback, clock) }));
   };
   return {
     writes: namesOf(store.entries.map(({ dot }) => dot)),
     fallbacks: fallbacksOf(store, (other) => other === value),
+    entries: store.entries,
+    copiesOf: (writes) => copiesOf(store, writes),
     value,
     isEqual: Object.is,
     valueWithout: (writes) => effectiveEntries(without(store, writes)).every((entry) => entry.value),
-    write: (next, { isFallback }) => {
-      if (next !== value) write(next, isFallback);
+    write: (next, fallback) => {
+      if (next !== value) write(next, fallback);
       return next !== value;
     },
-    replaceOwn: (next, { isFallback }) => {
-      write(next, isFallback, ownWriteOf(store, place));
+    replaceOwn: (next, fallback, copies) => {
+      write(next, fallback, ownWriteOf(store, place, copies));
       return true;
     },
   };
@@ -166,7 +203,7 @@ function slotCell(place: Place, id: string): Cell {
   const { dot } = list().slotOf(id)!;
   return {
     writes: [nameOf(dot)],
-    fallbacks: [],
+    ...UNTRACED,
     value: dot,
     isEqual: Object.is,
     valueWithout: () => dot,
@@ -178,13 +215,20 @@ function slotCell(place: Place, id: string): Cell {
   };
 }
 
-function amended(op: MvOp<unknown>, isFallback: boolean, supersedes: Clock = op.supersedes): MvOp<unknown> {
+function amended(op: MvOp<unknown>, fallback: Fallback, supersedes: Clock = op.supersedes): MvOp<unknown> {
   const { dot, value } = op;
-  return isFallback ? { dot, supersedes, value, fallback: "" } : { dot, supersedes, value };
+  return fallback === undefined ? { dot, supersedes, value } : { dot, supersedes, value, fallback };
 }
 
-function ownWriteOf({ entries }: MvStore<unknown>, { actor }: Place): Clock {
-  return Clock.of(entries.flatMap(({ dot }) => (dot.actor === actor ? [dot] : [])));
+function ownWriteOf({ entries }: MvStore<unknown>, { actor }: Place, copies: readonly string[] = []): Clock {
+  return Clock.of(entries.flatMap(({ dot }) => (dot.actor === actor || copies.includes(nameOf(dot)) ? [dot] : [])));
+}
+
+function copiesOf({ entries }: MvStore<unknown>, writes: ReadonlySet<string>): string[] {
+  if (entries.some(({ dot, fallback }) => fallback === undefined && !writes.has(nameOf(dot)))) return [];
+  const isCopy = ({ fallback }: MvEntry<unknown>): boolean =>
+    Boolean(fallback) && fallback!.split(" ").some((name) => writes.has(name));
+  return entries.filter(isCopy).map(({ dot }) => nameOf(dot));
 }
 
 function fallbacksOf({ entries }: MvStore<unknown>, holds: (value: unknown) => boolean): string[] {

@@ -1,22 +1,17 @@
 /**
- * Maps old dots to the new dots under which an undo has restored list elements and writes. Other undo steps still refer
- * to the old dots. Each step translates its dots just before it is used, so an undo need not update all steps.
+ * Maps old dots to the new dots under which an undo has restored writes. Other undo steps still refer to the old dots.
+ * Each step translates its dots just before it is used, so an undo need not update all steps. List elements need no
+ * such map, because a list records its copies itself.
  */
-import type { Actor } from "../causal/clock.ts";
-import type { DotContext } from "../causal/dot-context.ts";
-import { Copies } from "../lists/copies.ts";
-import type { DotRange } from "../lists/origin-run.ts";
 import { Step } from "./step.ts";
 
-/** Maps old dots to new ones, for list elements or for writes. `part` is the key of the affected entry in a `Step`. */
-export type Renaming =
-  | { readonly part: string; readonly range: DotRange; readonly counter: number }
-  | { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
+/** Maps the ids of old writes to new ones. `part` is the key of the affected entry in a `Step`. */
+export type Renaming = { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
 
 /** Maps the ids of writes to the ids under which an undo restored them. `number` orders all renamings, from 1. */
 type Rewrite = { readonly number: number; readonly from: readonly string[]; readonly to: readonly string[] };
-/** The renamings in one value of the document: `copies` for list elements, and `rewrites` by the id of an old write. */
-type Part = { readonly copies: Copies; readonly rewrites: Map<string, Rewrite[]> };
+/** The renamings in one value of the document, by the id of an old write. */
+type Part = Map<string, Rewrite[]>;
 
 export class RenamedDots {
   readonly #parts: Map<string, Part> = new Map();
@@ -35,24 +30,19 @@ export class RenamedDots {
     return step;
   }
 
-  /** Records a renaming. `actor` is the actor of the new dots. */
-  add(renaming: Renaming, actor: Actor): void {
+  add(renaming: Renaming): void {
     let part = this.#parts.get(renaming.part);
-    if (part === undefined) this.#parts.set(renaming.part, (part = { copies: new Copies(), rewrites: new Map() }));
+    if (part === undefined) this.#parts.set(renaming.part, (part = new Map()));
     this.#count += 1;
-    if ("range" in renaming) {
-      part.copies.add({ actor, counter: renaming.counter, length: renaming.range.length, source: renaming.range });
-      return;
-    }
     const rewrite = { number: this.#count, from: renaming.from, to: renaming.to };
     for (const name of renaming.from) {
-      const earlier = part.rewrites.get(name);
-      if (earlier === undefined) part.rewrites.set(name, [rewrite]);
+      const earlier = part.get(name);
+      if (earlier === undefined) part.set(name, [rewrite]);
       else earlier.push(rewrite);
     }
   }
 
-  /** Makes a step also recognize the new dots under which undos have restored its elements and writes. */
+  /** Makes a step also recognize the new dots under which undos have restored its writes. */
   update(step: Step): void {
     const seen = step.renamedThrough;
     if (seen === this.#count) return;
@@ -60,9 +50,8 @@ export class RenamedDots {
     (step.size < this.#parts.size ? step : this.#parts).forEach((_value, key) => {
       const entry = step.get(key);
       const part = this.#parts.get(key);
-      if (entry === undefined || part === undefined || entry.aspect === "key") return;
-      if (entry.aspect === "list") addCopies(entry.inserted, part.copies);
-      else if (entry.aspect !== "counter") addRewrites(entry.own, part, seen, "every");
+      if (entry === undefined || part === undefined || entry.aspect === "key" || entry.aspect === "list") return;
+      if (entry.aspect !== "counter") addRewrites(entry.own, part, seen, "every");
       else for (const { own } of entry.parts) addRewrites(own, part, seen, "some");
     });
   }
@@ -75,35 +64,12 @@ export class RenamedDots {
   }
 }
 
-/** Returns the intervals of a context as ranges of list elements. */
-export function rangesOf(dots: DotContext): DotRange[] {
-  const ranges: DotRange[] = [];
-  dots.forEachRange((actor, low, high) => ranges.push({ actor, counter: low, length: high - low + 1 }));
-  return ranges;
-}
-
-/** Extends `inserted`, a set of list elements, by the copies that undos have made of them, and by copies of copies. */
-function addCopies(inserted: DotContext, copies: Copies): void {
-  const ranges = rangesOf(inserted);
-  for (let i = 0; i < ranges.length; i++) {
-    const range = ranges[i]!;
-    copies.of(range, range.length).forEach(({ actor, counter, length, source }) => {
-      const shift = counter - source.counter;
-      const low = Math.max(range.counter, source.counter) + shift;
-      const high = Math.min(range.counter + range.length, source.counter + length) - 1 + shift;
-      if (inserted.hasRange(actor, low, high)) return;
-      inserted.addRange(actor, low, high);
-      ranges.push({ actor, counter: low, length: high - low + 1 });
-    });
-  }
-}
-
 /**
  * Extends the write ids in `own` by the new ids under which undos have restored those writes. It applies the renamings
  * numbered above `seen`, in order. With `match` "every", a renaming applies only if `own` has all of its old ids. With
  * "some", one is enough.
  */
-function addRewrites(own: Set<string>, { rewrites }: Part, seen: number, match: "every" | "some"): void {
+function addRewrites(own: Set<string>, rewrites: Part, seen: number, match: "every" | "some"): void {
   const queue: Rewrite[] = [];
   const enqueue = (name: string, after: number): void => {
     for (const rewrite of rewrites.get(name) ?? []) if (rewrite.number > after) queue.push(rewrite);

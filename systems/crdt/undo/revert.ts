@@ -1,20 +1,19 @@
 /** Reverts an undo step by making ordinary operations, so that any peer can receive the undo like any other edit. */
-import { Clock } from "../causal/clock.ts";
-import type { DotContext } from "../causal/dot-context.ts";
+import { DotContext } from "../causal/dot-context.ts";
 import type { Internals } from "../document/internals.ts";
-import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
 import type { Content, CounterShape, ListShape, MapShape } from "../document/shape.ts";
 import { plainOf } from "../document/shape.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import type { DotRange } from "../lists/origin-run.ts";
 import { gCounter } from "../types/counters.ts";
-import type { MvEntry, MvOp, MvStore } from "../types/mv-store.ts";
-import { CANCELS, counter } from "../types/registers.ts";
-import { type Cell, cellOf, nameOf, ownClockOf } from "./cell.ts";
-import { type Renaming, rangesOf } from "./renamed-dots.ts";
+import type { MvOp, MvStore } from "../types/mv-store.ts";
+import { CANCELS } from "../types/registers.ts";
+import { type Cell, cellOf, type Fallback, fallbackOf, KEPT, nameOf, ownClockOf } from "./cell.ts";
+import { type Direction, insertedNow, isBlocked, rangesOf, showsItem, type Task } from "./plan.ts";
+import type { Renaming } from "./renamed-dots.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Step } from "./step.ts";
-import { isCreatedBy, isEmptyItem, liveParts, ownAdditions, partOf } from "./step.ts";
+import { isCreatedBy, isEmptyItem, liveParts, netAdditions, ownAdditions, partOf } from "./step.ts";
 
 /**
  * The result of reverting one entry of an undo step. True means that the undo counts as having an effect: the value
@@ -25,13 +24,14 @@ type Outcome = boolean | Obstacle;
 type Obstacle = { readonly obstacle: string };
 /**
  * The context for reverting one entry of an undo step: its `place` in the document's draft, its key `part` in the step,
- * and the list that collects renamed dots.
+ * and the collections for the result.
  */
 type Site = {
   readonly step: Step;
   readonly place: Place;
   readonly part: string;
   readonly renamings: Renaming[];
+  readonly rest: Map<string, Entry>;
   /**
    * True if the reverting writes are fallback writes, which lose to concurrent ordinary writes. That holds for an undo.
    * A redo repeats an edit, so its writes are ordinary.
@@ -39,40 +39,56 @@ type Site = {
   readonly isFallback: boolean;
 };
 
+type Result = {
+  /** False if the undo history should go on to the next step. */
+  readonly isEffective: boolean;
+  readonly renamings: readonly Renaming[];
+  /** The entries that were not reverted. They can be once another user has restored their edits. */
+  readonly rest: ReadonlyMap<string, Entry>;
+};
+
 /**
- * Emits the operations that revert an undo step. If `isEffective` in the result is false, the undo history should go on
- * to the next step. Call this inside an update, because it throws TypeError for an irreversible edit only after
- * changing the other parts. Values in deleted keys and items are reverted too, or restoring them later would bring the
- * step's edits back.
+ * Emits the operations that revert an undo step. Call this inside an update, because it throws TypeError for an
+ * irreversible edit only after changing the other parts. A step is taken back as a whole, so if it has a visible effect,
+ * its edits in deleted keys and items are reverted too. Otherwise those edits stay, and return with their key or item.
  */
 export function revert(
   step: Step,
-  root: Place,
-  direction: "undo" | "redo",
+  plan: readonly Task[],
+  direction: Direction,
   document: Pick<Internals, "isChangedByOthers">,
-): { readonly isEffective: boolean; readonly renamings: Renaming[] } {
+): Result {
   const renamings: Renaming[] = [];
+  const rest = new Map<string, Entry>();
   const obstacles: (Obstacle & { readonly place: Place })[] = [];
   const isFallback = direction === "undo";
+  const reverted: Task[] = [];
   let isEffective = false;
-  let hasNewItems = false;
-  const parts = partsInOrder(step);
-  for (let i = 0; i < parts.length; i++) {
-    const part = parts[i]!;
-    const entry = step.get(part)!;
-    const place = entry.place.within(root);
-    const isErased = partOf({ aspect: entry.aspect, place, key: (entry as CellEntry).key }) !== part;
-    if (isErased) continue;
-    hasNewItems ||= entry.aspect === "presence" && entry.isNew;
-    const outcome = revertEntry(entry, { step, place, part, renamings, isFallback });
+  const run = (task: Task): void => {
+    const { entry, place, part } = task;
+    const outcome = revertEntry(entry, { step, place, part, renamings, rest, isFallback });
     if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
     else if (outcome && place.isShown()) isEffective = true;
+    reverted.push(task);
+  };
+  const hasBlocked = plan.some(isBlocked);
+  for (const task of plan) if (!hasBlocked || task.status === "ready") run(task);
+  const runsAll = isEffective;
+  for (const task of hasBlocked ? plan : []) {
+    if (task.status === "gone" || (task.status !== "ready" && !runsAll)) rest.set(task.part, task.entry);
+    else if (task.status !== "ready") run(task);
   }
-  if (isFallback && hasNewItems) keepOthersWork(step, root, document);
+  // A map key that the step has created must still be removed with the rest of its value.
+  for (const { part, entry } of rest.size > 0 ? plan : [])
+    if (entry.aspect === "key" && !entry.wasPresent) rest.set(part, entry);
+  if (isFallback) {
+    keepOthersWork(reverted, document);
+    for (const { place } of reverted) if (hideEmptied(place)) isEffective = true;
+  }
   // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
   // normally hidden now, but a peer may have kept it visible.
   const blocked = obstacles.find(({ place }) => place.isShown() && !isCreatedBy(step, place));
-  if (blocked === undefined) return { isEffective, renamings };
+  if (blocked === undefined) return { isEffective, renamings, rest };
   throw new TypeError(
     `The edit of ${JSON.stringify(blocked.place.names())} cannot be undone, because ${blocked.obstacle}. ` +
       "The document is unchanged, and the history has dropped this step. Give such edits an origin that it ignores.",
@@ -80,30 +96,35 @@ export function revert(
 }
 
 /**
- * Returns the keys of an undo step's entries in the order in which they are reverted. The creation of a map key is
- * reverted last, and inner keys before outer ones, because a key is removed only if its value has become empty.
- */
-function partsInOrder(step: Step): string[] {
-  const depthOf = ({ aspect, place }: Entry): number => (aspect === "key" ? place.names().length : Infinity);
-  return [...step.keys()].sort((a, b) => Math.sign(depthOf(step.get(b)!) - depthOf(step.get(a)!)) || 0);
-}
-
-/**
  * Makes a key or item visible again if undoing its creation has hidden other users' edits in it. Normally those users
  * keep it visible by a write to its presence flag (claims.ts). But a peer with release 0.11.0 makes no such write, and
  * a user's own undo may have withdrawn it.
  */
-function keepOthersWork(step: Step, root: Place, document: Pick<Internals, "isChangedByOthers">): void {
+function keepOthersWork(reverted: readonly Task[], document: Pick<Internals, "isChangedByOthers">): void {
   // Go through the entries backwards, to handle nested items before the item that contains them.
-  for (const [part, entry] of [...step].toReversed()) {
+  for (const { entry, place } of reverted.toReversed()) {
     if (entry.aspect !== "presence" || !entry.isNew) continue;
-    const target = { aspect: entry.aspect, place: entry.place.within(root), key: entry.key };
-    const { place, key } = target;
-    const cell = cellOf(target);
-    const isUndone = cell.value === false && cell.fallbacks.some((name) => name.endsWith(`@${root.actor}`));
-    if (!isUndone || partOf(target) !== part || isEmptyItem(place, key)) continue;
-    if (document.isChangedByOthers([...place.names(), place.nameOf(key)])) cell.replaceOwn!(true, { isFallback: true });
+    const { aspect, key } = entry;
+    const cell = cellOf({ aspect, place, key });
+    const isUndone = cell.value === false && cell.fallbacks.some((name) => name.endsWith(`@${place.actor}`));
+    if (!isUndone || isEmptyItem(place, key)) continue;
+    if (document.isChangedByOthers([...place.names(), place.nameOf(key)])) cell.replaceOwn!(true, KEPT, cell.fallbacks);
   }
+}
+
+/**
+ * Hides the keys and items around `place` that were kept visible only for the edits in them, and are empty now.
+ * Returns true if that changes the document's value.
+ */
+function hideEmptied({ parent, key }: Place): boolean {
+  if (parent === null) return false;
+  let isChanged = false;
+  if (parent.shape.kind === "table" || parent.shape.kind === "movable") {
+    const cell = cellOf({ aspect: "presence", place: parent, key });
+    if (cell.copiesOf(new Set([KEPT])).length > 0 && isEmptyItem(parent, key))
+      isChanged = cell.write(false, "") && parent.isShown();
+  }
+  return hideEmptied(parent) || isChanged;
 }
 
 function revertEntry(entry: Entry, site: Site): Outcome {
@@ -112,28 +133,22 @@ function revertEntry(entry: Entry, site: Site): Outcome {
   return entry.aspect === "key" ? revertKey(entry, site) : revertCell(entry, site);
 }
 
-function revertList({ inserted, deleted }: ListEntry, site: Site): Outcome {
-  const { family, type } = site.place.shape as ListShape;
+function revertList(entry: ListEntry, { place, part, rest }: Site): Outcome {
+  const { family, type } = place.shape as ListShape;
   if (family !== "origin") return { obstacle: `the type ${type.name} keeps no place for deleted elements` };
-  const hasDeleted = !inserted.isEmpty && deleteRest(inserted, site.place);
-  for (let i = 0; i < deleted.length; i++) reinsert(deleted[i]!, site);
-  return hasDeleted || deleted.length > 0;
-}
-
-/** Deletes the inserted list elements that are still visible. Returns false if there are none. */
-function deleteRest(inserted: DotContext, place: Place): boolean {
-  const spans = visibleSpans(place.get(), rangesOf(inserted));
-  const ranges: DotRange[] = [];
-  for (let i = 0; i < spans.length; i++) ranges.push(rangeOf(spans[i]!));
-  if (ranges.length > 0) place.emit({ kind: "delete", ranges }, true);
-  return ranges.length > 0;
+  const { deleted } = entry;
+  const { visible, gone } = insertedNow(entry, place);
+  if (!visible.isEmpty) place.emit({ kind: "delete", ranges: rangesOf(visible) }, true);
+  for (let i = 0; i < deleted.length; i++) reinsert(deleted[i]!, place);
+  if (!gone.isEmpty) rest.set(part, { ...entry, inserted: gone, retracted: new DotContext(), deleted: [] });
+  return !visible.isEmpty || deleted.length > 0;
 }
 
 /**
  * Inserts copies of deleted elements. A peer may have inserted between them, so each contiguous span is reinserted
  * directly after its own tombstones.
  */
-function reinsert(piece: ListEntry["deleted"][number], { place, part, renamings }: Site): void {
+function reinsert(piece: ListEntry["deleted"][number], place: Place): void {
   const spans = place.get<OriginList<Content>>().spansOf(rangeOf(piece));
   for (let i = 0; i < spans.length; i++) {
     const range = rangeOf(spans[i]!);
@@ -143,7 +158,6 @@ function reinsert(piece: ListEntry["deleted"][number], { place, part, renamings 
     const list = place.get<OriginList<Content>>();
     const op = list.prepareInsertAfter(place.actor, last, piece.content.slice(start, start + range.length));
     place.emit(Object.assign(op, { isCopy: true }), true);
-    renamings.push({ part, range, counter: op.dot.counter });
   }
 }
 
@@ -156,49 +170,56 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   const { place, part, renamings, isFallback } = site;
   const target = { aspect: entry.aspect, place, key: entry.key };
   const cell = cellOf(target);
+  if (entry.earlier !== undefined) site.rest.set(part, entry.earlier);
   // Treat fallback writes (writes made by undos) with the same value as one write, because their users have restored
   // the same earlier write. A redo that writes a value wins over fallback writes anyway, so it leaves those of other
   // users in place, and these users can redo too.
   const sharesWrite = (isFallback || entry.value === undefined) && cell.fallbacks.some((name) => entry.own.has(name));
-  const own = sharesWrite ? new Set([...entry.own, ...cell.fallbacks]) : entry.own;
+  const copies = cell.copiesOf(entry.own);
+  const own = new Set([...entry.own, ...copies, ...(sharesWrite ? cell.fallbacks : [])]);
   let others = cell.writes.filter((name) => !own.has(name));
-  if (others.length === cell.writes.length) return isFallback && wasAlsoMadeByPeer(entry, cell, place);
+  // A redo shows its key or item next to what others have written meanwhile, like a concurrent creation. Any other
+  // entry without a write of its own is a claim that was superseded, or an edit that a peer has made too.
+  if (others.length === cell.writes.length && (isFallback || !showsItem(entry)))
+    return !cell.isEqual(entry.written, entry.value);
   // If the undo only removed this user's write, the redo adds that write again as a concurrent value, and does not
   // supersede the other users' writes.
   if (entry.aspect === "register" && own.has("") && entry.value !== undefined && !sharesWrite)
     others = cell.writes.filter((name) => name !== "" && (!own.has(name) || !name.endsWith(`@${place.actor}`)));
-  const outcome = others.length === 0 ? cell.write(entry.value, site) : withdraw({ ...entry, own }, cell, site);
+  // A creation or claim must stay an ordinary write, to win over another user's undo of the creation.
+  const isHeld = entry.wasHeld && entry.value === true && others.length > 0;
+  const fallback = isFallback && !isHeld ? fallbackOf(entry.originals) : undefined;
+  // A write that has repeated the earlier value is replaced too, so that the earlier write can still be undone.
+  const isKept = cell.copiesOf(new Set([KEPT])).length > 0;
+  const hasRepeated = Boolean(fallback) && !isKept && cell.isEqual(cell.value, entry.value);
+  const outcome =
+    others.length === 0 && !hasRepeated
+      ? cell.write(entry.value, fallback)
+      : withdraw({ ...entry, own }, cell, fallback, copies);
   const after = cellOf(target);
   renamings.push({ part, from: entry.replaced, to: after.writes.filter((name) => !others.includes(name)) });
-  // Also report an effect if the item's visibility has changed. That happens if its creator has undone its creation,
-  // and this undo has withdrawn the last other write that kept it visible.
-  return outcome || (entry.aspect === "presence" && after.value !== cell.value);
+  // Withdrawing a write that changed nothing can have an effect too: a concurrent write may now win, or an item whose
+  // creator has undone its creation may have lost its last claim.
+  return outcome || (entry.aspect !== "slot" && !cell.isEqual(after.value, cell.value));
 }
 
-/** Takes back this user's write of a cell that also holds concurrent writes of others. */
-function withdraw(entry: CellEntry, cell: Cell, site: Site): boolean {
-  if (!cell.replaceOwn!(entry.value, site)) return cell.write(cell.valueWithout(entry.own), site);
+/** Takes back this user's write of a cell, and its `copies`, and keeps the concurrent writes of others. */
+function withdraw(entry: CellEntry, cell: Cell, fallback: Fallback, copies: readonly string[]): boolean {
+  if (!cell.replaceOwn!(entry.value, fallback, copies)) return cell.write(cell.valueWithout(entry.own), fallback);
   return !cell.isEqual(entry.written, entry.value);
 }
 
-/**
- * True if another user seems to have made the step's edit too, and perhaps undone it, in a cell that keeps no trace of
- * concurrent edits: a last-writer-wins register, or a removed member or map key. Nothing is left to revert then, but
- * skipping the step would undo an earlier edit by surprise.
- */
-function wasAlsoMadeByPeer({ aspect, own, value, written }: CellEntry, cell: Cell, place: Place): boolean {
-  const keepsNoTrace = aspect === "register" ? own.has("") || !cell.replaceOwn : aspect === "member" && own.has("");
-  const isPeers = cell.writes.every((name) => name !== "" && !name.endsWith(`@${place.actor}`));
-  if (!keepsNoTrace || !isPeers || cell.isEqual(value, written)) return false;
-  return cell.isEqual(cell.value, value) || cell.isEqual(cell.value, written);
-}
-
-function revertCounter(entry: CounterEntry, { step, place, part, renamings, isFallback }: Site): Outcome {
+function revertCounter(entry: CounterEntry, site: Site): Outcome {
+  const { step, place, part, renamings, isFallback } = site;
   const { name, add } = place.shape as CounterShape;
   if (name === gCounter.name) return { obstacle: `the type ${name} cannot be lowered` };
   const parts = liveParts(entry, place);
   const amount = parts.reduce((rest, each) => rest - each.amount, entry.amount);
   const { removed } = entry;
+  if (parts.length < entry.parts.length) {
+    const live = new Set(parts.map(({ own }) => own));
+    site.rest.set(part, { ...entry, amount: 0, removed: [], parts: entry.parts.filter(({ own }) => !live.has(own)) });
+  }
   const wasPresent = (step.get(partOf({ aspect: "key", place })) as KeyEntry | undefined)?.wasPresent;
   // Restored additions need a new dot even if they sum to 0, so that earlier undo steps can still refer to them.
   if (amount === 0 && (removed.length === 0 || !wasPresent)) return false;
@@ -222,22 +243,6 @@ function revertCounter(entry: CounterEntry, { step, place, part, renamings, isFa
   return amount !== 0 || !before;
 }
 
-/** Returns the amount of each addition by its identity, without the additions that other entries cancel. */
-function netAdditions(entries: readonly MvEntry<number>[]): Map<string, number> {
-  const groups = new Map<string, MvEntry<number>[]>();
-  for (const entry of entries) {
-    let identity = entry.fallback ?? nameOf(entry.dot);
-    while (identity.startsWith(CANCELS)) identity = identity.slice(CANCELS.length);
-    groups.set(identity, [...(groups.get(identity) ?? []), entry]);
-  }
-  const net = new Map<string, number>();
-  for (const [identity, group] of groups) {
-    const amount = counter.valueOf({ entries: group, deferred: new Clock() });
-    if (amount !== 0) net.set(identity, amount);
-  }
-  return net;
-}
-
 /**
  * Removes this user's additions from a counter in a map if they sum to zero, so that they no longer keep the counter's
  * key present.
@@ -250,7 +255,7 @@ function withdrawAdditions(place: Place): void {
   if (read({ entries }) === read(store)) place.removeFromMap(ownClockOf(place));
 }
 
-function revertKey({ wasPresent }: KeyEntry, { place }: Site): Outcome {
+function revertKey({ wasPresent, isShared }: KeyEntry, { place }: Site): Outcome {
   if (isPresent(place) === wasPresent) return false;
   const map = place.parent!;
   const { type } = map.shape as MapShape;
@@ -260,15 +265,15 @@ function revertKey({ wasPresent }: KeyEntry, { place }: Site): Outcome {
   }
   const value = plainOf(place.shape, place.get());
   const isEmpty = typeof value === "number" ? value === 0 : Object.keys(value as object).length === 0;
-  if (isEmpty) place.removeFromMap();
+  if (isEmpty && !isShared) place.removeFromMap();
   else {
-    // The key's value is not empty. If only other users' writes remain in it, remove this user's updates of the key, so
-    // that the key disappears once those users have undone their edits too.
+    // If only other users' writes remain in the key, remove this user's updates of it, so that the key disappears once
+    // those users have undone their edits too.
     let hasOwnWrites = false;
     type.store.nested!.forEachLive(place.get(), (actor) => (hasOwnWrites ||= actor === place.actor));
     if (!hasOwnWrites) place.removeFromMap(ownClockOf(place));
   }
-  return isEmpty;
+  return !isPresent(place);
 }
 
 /** Returns false if the place is an absent key of a map, and true for every other place. */

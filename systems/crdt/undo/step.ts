@@ -2,13 +2,13 @@
  * One step of an undo history. For each part of the document that its updates touched, it records how to revert that
  * part. It keeps only the net effect, so an undo never restores a value from the middle of the step.
  */
-import type { Clock } from "../causal/clock.ts";
+import { Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import { tableOf } from "../document/container.ts";
 import { generationAt } from "../document/erasure.ts";
 import { visibleSpans } from "../document/list-patches.ts";
 import type { Place } from "../document/place.ts";
-import type { AnyMap, Content, CounterShape, ListOp, ListShape, ListState, MapShape } from "../document/shape.ts";
+import type { AnyMap, Content, CounterShape, ListOp, ListShape, ListState } from "../document/shape.ts";
 import { type MovableShape, plainOf, type TableShape } from "../document/shape.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
@@ -17,13 +17,16 @@ import type { MvEntry, MvOp, MvStore } from "../types/mv-store.ts";
 import type { MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp } from "../types/record.ts";
+import { CANCELS, counter } from "../types/registers.ts";
 import { isErasure } from "../types/table.ts";
-import { type CellTarget, cellOf, nameOf } from "./cell.ts";
+import { type Cell, type CellTarget, cellOf, isDelete, KEPT, nameOf, originalsOf } from "./cell.ts";
 
 export type ListEntry = {
   readonly aspect: "list";
   readonly place: Place;
   readonly inserted: DotContext;
+  /** The inserted elements that the step has deleted again. */
+  readonly retracted: DotContext;
   /** The elements from before the step that it deleted. Their content is saved here, because tombstones keep none. */
   readonly deleted: (DotRange & { readonly content: Content })[];
 };
@@ -34,6 +37,10 @@ export type CellEntry = CellTarget & {
    */
   readonly replaced: readonly string[];
   readonly value: unknown;
+  /** The ordinary writes that `value` goes back to. */
+  readonly originals: readonly string[];
+  /** True if this user had an ordinary write that kept the key or item present: its creation, restore or claim. */
+  readonly wasHeld: boolean;
   /** The value that this step's writes give the cell. */
   readonly written: unknown;
   /** The ids of the writes that this step left in the cell, and of later writes with which an undo restored them. */
@@ -42,6 +49,8 @@ export type CellEntry = CellTarget & {
   readonly isCreation: boolean;
   /** True if the step created the key or item from nothing, instead of restoring a deleted one that had a value. */
   readonly isNew: boolean;
+  /** The step's earlier write of the cell, if a peer has overwritten it. It can be undone if that peer restores it. */
+  readonly earlier: CellEntry | undefined;
 };
 export type CounterEntry = {
   readonly aspect: "counter";
@@ -58,8 +67,16 @@ export type CounterEntry = {
   /** True if this user had a live addition in the `counter` before the step. */
   readonly hadShare: boolean;
 };
-/** Records whether a map's key was present before the undo step. `place` is the place of that key's value. */
-export type KeyEntry = { readonly aspect: "key"; readonly place: Place; readonly wasPresent: boolean };
+/**
+ * Records whether a map's key was present before the undo step. `place` is the place of that key's value. With
+ * `isShared`, only other users' updates had kept it present, and `wasPresent` is false.
+ */
+export type KeyEntry = {
+  readonly aspect: "key";
+  readonly place: Place;
+  readonly wasPresent: boolean;
+  readonly isShared?: true;
+};
 export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
 
 /**
@@ -116,11 +133,37 @@ export function isEmptyItem(container: Place, key: unknown): boolean {
   return entry === undefined || textOf(entry.value) === textOf(type.inner.create());
 }
 
-/** Returns the step's additions that are still live in the `counter`. */
+/**
+ * Returns the step's additions that are still live in the `counter`. An addition that a peer has removed and restored
+ * gets the identity under which it was restored, as its `fallback`.
+ */
 export function liveParts({ parts }: CounterEntry, place: Place): CounterEntry["parts"] {
   if (parts.length === 0) return [];
-  const live = new Set(place.get<MvStore<number>>().entries.map(({ dot }) => nameOf(dot)));
-  return parts.filter(({ own }) => [...own].some((name) => live.has(name)));
+  const { entries } = place.get<MvStore<number>>();
+  const live = new Set(entries.map(({ dot }) => nameOf(dot)));
+  let restored: Map<string, number> | undefined;
+  return parts.flatMap((part) => {
+    if ([...part.own].some((name) => live.has(name))) return part;
+    restored ??= netAdditions(entries.filter(({ fallback }) => fallback !== undefined));
+    const fallback = part.fallback ?? [...part.own][0]!;
+    return restored.has(fallback) ? { ...part, fallback } : [];
+  });
+}
+
+/** Returns the amount of each addition by its identity, without the additions that other entries cancel. */
+export function netAdditions(entries: readonly MvEntry<number>[]): Map<string, number> {
+  const groups = new Map<string, MvEntry<number>[]>();
+  for (const entry of entries) {
+    let identity = entry.fallback ?? nameOf(entry.dot);
+    while (identity.startsWith(CANCELS)) identity = identity.slice(CANCELS.length);
+    groups.set(identity, [...(groups.get(identity) ?? []), entry]);
+  }
+  const net = new Map<string, number>();
+  for (const [identity, group] of groups) {
+    const amount = counter.valueOf({ entries: group, deferred: new Clock() });
+    if (amount !== 0) net.set(identity, amount);
+  }
+  return net;
 }
 
 /** Returns this user's live additions to a counter in a map, and none for any other counter. */
@@ -140,8 +183,10 @@ function recordKey(step: Step, place: Place, op: MapOp<unknown, unknown>): () =>
   if (op.kind === "remove")
     return op.erasure ? NOTHING : all(op.keys.map((key) => recordRemoval(step, place.at(key), op.clock)));
   const value = place.at(op.key);
-  const isPresent = (place.shape as MapShape).type.get(place.get(), op.key) !== undefined;
-  if (!isPresent) recordPresence(step, value, false);
+  const updates = place.get<AnyMap>().entries.get(place.nameOf(op.key))?.updates;
+  if (updates === undefined || updates.isEmpty) recordPresence(step, value, false);
+  else if (updates.get(place.actor) === 0 && (value.shape.kind === "map" || value.shape.kind === "set"))
+    entryOf(step, { aspect: "key", place: value, wasPresent: false, isShared: true });
   return op.kind === "update" ? record(step, value, op.op) : NOTHING;
 }
 
@@ -173,7 +218,9 @@ function recordRemoval(step: Step, place: Place, clock: Clock): () => void {
  * undefined while the key is absent.
  */
 function recordPresence(step: Step, place: Place, wasPresent: boolean): void {
-  if (place.shape.kind !== "register") entryOf(step, { aspect: "key", place, wasPresent });
+  if (place.shape.kind === "register") return;
+  const entry: KeyEntry = { aspect: "key", place, wasPresent };
+  if (entryOf(step, entry).isShared) step.set(partOf(entry), entry);
 }
 
 function recordCell(step: Step, target: CellTarget): () => void {
@@ -181,9 +228,6 @@ function recordCell(step: Step, target: CellTarget): () => void {
   const { writes } = before;
   const part = partOf(target);
   const earlier = step.get(part) as CellEntry | undefined;
-  // If a peer has written the cell since this step's earlier write, start a new entry, so that an undo goes back only
-  // to the peer's value.
-  const isContinued = earlier !== undefined && writes.every((name) => earlier.own.has(name));
   const isCreation = earlier?.isCreation ?? (target.aspect === "presence" && before.value === false);
   const isNew = earlier?.isNew ?? (isCreation && isEmptyItem(target.place, target.key));
   return () => {
@@ -198,9 +242,38 @@ function recordCell(step: Step, target: CellTarget): () => void {
     // it can be redone while the cell still has those writes, or has none.
     const own = new Set(added.length > 0 ? added : [...kept, ""]);
     const { aspect, place, key } = target;
-    if (isContinued) step.set(part, { ...earlier, own, written });
-    else step.set(part, { aspect, place, key, value, replaced, written, own, isCreation, isNew });
+    // A restore supersedes the undo of the item's creation, so remember that undo.
+    const isKept = aspect === "presence" && before.entries.some((it) => !it.value && it.fallback !== undefined);
+    if (earlier !== undefined && isContinued(earlier, before, replaced)) {
+      // Keep the ids of the step's earlier writes, because a peer's undo can restore one of them.
+      const all = earlier.own.has("") ? own : earlier.own;
+      for (const name of own) all.add(name);
+      const originals = isKept && earlier.value === true ? [KEPT, ...earlier.originals] : earlier.originals;
+      step.set(part, { ...earlier, own: all, written, originals });
+      return;
+    }
+    const wasHeld =
+      aspect === "presence" &&
+      before.entries.some((it) => it.dot.actor === place.actor && it.value === true && it.fallback === undefined);
+    // An item's restore can later supersede the writes that this one has left in place, so name those too.
+    const isShown = aspect === "presence" && before.value === true;
+    const originals = originalsOf(before, value, isShown ? writes : replaced);
+    if (isShown && isKept) originals.unshift(KEPT);
+    const former = { value, originals, wasHeld, replaced, isCreation, isNew };
+    step.set(part, { aspect, place, key, written, own, earlier, ...former });
   };
+}
+
+/**
+ * True if a write that has replaced the writes `replaced` continues the step's `earlier` entry. If a peer has written
+ * the cell in between, the write starts a new entry, so that an undo goes back only to the peer's value. In a
+ * presence flag only a peer's delete counts, because the other writes of peers stay in place next to this user's.
+ */
+function isContinued({ aspect, own }: CellEntry, before: Cell, replaced: readonly string[]): boolean {
+  if (!replaced.some((name) => own.has(name))) return false;
+  if (aspect !== "presence") return replaced.every((name) => own.has(name));
+  const others = before.entries.filter(({ dot }) => !own.has(nameOf(dot)));
+  return !others.some(isDelete);
 }
 
 function recordCounter(step: Step, place: Place, op: MvOp<number>): () => void {
@@ -217,10 +290,11 @@ function recordCounter(step: Step, place: Place, op: MvOp<number>): () => void {
 }
 
 function recordList(step: Step, place: Place, op: ListOp): void {
-  const { inserted, deleted } = entryOf<ListEntry>(step, {
+  const { inserted, retracted, deleted } = entryOf<ListEntry>(step, {
     aspect: "list",
     place,
     inserted: new DotContext(),
+    retracted: new DotContext(),
     deleted: [],
   });
   if ((place.shape as ListShape).family !== "origin") return;
@@ -236,6 +310,7 @@ function recordList(step: Step, place: Place, op: ListOp): void {
       const first = bounds[i]! + 1;
       const older = content!.slice(first - counter, bounds[i + 1]! - counter);
       if (older.length > 0) deleted.push({ actor, counter: first, length: older.length, content: older });
+      if (i > 0) retracted.addRange(actor, bounds[i - 1]!, bounds[i]!);
     }
   }
 }

@@ -4,6 +4,7 @@ import type { CrdtDocument } from "../document/document.ts";
 import { type Internals, internalsOf, type Recorder } from "../document/internals.ts";
 import type { RecordFields } from "../types/record.ts";
 import { assertWhole } from "../violation.ts";
+import { type Direction, mustWait, planOf, type Task } from "./plan.ts";
 import { RenamedDots } from "./renamed-dots.ts";
 import { revert } from "./revert.ts";
 import { type Entry, record, type Step } from "./step.ts";
@@ -68,8 +69,8 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
         const step = this.#stepFor(origin);
         return step && ((op) => record(step, internals.committed, op));
       },
-      rename: (renamings, actor) => {
-        for (let i = 0; i < renamings.length; i++) this.#renamed.add(renamings[i]!, actor);
+      rename: (renamings) => {
+        for (let i = 0; i < renamings.length; i++) this.#renamed.add(renamings[i]!);
         // Once there are more than twice as many renamings of dots as steps, apply them to all steps and discard them.
         // That bounds their memory at a constant amortized cost.
         if (this.#renamed.size > 2 * (this.#undos.length + this.#redos.length))
@@ -80,13 +81,14 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
   }
 
   /**
-   * Undoes the last step, in an update whose origin is this history. It skips steps whose undo no longer changes the
-   * document's value, and returns false if no step does. An edit that another user has made too is not skipped: it
+   * Undoes the last step, in an update whose origin is this history. It skips steps whose undo would not change the
+   * document's value, and returns false if no step does. Their edits stay as they are, and can be undone once a peer has
+   * restored what it had deleted or overwritten. An edit that another user has made too is not skipped: it
    * disappears when both have undone it. If the step edited a type that cannot be undone, it throws TypeError with the
    * type's name, leaves the document unchanged, and drops that step.
    */
   undo(): boolean {
-    return this.#revertLast(this.#undos, this.#redos);
+    return this.#revertLast("undo");
   }
 
   /**
@@ -94,19 +96,20 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
    * could be redone.
    */
   redo(): boolean {
-    return this.#revertLast(this.#redos, this.#undos);
+    return this.#revertLast("redo");
   }
 
   /**
-   * True if there is a step to undo. Undoing it may still have no effect, if other users have overwritten its edits.
+   * True if there is a step to undo. Steps whose edits other users have deleted or overwritten do not count until those
+   * are restored, so a received change can alter the result. An undo may still have no effect.
    */
   canUndo(): boolean {
-    return this.#undos.length > 0;
+    return this.#next("undo") !== null;
   }
 
   /** Whether there is a step to redo. */
   canRedo(): boolean {
-    return this.#redos.length > 0;
+    return this.#next("redo") !== null;
   }
 
   /**
@@ -118,7 +121,7 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     const wanted = JSON.stringify(path);
     const restores = (entry: Entry): boolean =>
       entry.aspect === "presence" &&
-      entry.value === true &&
+      (entry.value === true || !entry.isCreation) &&
       entry.written === false &&
       JSON.stringify([...entry.place.names(), entry.place.nameOf(entry.key)]) === wanted;
     return [...this.#undos, ...this.#redos].some((step) => [...step.values()].some(restores));
@@ -137,19 +140,37 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     this.#renamed.settle([]);
   }
 
-  #revertLast(from: Step[], to: Step[]): boolean {
-    if (this.#document.isUpdating()) throw new TypeError("Undo and redo cannot be part of an update.");
-    this.endStep();
-    while (from.length > 0) {
-      const step = from.pop()!;
+  /** Returns the latest step that need not wait for a peer, with its plan, or null if there is none. */
+  #next(direction: Direction): { readonly step: Step; readonly plan: readonly Task[] } | null {
+    const steps = direction === "undo" ? this.#undos : this.#redos;
+    for (let i = steps.length - 1; i >= 0; i--) {
+      const step = steps[i]!;
       this.#renamed.update(step);
+      const plan = planOf(step, this.#document.draft, direction);
+      if (!mustWait(plan)) return { step, plan };
+    }
+    return null;
+  }
+
+  #revertLast(direction: Direction): boolean {
+    if (this.#document.isUpdating()) throw new TypeError("Undo and redo cannot be part of an update.");
+    const [from, to] = direction === "undo" ? [this.#undos, this.#redos] : [this.#redos, this.#undos];
+    this.endStep();
+    for (let next = this.#next(direction); next !== null; next = this.#next(direction)) {
+      const { step, plan } = next;
+      const at = from.lastIndexOf(step);
+      from.splice(at, 1);
       this.endStep();
-      const root = this.#document.draft;
       const isEffective = this.#document.update(() => {
-        const { isEffective, renamings } = revert(step, root, from === this.#undos ? "undo" : "redo", this.#document);
-        // Apply the renamed dots to all histories now. The update can no longer fail, and its listeners, which may undo
-        // again, have not run yet.
-        for (const recorder of this.#document.recorders) recorder.rename(renamings, root.actor);
+        const { isEffective, renamings, rest } = revert(step, plan, direction, this.#document);
+        // Change the histories now. The update can no longer fail, and its listeners, which may undo again, have not
+        // run yet.
+        if (rest.size > 0) {
+          step.clear();
+          for (const [part, entry] of rest) step.set(part, entry);
+          from.splice(at, 0, step);
+        }
+        for (const recorder of this.#document.recorders) recorder.rename(renamings);
         this.#inverseTo = to;
         return isEffective;
       }, this);

@@ -1,6 +1,15 @@
 import { expect, test } from "vitest";
 import { sweep } from "../../../tests/sweep.ts";
-import { canonical, drawHistory, FIELDS, follow, last, pair, sync } from "../document/histories.fixture.ts";
+import {
+  canonical,
+  drawHistory,
+  eraseRandomly,
+  FIELDS,
+  follow,
+  last,
+  pair,
+  sync,
+} from "../document/histories.fixture.ts";
 import * as crdt from "../index.ts";
 
 const { crdtMap, crdtRecord, crdtTable, fugueText, movableList, textCodec, UndoHistory } = crdt;
@@ -11,19 +20,6 @@ const card = crdtRecord({ text: fugueText, parts: movableList(fugueText), colour
 /** Returns a function that makes an update as a step of its own. */
 function stepper(document, history) {
   return (edit) => [document.update(edit), history.endStep()][0];
-}
-
-/** Erases a key or an item at any depth, if there is one. */
-function eraseRandomly(editor, random): void {
-  if (!("erase" in editor)) {
-    if (!("read" in editor)) eraseRandomly(random.pick(Object.values(editor)), random);
-    return;
-  }
-  const keys = editor.ids?.() ?? Object.keys(editor.read());
-  if (keys.length === 0) return;
-  const key = random.pick(keys);
-  if (random.below(2) === 0) editor.erase(key);
-  else eraseRandomly((editor.get ?? editor.at)(key), random);
 }
 
 function boards() {
@@ -152,13 +148,51 @@ test("undo of a move returns to the old neighbours, unless a peer has moved the 
   expect([texts()[0], history.undo(), texts()[0]]).toEqual(["b,new,a,c", false, "b,new,a,c"]);
 });
 
-test("undo passes over an edit in an item that a peer has deleted, and a restore does not bring it back", () => {
+test("undo passes over the steps in an item that a peer has deleted, and they return with it", () => {
   const { b, history, step, ids, texts } = boards();
-  for (const id of ids.slice(0, 2)) step(({ cards }) => cards.get(id).text.push("!"));
+  for (const text of "!?") step(({ cards }) => cards.get(ids[0]).text.push(text));
+  for (const text of "123") step(({ cards }) => cards.get(ids[1]).text.push(text));
   b.fields.cards.delete(ids[1]);
-  expect([texts()[0], history.undo(), texts()[0]]).toEqual(["a!,c", true, "a,c"]);
+  expect([texts()[0], history.undo(), texts()[0]]).toEqual(["a!?,c", true, "a!,c"]);
+  expect([history.undo(), history.canUndo(), history.undo()]).toEqual([true, false, false]);
   b.fields.cards.restore(ids[1]);
-  expect(texts()[0]).toBe("a,b,c");
+  expect([texts()[0], history.canUndo(), history.undo(), texts()[1]]).toEqual(["a,b123,c", true, true, "a,b12,c"]);
+});
+
+test("a step with a visible effect is undone as a whole, also in an item that a peer has deleted", () => {
+  const { b, history, step, ids, texts } = boards();
+  step(({ cards }) => ids.map((id) => cards.get(id).text.push("!")));
+  b.fields.cards.delete(ids[1]);
+  expect([texts()[0], history.undo(), texts()[0]]).toEqual(["a!,c!", true, "a,c"]);
+  b.fields.cards.restore(ids[1]);
+  expect([texts()[0], history.canUndo()]).toEqual(["a,b,c", false]);
+});
+
+test("a user can undo its typing after a peer has deleted and restored it", () => {
+  const [a, b] = pair({ text: fugueText });
+  const [mine, theirs] = [a, b].map((document) => new UndoHistory(document));
+  const read = () => [sync(a, b), b.read().text][1];
+  a.fields.text.push("hello");
+  read();
+  b.fields.text.delete(0, 5);
+  expect([read(), mine.undo(), theirs.undo(), read(), mine.undo(), read()]).toEqual([
+    "",
+    false,
+    true,
+    "hello",
+    true,
+    "",
+  ]);
+});
+
+test("an undo that lets a concurrent write win has an effect, and takes no earlier step", () => {
+  const [a, b] = pair({ flag: crdt.enableWinsFlag, code: crdt.identifierText }, ({ flag }) => flag.set(true));
+  const history = new UndoHistory(a);
+  history.endStep(a.fields.code.push("x"));
+  a.fields.flag.set(true);
+  b.fields.flag.set(false);
+  sync(a, b);
+  expect([a.read().flag, history.undo(), a.read()]).toEqual([true, true, { flag: false, code: "x" }]);
 });
 
 test.each([

@@ -5,6 +5,8 @@
  *   - Each user has keys of their own, because Yjs must be told to ignore other writes to a key. It otherwise takes
  *     a user's own undone write for a conflict.
  *   - Yjs gets each character as an item of its own. If restored text is split later, it undoes only the first piece.
+ *   - A step deletes only its own user's characters, because in Yjs no other user's step follows what an undo restores.
+ *     Any other delete has an origin that is not recorded.
  *   - Cards are tested with one user, because Yjs restores a copy of a card, which other users' steps do not follow.
  */
 import { expect, test } from "vitest";
@@ -26,15 +28,29 @@ function userOf(document, name: number, isAlone: boolean) {
     ignoreRemoteMapChanges: true,
   });
   const read = () => ({ text: [...text.toJSON()].join(""), map: shared.map.toJSON(), cards: shared.cards.toJSON() });
-  return { name, document, history: new crdt.UndoHistory(document), doc, shared, manager, read };
+  return {
+    name,
+    document,
+    history: new crdt.UndoHistory(document, { origins: [undefined] }),
+    doc,
+    shared,
+    manager,
+    read,
+  };
 }
 
-/** Every inserted character and value is new, so that equal results mean equal elements. */
-function editText(ours, theirs, random: Random, serial: number): void {
+/**
+ * Every inserted character and value is new, so that equal results mean equal elements. The parity of `serial`, and so
+ * of each character, identifies the user.
+ */
+function editText(document, ours, theirs, random: Random, serial: number): void {
   const position = random.between(0, ours.length);
   const count = Math.min(random.between(1, 4), ours.length - position);
   if (count > 0 && random.below(5) < 2) {
-    for (const each of [ours, theirs]) each.delete(position, count);
+    const isOwn = (character: string): boolean => character.charCodeAt(0) % 2 === serial % 2;
+    const origin = [...ours.read().slice(position, position + count)].every(isOwn) ? undefined : "not recorded";
+    document.update(() => ours.delete(position, count), { origin });
+    theirs.doc.transact(() => theirs.delete(position, count), origin);
     return;
   }
   const text = String.fromCharCode(0x100 + serial, 0x400 + serial, 0x800 + serial).slice(random.below(3));
@@ -55,17 +71,18 @@ function edit({ name, document, shared }, random: Random, serial: number): void 
   const key = `${name}${random.below(2)}`;
   const position = random.between(0, cards.length);
   const action = random.below(shared.text instanceof Y.Text ? 10 : 6);
-  if (action < 4) editText(text, shared.text, random, serial);
+  if (action < 4) editText(document, text, shared.text, random, serial);
   else if (action === 4) shared.map.set(key, map.at(key).set(serial) ?? serial);
   else if (action === 5) for (const each of [map, shared.map]) each.delete(key);
   else if (position === cards.length || action === 6) {
-    cards.get(cards.insert(position)).push(`${serial}`);
+    const title = String.fromCharCode(0xc00 + serial, 0x1000 + serial);
+    cards.get(cards.insert(position)).push(title);
     shared.cards.insert(position, [new Y.Text()]);
-    insertSingly(shared.cards.get(position), 0, `${serial}`);
+    insertSingly(shared.cards.get(position), 0, title);
   } else if (action === 7) {
     cards.delete(cards.idAt(position));
     shared.cards.delete(position);
-  } else editText(cards.get(cards.idAt(position)), shared.cards.get(position), random, serial);
+  } else editText(document, cards.get(cards.idAt(position)), shared.cards.get(position), random, serial);
 }
 
 test.each([1, 2])(
@@ -81,7 +98,7 @@ test.each([1, 2])(
         const user = users[random.below(count)];
         const { document, history, manager, read } = user;
         const action = random.pick(["edit", "edit", "edit", "edit", "undo", "undo", "redo"]);
-        if (action === "edit") edit(user, random, serial);
+        if (action === "edit") edit(user, random, 2 * serial + user.name);
         else {
           const hasChanged = history[action]();
           expect(hasChanged, `seed ${seed}, step ${serial}`).toBe(manager[action]() !== null);
