@@ -345,6 +345,8 @@ export function claimDirty(data: FileData, fault: ActiveFault): void {
 
 /**
  * Simulates a failed sync: marks the dirty sectors clean without writing them, while the cache keeps their bytes.
+ * This is fsyncgate (Rebello et al., USENIX ATC 2020). Linux may also evict those pages, so that old bytes return
+ * without a power loss, which is not simulated.
  * Returns true if any of those bytes differ from the device's.
  */
 export function orphanDirty(data: FileData, fault: ActiveFault): boolean {

@@ -173,7 +173,9 @@ test("the guide's example, the starter, the little world and the stories compile
 });
 
 test("the examples of the library page pass against the package", () => {
-  const examples = blocksOf(readPage("docs/campaigns/library.md")).filter(({ info }) => info.startsWith("js "));
+  const examples = ["docs/campaigns/library.md", "docs/simulation/checkers.md"]
+    .flatMap((page) => blocksOf(readPage(page)))
+    .filter(({ info }) => info.startsWith("js "));
   for (const { info, text } of examples) fs.writeFileSync(path.join(project.folder, info.slice("js ".length)), text);
   const names = examples.map(({ info }) => info.slice("js ".length));
   const { exitCode, stdout, stderr } = run(process.execPath, "--test", "--test-reporter=tap", ...names);

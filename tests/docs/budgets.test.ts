@@ -12,9 +12,9 @@ const GUESTS = "{children,crash-check,guests*,machines,upgrades}";
 /** The parts of the manual, each with its maximum number of words and the patterns of its pages. */
 const PARTS: [string, number, string[]][] = [
   ["Start and guide", 13_000, ["docs/README.md", "docs/{start,guide}/*.md"]],
-  ["Write tests", 21_500, [`docs/simulation/${WRITING_TESTS}.md`]],
-  ["Faults and the simulator", 11_000, ["docs/simulation/*.md", `!docs/simulation/${WRITING_TESTS}.md`]],
-  ["Campaigns", 9_500, ["docs/campaigns/*.md"]],
+  ["Write tests", 13_000, [`docs/simulation/${WRITING_TESTS}.md`]],
+  ["Faults and the simulator", 7_000, ["docs/simulation/*.md", `!docs/simulation/${WRITING_TESTS}.md`]],
+  ["Campaigns", 6_000, ["docs/campaigns/*.md"]],
   ["Unmodified programs and servers", 13_000, ["docs/servers/*.md", `docs/services/${GUESTS}.md`]],
   ["Services and live runs", 8_000, ["docs/services/*.md", `!docs/services/${GUESTS}.md`]],
   ["Core libraries", 14_000, ["docs/libraries/*.md"]],

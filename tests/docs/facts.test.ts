@@ -86,7 +86,7 @@ test("entry-points.md lists every export of the package, and no other", () => {
 });
 
 test("each message of troubleshooting.md has all its fixed parts in one source file", () => {
-  const sources = ["campaign", "checkers", "cli", "run", "runtime", "servers", "services", "sim"]
+  const sources = ["campaign", "checkers", "cli", "run", "runtime", "servers", "services", "sim", "workloads"]
     .flatMap((folder) =>
       fs.readdirSync(path.join(repository, folder), { recursive: true }).map((file) => `${folder}/${file}`),
     )
