@@ -51,6 +51,11 @@ export type RunInput = {
    */
   readonly hasClosingCalls?: false;
   /**
+   * The hosts that restart after an uncaught error. Such an error on any other host ends the run. A run that has one
+   * keeps the list in its resolved input. Default: the hosts that may be killed, and those that keep no data.
+   */
+  readonly supervisedHosts?: readonly string[];
+  /**
    * What happens if a built-in system breaks a design rule: the run fails ("current"), prints a warning ("warn"), or
    * ignores it ("off"). A design rule checks how the system works today, and not its correctness. Default: "warn".
    */

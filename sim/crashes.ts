@@ -6,7 +6,7 @@ import type { Output } from "./loops.ts";
  * crashes.
  */
 const RECOVERED_US = 10_000_000;
-const LOOP_CRASHES = 3;
+export const LOOP_CRASHES = 3;
 /**
  * Number of consecutive crashes after which a program is still restarted without back-off. Each further crash doubles
  * the restart delay. Healing resets a service's back-off.

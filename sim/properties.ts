@@ -42,7 +42,8 @@ export type Denial = {
   readonly bootUs?: number | undefined;
 };
 
-const VIOLATIONS_MAX = 100;
+/** Maximum number of violations, of uncaught errors and of denials that a run records. */
+export const VIOLATIONS_MAX = 100;
 
 export class Properties {
   readonly violations: Violation[] = [];

@@ -39,6 +39,7 @@ const input = z.strictObject({
   tape: z.unknown().optional(),
   hasMonitors: z.literal(false).optional(),
   hasClosingCalls: z.literal(false).optional(),
+  supervisedHosts: z.array(z.string()).optional(),
   designRules: z.enum(["current", "warn", "off"]).optional(),
 });
 

@@ -12,6 +12,7 @@ import type { HistoryEvent } from "../../checkers/history.ts";
 import { SAME_TERM, SAME_TOKEN } from "../../checkers/holders.ts";
 import { type Evidence, isDeparture, sentencesOf, type Verdict } from "../../checkers/verdict.ts";
 import type { PropertyResult } from "../../run/result.ts";
+import { UNCAUGHT_PROPERTY } from "../../run/verdict/claims.ts";
 import { errorKind, placeKind, sentenceKind } from "../../run/verdict/text-kinds.ts";
 
 export type Signature = {
@@ -77,7 +78,10 @@ function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[]
     // each of which stands for a masked value.
     const tidied = former.replace(/:$/, "").replace(/…+/g, "…");
     const anomalies = errors.length === 0 ? [tidied] : errors.map((error) => errorKind(error, run.history));
-    return [...new Set(anomalies)].map((anomaly) => ({ property, anomaly, former }));
+    // The signature describes only a run's first uncaught error. A known failure of that name must not cover the others.
+    const formerOf = (anomaly: string, i: number): string =>
+      property === UNCAUGHT_PROPERTY && i > 0 ? anomaly : former;
+    return [...new Set(anomalies)].map((anomaly, i) => ({ property, anomaly, former: formerOf(anomaly, i) }));
   });
 }
 

@@ -243,7 +243,7 @@ export function everyPass(scenario: Scenario): Pass {
   const fewerCalls = untilNothingChanges(inTurn([faults, fewerOperations(), clients, mergedClients, chaos]));
   const ofLarge = pinning(onTape, stage("usual", usual));
   const ofFaults = inTurn([
-    stage("first", usual),
+    stage("first", inTurn([marked(noRestarts, { isFirstStep: true }), usual])),
     (failing, then) => (isReadable(failing) ? then(failing) : ofLarge(failing, then)),
     // Shrink the calls after the chaos phase only if the violation involves several. A single one, such as a final
     // read, merely observes what the earlier operations did.
@@ -258,6 +258,11 @@ export function everyPass(scenario: Scenario): Pass {
   const ofEpisodes = inTurn([ownEpisodes, fewerOperations()]);
   return (failing, then) => (failing.details.result.episodes === undefined ? ofFaults : ofEpisodes)(failing, then);
 }
+
+/** Tries to end the run at its first uncaught error. That succeeds if this error is the failure being shrunk. */
+const noRestarts: Pass = trying("restarts", ({ input }) =>
+  input.supervisedHosts?.length ? [{ ...input, supervisedHosts: [] }] : [],
+);
 
 /**
  * Returns the passes that follow shrinking on a tape. That stage keeps faults that only affect the timing. These passes

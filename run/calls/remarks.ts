@@ -44,9 +44,11 @@ function restProblems(calls: CallLog, failed: readonly string[]): Remark[] {
 }
 
 function uncaughtError(calls: CallLog, failed: readonly string[]): Remark[] {
-  const { scenario, control, workload } = calls.run;
+  const { scenario, uncaught, workload } = calls.run;
   // If a program crashes before any operation succeeds, tolerating the crash would leave nothing to test.
   if (!failed.includes("no-uncaught-error") || workload.counts.ok === 0 || !readyOperations(scenario)) return [];
-  const subject = control.world.properties.uncaught[0]!.host; // that property has failed
-  return [{ kind: "uncaught-error", subject, remedy: "uncaughtIsFailure: false searches past it" }];
+  const subject = uncaught.unsupervised;
+  return subject === null
+    ? []
+    : [{ kind: "uncaught-error", subject, remedy: "uncaughtIsFailure: false searches past it" }];
 }

@@ -3,15 +3,19 @@ import type { Mismatch } from "../../checkers/differences.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { bootKey, uncaughtOrigins } from "../../runtime/engine/event-hooks.ts";
 import { AGREE } from "../../sim/agreement.ts";
-import type { Properties } from "../../sim/properties.ts";
+import type { Properties, Uncaught } from "../../sim/properties.ts";
 import { invalidVerdict, validVerdict } from "../checks.ts";
 import type { Scenario } from "../scenario.ts";
 import { summarizeStack, withErrors } from "./errors.ts";
+import { errorKind } from "./text-kinds.ts";
 
 /**
  * A value for `unless` in a scenario's `leftOut`. The entry counts as tested in a run that calls `always` or `agree`.
  */
 export const ASSERTIONS = "own-assertions";
+
+export const UNCAUGHT_PROPERTY = "no-uncaught-error";
+const OTHER_ERRORS_SHOWN = 3;
 
 export type NamedVerdict = { readonly name: string; readonly verdict: Verdict; readonly monitor: boolean };
 
@@ -34,17 +38,25 @@ export function claims(properties: Properties, scenario: Scenario): NamedVerdict
   const { compared } = properties.agreement;
   if (compared > 0 && !seen.has(AGREE))
     named.push({ name: AGREE, verdict: validVerdict(AGREE, compared), monitor: true });
-  const uncaught = properties.uncaught[0];
-  if (uncaught !== undefined && scenario.uncaughtIsFailure !== false) {
-    const where = `${uncaught.host} at ${(uncaught.timeUs / 1000).toFixed(3)} ms (event ${uncaught.eventIndex})`;
-    const origin = uncaughtOrigins.get(bootKey(uncaught.host, uncaught.incarnation)) ?? [];
-    const lines = [`${where} did not catch an error.`, ...uncaught.error.split("\n").slice(0, 3), ...origin];
-    const evidence = { property: "no-uncaught-error", lines, proof: [], ...(origin.length > 0 && { origin }) };
-    const invalid = { kind: "invalid", checker: evidence.property, operations: 0, evidence } as const;
-    const verdict = withErrors(invalid, [summarizeStack(uncaught.error)]);
-    named.push({ name: "no-uncaught-error", verdict, monitor: true });
-  }
+  if (properties.uncaught.length > 0 && scenario.uncaughtIsFailure !== false)
+    named.push({ name: UNCAUGHT_PROPERTY, verdict: uncaughtVerdict(properties.uncaught), monitor: true });
   return named;
+}
+
+/** Returns the verdict on a run's uncaught errors. It describes the first, and each distinct one is a kind of failure. */
+function uncaughtVerdict(all: readonly Uncaught[]): Verdict {
+  const summaries = all.map(({ error }) => summarizeStack(error));
+  const kinds = summaries.map((summary) => errorKind(summary, []));
+  const [first, ...others] = all.filter((_, i) => kinds.indexOf(kinds[i]!) === i);
+  const { host, incarnation, timeUs, error } = first!; // `all` is not empty
+  const where = (it: Uncaught): string => `${it.host} at ${(it.timeUs / 1000).toFixed(3)} ms (event ${it.eventIndex})`;
+  const origin = uncaughtOrigins.get(bootKey(host, incarnation)) ?? [];
+  const later = others
+    .slice(0, OTHER_ERRORS_SHOWN)
+    .map((each) => `Later, ${where(each)} did not catch ${summarizeStack(each.error).replace(/\s*\n\s*/, " ")}`);
+  const lines = [`${where(first!)} did not catch an error.`, ...error.split("\n").slice(0, 3), ...origin, ...later];
+  const evidence = { property: UNCAUGHT_PROPERTY, lines, proof: [], timeUs, ...(origin.length > 0 && { origin }) };
+  return withErrors({ kind: "invalid", checker: UNCAUGHT_PROPERTY, operations: 0, evidence }, [...new Set(summaries)]);
 }
 
 /**

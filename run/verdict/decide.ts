@@ -9,7 +9,7 @@ import type { Undecided } from "../../runtime/engine/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
 import { type Checkable, type Checked, checkHistory } from "./check-history.ts";
-import { claims, type NamedVerdict } from "./claims.ts";
+import { claims, type NamedVerdict, UNCAUGHT_PROPERTY } from "./claims.ts";
 import { type RunActivity, denialNotes, endedByRefusal, NOTE, stalledByRefusal } from "./denials.ts";
 import { withErrors } from "./errors.ts";
 import { measure } from "./measure.ts";
@@ -40,6 +40,8 @@ type Evidence = Checkable & {
   readonly checked?: Checked | undefined;
   /** The assertions and uncaught errors of the system's programs. */
   readonly properties: Properties;
+  /** True if the run has continued after an uncaught error. */
+  readonly hasOutlivedError?: boolean;
   /** The verdict of the operations that had to succeed after healing, or null if the run did not get that far. */
   readonly liveness: Verdict | null;
   /** The verdict of each condition that had a deadline. */
@@ -269,7 +271,16 @@ function collectVerdicts(evidence: Evidence, runErrors: RunError[]): NamedVerdic
   for (const { name, reason } of evidence.bounds) named.push(endVerdict(invalidVerdict(name, 0, [reason]), false));
   for (const name of checked?.skipped ?? [])
     named.push({ name, verdict: unknownVerdict(name, 0, "the final operations did not complete"), monitor: false });
-  return named;
+  return evidence.hasOutlivedError === true ? withUncaughtDemoted(named) : named;
+}
+
+/**
+ * Ranks the uncaught errors of a run that has continued after them behind its failed checks and monitors. Reports
+ * describe and shrink the leading failure, and the kind of an uncaught error already says what was thrown, and where.
+ */
+function withUncaughtDemoted(named: readonly NamedVerdict[]): NamedVerdict[] {
+  const hasOther = named.some(({ name, verdict }) => name !== UNCAUGHT_PROPERTY && verdict.kind === "invalid");
+  return named.map((each) => (hasOther && each.name === UNCAUGHT_PROPERTY ? { ...each, monitor: false } : each));
 }
 
 /**

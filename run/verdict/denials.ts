@@ -55,12 +55,13 @@ export function denialNotes({ denials }: Properties, calls: readonly CallRecord[
  * refusal of an add-on, and work without it.
  */
 export function endedByRefusal({ denials, uncaught, violations }: Properties): Undecided | undefined {
-  const [crash] = uncaught;
   const [violation] = violations;
   for (const { refusal, what, host, eventIndex, firstUs } of [...denials.values()].toReversed()) {
     if (refusal === undefined) continue;
     // Also match by text, because a package may copy the refusal's message into its own error, without a `cause`.
-    const hasCrashed = crash?.host === host && (refusal.isUncaught === true || crash.error.includes(what));
+    const hasCrashed = uncaught.some(
+      (it) => it.host === host && (refusal.isUncaught === true || it.error.includes(what)),
+    );
     const hasExited =
       violation?.property === "guest-runs" && violation.host === host && violation.eventIndex === eventIndex;
     if (!hasExited && !(hasCrashed && violation === undefined)) continue;

@@ -86,6 +86,7 @@ function decideRun(run: Run, { stuck, history, windows, findings }: Ending): Dec
     ...checkableOf(run, history),
     checked: run.checked,
     properties: control.world.properties,
+    hasOutlivedError: run.uncaught.hasContinued,
     liveness: run.liveness,
     eventually: [...findings.verdicts, ...run.eventually.values()],
     bounds: run.isOutOfEvents ? [{ name: bounded.property, reason }] : [],

@@ -4,6 +4,11 @@ import { linearizable } from "../named-checks.ts";
 import { type Scenario, scenario } from "../scenario.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { execute, run } from "../execute.ts";
+import { formerKindsOf } from "../../campaign/failures/signature.ts";
+import { rpc } from "../../index.ts";
+import { set } from "../../workloads/index.ts";
+import { callLogOf } from "../calls/call-log.ts";
+import { echo, never, outcomeOf, QUICK, SECOND, throwing } from "../calls/calls.fixture.ts";
 
 type Message = { readonly type: string; readonly value: string | null };
 
@@ -78,4 +83,72 @@ test("the trace has the message of an error that is no failure", async () => {
   const { trace } = await execute(crashing(false), { seed: "1" }, { isTracing: true });
   const { data } = trace.find(({ action }) => action === "host.kill");
   expect(data).toEqual({ reason: "uncaught Error", error: "Error: the third", incarnation: 1 });
+});
+
+const KILLS = { faults: { also: { participants: ["kill"] } } };
+
+/** A set in one process, whose first boots each end with one of `errors`. With `isStored`, it survives a restart. */
+function crashingSet(errors: readonly string[], isStored: boolean, more: object = KILLS): Scenario {
+  const stored = new WeakMap<object, string[]>();
+  const participant = (host) => {
+    const error = errors[host.boot.incarnation - 1];
+    if (error !== undefined) host.timers.after(SECOND, throwing(new Error(error)));
+    const run = callLogOf(host.boot);
+    const items = (isStored && stored.get(run)) || [];
+    stored.set(run, items);
+    return { add: (item) => void items.push(item), read: () => items };
+  };
+  return set({ ...QUICK, participants: 1, participant, ...more });
+}
+const propertiesOf = ({ kinds }) => kinds.map((kind) => kind.split(":")[0]);
+
+test("a host that may be killed restarts, and the run reaches its checks", async () => {
+  const correct = await outcomeOf(crashingSet(["reset"], true));
+  expect(propertiesOf(correct)).toEqual(["no-uncaught-error"]);
+  expect(correct.properties).toContainEqual(expect.objectContaining({ name: "set-full", verdict: "valid" }));
+  expect(correct.remarks).toBeUndefined();
+  expect(propertiesOf(await outcomeOf(crashingSet(["reset"], false)))).toEqual(["set-full", "no-uncaught-error"]);
+});
+
+test("a host that need not survive a restart is not blamed for the data that its crash loses", async () => {
+  const outcome = await outcomeOf(crashingSet(["reset"], false, { faults: { except: ["kill"] } }));
+  expect([propertiesOf(outcome), outcome.virtualUs < 2 * SECOND]).toEqual([["no-uncaught-error"], true]);
+});
+
+test("a participant without data restarts, and the errors that its crash causes are excused", async () => {
+  const api = rpc(7000, ["call"]);
+  const participant = (host) => {
+    if (host.boot.incarnation === 1) host.timers.after(SECOND, throwing(new Error("reset")));
+    const upUs = host.clock.monotonicUs();
+    const { call } = api.client(host, "n1");
+    const isWarming = () => host.boot.incarnation > 1 && host.clock.monotonicUs() < upUs + SECOND;
+    let calls = 0;
+    return { call: () => (++calls > 1 && isWarming() ? Promise.reject(new Error("busy")) : call()) };
+  };
+  const outcome = await outcomeOf(echo(never, { server: (host) => api.serve(host, { call() {} }), participant }));
+  expect([propertiesOf(outcome), outcome.input.supervisedHosts]).toEqual([["no-uncaught-error"], ["c1"]]);
+  expect(outcome.properties).toContainEqual(expect.objectContaining({ name: "liveness", verdict: "valid" }));
+});
+
+test("each distinct error is one kind of failure, which a known failure of another kind does not cover", async () => {
+  const { input, kinds, reason } = await outcomeOf(crashingSet(["reset", "closed", "reset"], true));
+  expect(kinds).toEqual([expect.stringContaining("reset"), expect.stringContaining("closed")]);
+  expect(reason).toMatch(/Later, n1 at .* did not catch Error: closed/);
+  const { formerKinds = {} } = formerKindsOf(await execute(crashingSet(["reset", "closed", "reset"], true), input));
+  expect(Object.keys(formerKinds)).not.toContain(kinds[1]);
+});
+
+test("the stored input decides which hosts restart, so that a replay needs no profile", async () => {
+  const { input, digest } = await outcomeOf(crashingSet(["reset"], true));
+  expect((await run(crashingSet(["reset"], true, {}), input)).digest).toBe(digest);
+  const ended = await run(crashingSet(["reset"], true), { ...input, supervisedHosts: [] });
+  expect(ended.virtualUs).toBeLessThan(2 * SECOND);
+});
+
+test("a program that throws at every restart is one failure, and ends the run soon after healing", async () => {
+  const participant = (host) => (host.boot.incarnation > 1 ? JSON.parse("{") : { call() {} });
+  const kill = { kind: "kill", hosts: ["n1"], atUs: SECOND, forUs: 1_000 };
+  const outcome = await outcomeOf(echo(never, { ...KILLS, participant }), [kill]);
+  expect([propertiesOf(outcome), outcome.virtualUs < 6 * SECOND]).toEqual([["no-uncaught-error"], true]);
+  expect(outcome.reason).toContain("n1 never came back from a crash loop");
 });

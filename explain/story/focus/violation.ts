@@ -87,7 +87,7 @@ function violationIn({ trace, result, verdicts }: RunOutcome): number | undefine
     action === "host.kill" ? data.reason.startsWith("uncaught") : data.designRule === rule,
   );
   const found = records.find(
-    ({ action, data }) => action !== "host.kill" || (failed.includes("no-uncaught-error") && !data.isRefusal),
+    ({ action, data }) => action !== "host.kill" || (failed[0] === "no-uncaught-error" && !data.isRefusal),
   );
   const isStuck = failed.includes("liveness") || failed.includes(CRASH_LOOP_PROPERTY);
   return (found ?? (isStuck ? records.find(({ action }) => action === "host.kill") : undefined))?.at;
