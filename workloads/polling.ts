@@ -4,6 +4,7 @@
  */
 import type { Mismatch } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
+import { callLogOf } from "../run/calls/call-log.ts";
 import { simulatedClients } from "../run/clients/client-stage.ts";
 import { running } from "../run/minority.ts";
 import type { Eventually, ScenarioContext } from "../run/scenario.ts";
@@ -27,6 +28,7 @@ const STABLE_US = 1_000_000;
 const PAUSE_US = { min: 100_000, max: 2_000_000 };
 
 const UNREADABLE = "a participant cannot be read";
+const UNREPORTED: Problem = { text: "no participant has reported yet", kinds: [UNREADABLE] };
 
 /**
  * A violated condition: a sentence, and the objects that it concerns. Users store `kinds`, so do not change their
@@ -40,6 +42,8 @@ export type Poll<Functions> = {
   readonly ask: (participant: Participant<Functions>) => Promise<Answer<PlainJson>>;
   /** Returns what is wrong with the responses of one polling round, or null. */
   readonly problemWith: (answers: ReadonlyMap<string, PlainJson>) => Problem | null;
+  /** If true, the condition must be shown again after further operations, such as the last writes. */
+  readonly isRepeated?: boolean;
   /** Called before the first round. Returns the participants to poll. Default: all running participants. */
   readonly begin?: () => readonly string[];
 };
@@ -58,13 +62,21 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
   const clients = simulatedClients(control);
   let members: readonly string[] | null = null;
   let round: Map<string, Answer<PlainJson>> | null = null;
-  let problem: Problem | null = { text: "no participant has reported yet", kinds: [UNREADABLE] };
+  let problem: Problem | null = UNREPORTED;
   let firstUs = 0;
   let dueUs = 0;
   let trueSinceUs = 0;
   let isProven = false;
   let isLate = false;
+  /** The number of operations that the run had invoked when the condition was last polled. */
+  let invoked = 0;
 
+  const reopenAfterOperations = (): void => {
+    const count = callLogOf(control)?.run.workload.callRecords.length ?? 0;
+    if (isProven && count > invoked)
+      [members, round, problem, dueUs, isProven, isLate] = [null, null, UNREPORTED, 0, false, false];
+    invoked = count;
+  };
   const startRound = (asked: readonly string[]): void => {
     const answers = new Map<string, Answer<PlainJson>>();
     round = answers;
@@ -117,7 +129,10 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
     name: poll.name,
     withinUs,
     measuredUs: withinUs,
-    pending: () => (isProven ? null : pending()),
+    pending: () => {
+      if (poll.isRepeated === true) reopenAfterOperations();
+      return isProven ? null : pending();
+    },
     mismatch: () => problem ?? {},
   };
 }

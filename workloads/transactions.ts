@@ -7,7 +7,7 @@ import type { PlainJson } from "../checkers/history.ts";
 import { satisfies } from "../run/named-checks.ts";
 import type { Outcome, Scenario } from "../run/scenario.ts";
 import type { Random } from "../sim/random.ts";
-import { assemble, stepsOf } from "./assemble.ts";
+import { assemble, byEach, stepsOf } from "./assemble.ts";
 import type { Awaitable, Definition, Refused } from "./definition.ts";
 import { hasVolleys, spreadWithReserve } from "./load.ts";
 import type { Step } from "./stress.ts";
@@ -126,6 +126,8 @@ export function transactions(definition: TransactionsDefinition): Scenario {
         return spreadWithReserve(OPERATIONS / 2, draw.bind(null, keys))(random, context);
       },
       livenessOperations: (process) => stepsOf(process, readAll),
+      finalOperations: (context) => byEach(context, readAll),
+      checksNeedFinal: false,
       checks: [satisfies("list-append", { "consistency-models": guarantee })],
       floors: floorsOf("txn"),
     },

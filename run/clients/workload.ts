@@ -277,7 +277,7 @@ export class Workload {
     this.late.expect(timedOut);
     const take = (answer: Outcome): void => {
       const outcome = requireOutcome(answer, `client().invoke(${call.operation.f}).late`);
-      if (isInterrupted?.() || this.late.isClosed || outcome.type === "info" || outcome.type === reported) return;
+      if (isInterrupted?.() || outcome.type === "info" || outcome.type === reported) return;
       if (this.#stage.defers?.(slot.host, () => take(answer))) return;
       // After a `fail`, the client has reused its process number, so the late reply needs a new number.
       const process = reported === "fail" ? newProcess(slot) : call.process;

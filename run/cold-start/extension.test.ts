@@ -122,7 +122,7 @@ test("a system may need a write before it serves reads again", async () => {
   expect(struckIn(result)).toHaveLength(2);
 });
 
-test("an assertion gets the final reads before and after a cold start separately", async () => {
+test("an assertion gets the final reads before a cold start, after it, and after the last writes separately", async () => {
   const seen = [];
   const assert = (calls, finalReads) => void seen.push([calls.length, finalReads.length]);
   const calls = { writes: { add: (_, { unique }) => [`v${unique}`] }, reads: { read: () => [] } };
@@ -133,6 +133,7 @@ test("an assertion gets the final reads before and after a cold start separately
   expect(seen).toEqual([
     [before, 3],
     [before + 3, 3],
+    [before + 6, 3],
   ]);
 });
 

@@ -8,7 +8,7 @@ import { reportSharedFunctions } from "../../runtime/engine/event-hooks.ts";
 import type { Undecided } from "../../runtime/engine/undecided.ts";
 import { shortfallsOf } from "../clients/catch-up.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
-import { type Checkable, type Checked, checkHistory } from "./check-history.ts";
+import { type Checkable, checkHistory } from "./check-history.ts";
 import { claims, type NamedVerdict, UNCAUGHT_PROPERTY } from "./claims.ts";
 import { type RunActivity, denialNotes, endedByRefusal, NOTE, stalledByRefusal } from "./denials.ts";
 import { withErrors } from "./errors.ts";
@@ -36,8 +36,6 @@ export type Decision = {
 
 /** Everything that a run's verdict depends on. Both simulated and live runs provide it. */
 type Evidence = Checkable & {
-  /** The results of the checks, if they have already run. */
-  readonly checked?: Checked | undefined;
   /** The assertions and uncaught errors of the system's programs. */
   readonly properties: Properties;
   /** True if the run has continued after an uncaught error. */
@@ -255,7 +253,7 @@ function firstThrown([first]: readonly Thrown[]): string {
 function collectVerdicts(evidence: Evidence, runErrors: RunError[]): NamedVerdict[] {
   const { scenario, watch, runError } = evidence;
   const named: NamedVerdict[] = [];
-  const checked = runError === null ? (evidence.checked ?? checkHistory(evidence)) : null;
+  const checked = runError === null ? checkHistory(evidence) : null;
   if (checked !== null) {
     named.push(...checked.named);
     runErrors.push(...checked.runErrors);

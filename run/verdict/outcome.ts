@@ -59,22 +59,23 @@ function outcomeOf(run: Run): RunOutcome {
 }
 
 /** Returns the inputs that the scenario's checks need for this history. */
-export function checkableOf(run: Run, history: Ending["history"]): Checkable {
-  const { scenario, context, options, limits } = run;
+function checkableOf(run: Run, history: Ending["history"]): Checkable {
+  const { scenario, context, options, limits, checkedUntilUs } = run;
   const startsUs = run.nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs);
   // An entry of `input.choices` can lose or delay a message at any time, so it counts as a fault from the start.
   const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...startsUs);
   return {
     scenario,
     context,
-    history,
+    history: checkedUntilUs === null ? history : history.filter(({ timeUs }) => timeUs <= checkedUntilUs),
     watch: run.watch,
-    insight: run.order && !run.checked && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
+    insight: run.order && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
     limits: { checkerStepsMax: Math.ceil(limits.checkerStepsMax * (options.stepsShare ?? 1)) },
     isBrief: options.isCheckedBriefly === true,
     isTraced: options.isTracing === true,
     soughtProperty: options.soughtProperty ?? null,
-    lacksFinal: !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
+    lacksFinal:
+      checkedUntilUs === null && !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
   };
 }
 
@@ -84,7 +85,6 @@ function decideRun(run: Run, { stuck, history, windows, findings }: Ending): Dec
   const bounded: Undecided = { property: "bounded", cause: reason, remedy: "Look for a loop of timers or messages." };
   return decideVerdict({
     ...checkableOf(run, history),
-    checked: run.checked,
     properties: control.world.properties,
     hasOutlivedError: run.uncaught.hasContinued,
     liveness: run.liveness,

@@ -34,7 +34,9 @@ export function asserting(assert: Assertion): Check {
         endUs: isPending ? Infinity : returnUs,
       }),
     );
-    const [failure] = roundsOf(all, witness).flatMap(({ calls, finals }) => {
+    // Omit reads that began after this history ends. The history is cut short if the run could not complete them.
+    const spans = witness.filter(({ startUs }: FinalSpan) => startUs <= (history.at(-1)?.timeUs ?? 0));
+    const [failure] = roundsOf(all, spans).flatMap(({ calls, finals }) => {
       const found = failureOf(assert, calls, finals);
       return found === null ? [] : { ...found, calls, finals };
     });
@@ -56,7 +58,7 @@ export function asserting(assert: Assertion): Check {
 
 /**
  * Returns the arguments for each call of the user's `assert`. It is called once with the first final reads, and again
- * with the final reads after each cold start. The rounds are separate because an assertion may add up its final reads.
+ * with those after each cold start and after the last writes. The rounds are separate because an assertion may add up its final reads.
  */
 function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Pick<Failure, "calls" | "finals">[] {
   if (spans.length === 0) return [{ calls: all, finals: [] }];
