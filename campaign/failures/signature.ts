@@ -78,7 +78,7 @@ function namedKinds(run: JudgedRun): (Signature & { readonly former: string })[]
     // each of which stands for a masked value.
     const tidied = former.replace(/:$/, "").replace(/…+/g, "…");
     const anomalies = errors.length === 0 ? [tidied] : errors.map((error) => errorKind(error, run.history));
-    // The signature describes only a run's first uncaught error. A known failure of that name must not cover the others.
+    // The signature describes only the first uncaught error. A known failure of that name must not cover the others.
     const formerOf = (anomaly: string, i: number): string =>
       property === UNCAUGHT_PROPERTY && i > 0 ? anomaly : former;
     return [...new Set(anomalies)].map((anomaly, i) => ({ property, anomaly, former: formerOf(anomaly, i) }));

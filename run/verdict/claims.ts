@@ -43,7 +43,7 @@ export function claims(properties: Properties, scenario: Scenario): NamedVerdict
   return named;
 }
 
-/** Returns the verdict on a run's uncaught errors. It describes the first, and each distinct one is a kind of failure. */
+/** Returns the verdict on a run's uncaught errors. It describes the first. Each distinct one is a kind of failure. */
 function uncaughtVerdict(all: readonly Uncaught[]): Verdict {
   const summaries = all.map(({ error }) => summarizeStack(error));
   const kinds = summaries.map((summary) => errorKind(summary, []));

@@ -4,7 +4,11 @@ import { linearizable } from "../named-checks.ts";
 import { type Scenario, scenario } from "../scenario.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { execute, run } from "../execute.ts";
-import { formerKindsOf } from "../../campaign/failures/signature.ts";
+import { describeKinds, formerKindsOf, kindsOf } from "../../campaign/failures/signature.ts";
+import { failingOf } from "../../campaign/shrink/failing.ts";
+import { detailsOf, localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
+import { everyPass } from "../../campaign/shrink/passes.ts";
+import { shrink } from "../../campaign/shrink/shrink.ts";
 import { rpc } from "../../index.ts";
 import { set } from "../../workloads/index.ts";
 import { callLogOf } from "../calls/call-log.ts";
@@ -151,4 +155,17 @@ test("a program that throws at every restart is one failure, and ends the run so
   const outcome = await outcomeOf(echo(never, { ...KILLS, participant }), [kill]);
   expect([propertiesOf(outcome), outcome.virtualUs < 6 * SECOND]).toEqual([["no-uncaught-error"], true]);
   expect(outcome.reason).toContain("n1 never came back from a crash loop");
+});
+
+test("shrinking ends a run at its uncaught error only if that error is the failure to keep", async () => {
+  const subject = crashingSet(["reset"], false);
+  const details = await detailsOf(execute, subject, (await outcomeOf(subject)).input);
+  const shrunk = async (kept) => {
+    const limits = { pass: everyPass(subject), attemptsMax: 6 };
+    const as = { scenario: { name: "set", file: null } };
+    const { smallest } = await shrink(localBatchRunner(execute, subject, 1), as, failingOf(details), kept, limits);
+    return [propertiesOf({ kinds: describeKinds(smallest.details) }), smallest.input.supervisedHosts];
+  };
+  expect(await shrunk(kindsOf(details))).toEqual([["set-full", "no-uncaught-error"], ["n1"]]);
+  expect(await shrunk(kindsOf(details).toReversed())).toEqual([["no-uncaught-error"], []]);
 });

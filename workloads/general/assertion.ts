@@ -58,7 +58,8 @@ export function asserting(assert: Assertion): Check {
 
 /**
  * Returns the arguments for each call of the user's `assert`. It is called once with the first final reads, and again
- * with those after each cold start and after the last writes. The rounds are separate because an assertion may add up its final reads.
+ * with those after each cold start and after the last writes. The rounds are separate because an assertion may add up
+ * its final reads.
  */
 function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Pick<Failure, "calls" | "finals">[] {
   if (spans.length === 0) return [{ calls: all, finals: [] }];
