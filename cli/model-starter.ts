@@ -38,6 +38,7 @@ export const seats = workload({
     return { ...client, actions: { cancelUnknownTicket: () => client.cancel("none") } };
   },
   hasActions: true,
+  durable: false, // true if your programs must keep their data across a restart
   // Each generator returns the arguments of one call.
   writes: { book: (random) => [random.below(4)], cancel: (_, { earlier }) => [earlier("book")] },
   reads: { isFree: (random) => [random.below(4)] },

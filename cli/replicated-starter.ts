@@ -119,6 +119,7 @@ export const paxos = workload({
     guestOf: (guests, seat) => guests.get(seat) ?? null,
   },
   invariants,
+  durable: true, // every replica must keep its data across a restart
   faults: { also: { servers: ["kill", "power-loss"], participants: ["kill"] } },
   survivesMinorityDown: true,
 });

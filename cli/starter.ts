@@ -52,6 +52,7 @@ export const registerScenario = keyValue({
   name: "register",
   server: async (host) => protocol.serve(host, await openRegisters(host)),
   participant: (host) => protocol.client(host, "n1"),
+  durable: ["n1"], // the server must keep its data across a restart
   faults: { also: { servers: ["kill", "power-loss"] } },
   hasActions: false, // true if a program returns \`actions\` for Seedbed to call
   hasState: false, // true if replicas return a \`state\` for Seedbed to compare

@@ -17,7 +17,7 @@ export function addedWhere(added: AddedKinds, isKept: (kind: FaultKind, host: st
 
 function gets({ addedKinds, profile }: Adding, kind: FaultKind, host: string): boolean {
   const when = addedKinds?.[host]?.[kind];
-  return when === "always" || (when === "learned" && profile?.hosts[host]?.needs?.includes(kind) === true);
+  return when === "learned" ? profile?.hosts[host]?.needs?.includes(kind) === true : when !== undefined;
 }
 
 /** Returns the fault kinds that plans may draw, and their hosts: the declared kinds plus the policy's `addedKinds`. */

@@ -19,10 +19,13 @@ export type Reach = {
 };
 
 /**
- * The fault kinds that a ready workload enables by default for each node, and under the name "clients" for all clients
- * (added.ts). A kind is enabled "always", or is "learned": enabled only if the host's profile lists it in `needs`.
+ * The fault kinds that a test gets by default for each node, and under the name "clients" for all clients (added.ts). A
+ * kind is enabled "always", or because the test calls the host "durable", or it is "learned": enabled only if a trial
+ * shows that the host needs it.
  */
-export type AddedKinds = { readonly [host: string]: { readonly [kind in FaultKind]?: "always" | "learned" } };
+export type AddedKinds = {
+  readonly [host: string]: { readonly [kind in FaultKind]?: "always" | "durable" | "learned" };
+};
 
 export function allAddedKinds(added: AddedKinds = {}): FaultKind[] {
   return [...new Set(Object.values(added).flatMap((kinds) => Object.keys(kinds) as FaultKind[]))];

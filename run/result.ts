@@ -237,7 +237,14 @@ export type Tested = {
  * kind.
  */
 export type Remark = {
-  readonly kind: "untested-liveness" | "busy-timer" | "at-rest" | "uncaught-error" | "postgres-engine" | "added-fault";
+  readonly kind:
+    | "untested-liveness"
+    | "busy-timer"
+    | "at-rest"
+    | "uncaught-error"
+    | "postgres-engine"
+    | "added-fault"
+    | "undecided-crashes";
   /** What the remark is about: functions, a timer, a message, a host, an engine or a fault kind. */
   readonly subject: string;
   readonly remedy: string;

@@ -55,3 +55,14 @@ test("an uncaught error of a worker fails the run", async () => {
   const result = await run(clustered(ATOMIC, { requests: { "POST /bug": {} } }), CALM);
   expect(JSON.stringify(failures(result))).toContain("a bug of its own");
 });
+
+test("by default, only an application that starts children gets kill-child, and its runs replay", async () => {
+  const input = { seed: "1", settings: SHORT };
+  const kindsOf = ({ input }) => input.plan.faults.map(({ kind }) => kind);
+  const result = await run(clustered(ATOMIC), input);
+  expect(kindsOf(result)).toContain("kill-child");
+  expect((await run(clustered(ATOMIC), result.input)).digest).toBe(result.digest);
+  const api = { entry: "./fixtures/counter.cjs", port: 80, env: { REDIS_HOST: "localhost", ...ATOMIC } };
+  const single = clustered(ATOMIC, { hosts: { cache: { server: "redis", at: ["localhost:6379"] }, api } });
+  expect(kindsOf(await run(single, input))).not.toContain("kill-child");
+});

@@ -217,7 +217,7 @@ export type Application = {
   readonly comesToRest?: boolean;
   /** Set to false to turn off the check for lost updates, which is on if a server has `engine: "seedbed"`. */
   readonly findsLostUpdates?: boolean;
-  /** The fault kinds to inject. Default: network faults, crashes, pauses and clock steps. */
+  /** The fault kinds to inject. Default: network faults, crashes, pauses, clock steps, and kills of child processes. */
   readonly faults?: readonly FaultKind[];
   /** The application's timeouts and expiry times, which some faults should outlast. Default: "30s". */
   readonly timeouts?: readonly Duration[];

@@ -6,7 +6,7 @@ import { REDIS_KINDS } from "../nemesis/kinds/servers.ts";
 import { AWS_VARIABLES } from "../servers/aws/guest.ts";
 import { REPLICATED } from "../servers/redis/kind.ts";
 import { type Definition, namedKinds, type Server } from "./definition.ts";
-import { isRedis, serverKindsOf } from "./faults.ts";
+import { isRedis, serverKindsOf } from "./provided-kinds.ts";
 
 type Provided = Pick<Definition<never>, "server" | "servers" | "faults">;
 

@@ -26,7 +26,7 @@ export async function toy(workload: string, [from, to]: Edit = ["", ""]): Promis
 export const SEEDS_MAX = 500;
 
 const REPEATS: Edit = ["if (!replies.has(id)) ", ""];
-const FORGETS: Edit = ["// For a server that keeps its data on disk: ", ""];
+const FORGETS: Edit = ["durable: false", "durable: true"];
 
 export const FAULTY: readonly (readonly [workload: string, bug: string, Edit, RegExp])[] = [
   ["key-value", "ignores the condition of cas", ["values.get(key) !== from", "false"], /invalid linearizable/],

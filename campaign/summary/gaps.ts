@@ -58,7 +58,7 @@ const HELD_MIN = 100;
  */
 const RULES = {
   /** Rules that always apply, even to a service, and to stored results that have no counts. */
-  always: [missedFaults, idleFaults, belowFloors, idleMonitors, knownFailures, undrawnValues],
+  always: [missedFaults, idleFaults, belowFloors, idleMonitors, knownFailures, undrawnValues, undecidedCrashes],
   counts: [errors, excusedErrors, openCalls, rareError],
   /**
    * Rules that apply only if the runs were complete. A run that fails or reaches a limit ends early, and so skips
@@ -243,7 +243,7 @@ function disks({ name, tested, scenario: { faults, nodesAreClients }, isReported
     return (isOnlyNode ? faults.kinds : allKindsOf(faults)).includes("power-loss");
   };
   const hosts = Object.keys(tested.disks).filter((host) => {
-    // Report no gap for a host on which a ready workload enables power losses itself whenever the host syncs its data.
+    // A ready workload itself reports the hosts to which its trials give no power losses (run/fitted/keeping.ts).
     if (faults.addedKinds?.[Object.hasOwn(tested.nodes ?? {}, host) ? host : CLIENTS]?.["power-loss"]) return false;
     if (tested.runsWithFaults < (mayLosePower(host) ? RUNS_FOR_KINDS_MIN : 1)) return false;
     return tested.disks[host] === 0 && isReported("crashes", host) && !isSpared(faults.spared, "power-loss", host);
@@ -255,6 +255,12 @@ function disks({ name, tested, scenario: { faults, nodesAreClients }, isReported
     ? "run more seeds, without a --set that narrows the faults"
     : 'give these hosts the fault "power-loss"';
   return hosts.length === 0 ? [] : [gap(what, remedy, "crashes")];
+}
+
+/** Reports programs that may have to keep data, but got no crashes because their trial did not show that they do. */
+function undecidedCrashes({ name, failed, remarks = [] }: ScenarioReport, { isPlanGiven }: Conclusion): Gap[] {
+  const open = failed > 0 || isPlanGiven ? undefined : remarks.find(({ kind }) => kind === "undecided-crashes");
+  return open === undefined ? [] : [grave(`in ${name}, ${open.subject}. ${open.remedy}`)];
 }
 
 function faultKinds({ name, tested, faults: injected, scenario, isReported, warnings = [] }: Account): Gap[] {

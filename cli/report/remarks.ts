@@ -34,10 +34,11 @@ const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
       : null,
   "added-fault": (remark, { name }, alike) => {
     const kinds = alike.map(({ subject }) => subject).sort();
-    return remark === alike[0]
-      ? `note: ${name} got ${kinds.join(", ")} by default (faults.except leaves a kind out)`
-      : null;
+    const remedy = remark.remedy.includes("except") ? "faults.except leaves a kind out" : "faults lists the kinds";
+    return remark === alike[0] ? `note: ${name} got ${kinds.join(", ")} by default (${remedy})` : null;
   },
+  // This remark makes the campaign unknown, so the verdict's reason already has it.
+  "undecided-crashes": () => null,
   "postgres-engine": ({ subject }, { name }) =>
     `note: Postgres in ${name} is ${ENGINE_NAMES[subject as PostgresEngine]} (engine: "${subject}")`,
 };

@@ -6,5 +6,5 @@ export const toy = keyValue({
   hasActions: true,
   guarantee: "linearizable",
   hasCas: true,
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

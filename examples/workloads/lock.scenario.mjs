@@ -7,5 +7,5 @@ export const toy = lock({
   overlapUs: 300_000, // a holder renews every 200 ms, and then learns of a loss
   keptUs: 2_000_000, // without faults, the renewals keep the lock
   grantedWithinUs: 250_000, // a round trip, with room for a slow packet
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

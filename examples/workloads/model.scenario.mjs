@@ -29,5 +29,5 @@ export const toy = workload({
   writes: { book: (random) => [random.below(4)], cancel: (_, { earlier }) => [earlier("book")] },
   reads: { isFree: (random) => [random.below(4)] },
   model,
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

@@ -6,5 +6,5 @@ export const toy = queue({
   hasActions: true,
   guarantee: "at-least-once",
   hasHangingJobs: true, // a worker gives a job up after 3 s, and the server delivers it again
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

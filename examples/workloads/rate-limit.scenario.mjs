@@ -7,5 +7,5 @@ export const toy = rateLimit({
   limit: 5,
   windowUs: 1_000_000,
   guarantee: "fixed-window", // or "sliding-window", "token-bucket", or "any" if you do not know
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

@@ -6,5 +6,5 @@ export const toy = replicas({
   hasActions: true,
   hasState: true,
   guarantee: "convergent", // "durable" if an acknowledged edit survives a crash of its participant
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

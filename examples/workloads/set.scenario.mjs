@@ -4,5 +4,5 @@ export const toy = set({
   server: "./set.server.mjs",
   participant: "./set.participant.mjs",
   hasActions: true,
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

@@ -5,5 +5,5 @@ export const toy = transactions({
   participant: "./transactions.participant.mjs",
   hasActions: true,
   guarantee: "strict-serializable",
-  // For a server that keeps its data on disk: faults: { also: { servers: ["kill", "power-loss"] } },
+  durable: false, // true if your programs must keep their data across a restart
 });

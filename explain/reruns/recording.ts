@@ -3,7 +3,8 @@
  * observations, and marks. Recording only listens, so it changes no digest.
  */
 import { withoutSecrets } from "../../run/without-secrets.ts";
-import { CALLS_RETURN, CALLS_SUCCEED, describeCall } from "../../run/calls/accounting.ts";
+import { CALLS_SUCCEED, describeCall } from "../../run/calls/accounting.ts";
+import { CALLS_RETURN } from "../../run/verdict/progress.ts";
 import { type CallLog, callLogOf } from "../../run/calls/call-log.ts";
 import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
 import type { RunOutcome } from "../../run/result.ts";

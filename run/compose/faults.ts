@@ -1,5 +1,4 @@
 /** The fault policy of a composition: the faults that every part survives, at the trigger points of any part. */
-import { addedWhere } from "../../nemesis/added.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { Points } from "../../nemesis/kinds/record.ts";
 import { type FaultKind, KNOWN_KINDS, UNDETECTABLE_KINDS } from "../../nemesis/kinds/registry.ts";
@@ -8,6 +7,7 @@ import type { Timing } from "../../nemesis/draw/timing.ts";
 import { type FaultPolicy, namedKindsOf, policyOf } from "../definition/fault-policy.ts";
 import type { RunClass } from "../definition/run-class.ts";
 import type { Settings } from "../settings.ts";
+import { composeAdded } from "./added-kinds.ts";
 import { type Part, targetsOf } from "./part.ts";
 import { CONDITIONS } from "../../nemesis/draw/fitted/conditions.ts";
 
@@ -45,13 +45,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     clientKinds: clientKinds.length > 0 ? clientKinds : undefined,
     impliedKinds: some("impliedKinds") && { nodes: allBut(nodes), clients: allBut(clients) },
     favouredKinds: some("favouredKinds") && policies.flatMap((it) => it.favouredKinds ?? []),
-    // Keep only the kinds that every part always adds. A kind that depends on the profile is dropped, because one
-    // part's use of files does not show that the other parts on that host survive a crash.
-    addedKinds:
-      policies[0]!.addedKinds &&
-      addedWhere(policies[0]!.addedKinds, (kind, host) =>
-        policies.every((it) => it.addedKinds?.[host]?.[kind] === "always"),
-      ),
+    ...composeAdded(parts, policies, { kinds, clientKinds }),
     kindsOfParts: { nodes, clients },
     clientTargets: some("clientTargets") && targetsOf(parts, ({ faults }) => faults.clientTargets),
     spared: some("spared") && unite(policies.map(({ spared = [] }) => byHost(spared))),

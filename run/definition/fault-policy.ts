@@ -92,10 +92,12 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /**
-   * For each host, the fault kinds that a ready workload enables by default. A kind is enabled "always", or is
-   * "learned": enabled only if a profiling run shows a reason, such as a host that keeps data in files.
+   * For each host, the fault kinds that a ready workload or an application enables by default. A "learned" kind is
+   * enabled only if a trial run shows a reason, such as a host that keeps its data across a restart.
    */
   readonly addedKinds?: AddedKinds;
+  /** @internal The programs that a trial run restarts, to learn whether they keep data. Ready workloads set this. */
+  readonly trials?: readonly RestartTrial[];
   /**
    * Fault kinds that should be frequent: with `timing: "auto"`, most plans get additional faults of these kinds. A
    * ready workload sets this to the kinds that its `faults` lists explicitly.
@@ -112,6 +114,14 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
   readonly kindsOfParts?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /** The timers and messages that were learned from a run without faults. Set by `learnTiming`. */
   readonly profile?: Profile;
+};
+
+/** One of the user's programs, about which the test does not say whether it must keep its data. */
+export type RestartTrial = {
+  /** The nodes that run the program, or "clients". */
+  readonly hosts: readonly string[];
+  /** True if the test names the hosts that it kills, so that a doubtful trial does not make the campaign unknown. */
+  readonly isAdvisory: boolean;
 };
 
 export type FaultVariant<S extends SettingsSpec = SettingsSpec> = Partial<

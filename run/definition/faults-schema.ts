@@ -44,6 +44,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   hasActions: z.boolean().optional(),
   impliedKinds: z.strictObject({ nodes: kinds, clients: kinds }).optional(),
   addedKinds: z.looseObject({}).optional(),
+  trials: z.array(z.looseObject({})).optional(),
   kindsOfParts: z.strictObject({ nodes: kinds, clients: kinds }).optional(),
   points: pointsSchema.optional(),
   episodes: anyFunction.optional(),

@@ -1,19 +1,25 @@
-/** Reports the fault kinds that a ready workload injected by default, and how the test can turn them off. */
+/**
+ * Reports the fault kinds that a test got by default, with the way to turn each off, and the crashes that its trial runs
+ * have left undecided or untested.
+ */
 import { CLIENTS } from "../../nemesis/draw/fitted/profile.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import type { Extension } from "../extension.ts";
+import type { Remark } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
+import { findingsOf } from "./restarts.ts";
 
-/** For each fault kind that depends on the profile, the reason that is shown for injecting it on a host. */
+/** For each fault kind that depends on the program, the reason that is shown for injecting it on a host. */
 const REASONS: { readonly [kind in FaultKind]?: string } = {
-  kill: "it keeps data in files",
   "power-loss": "it syncs its files",
   "kill-child": "it starts child processes",
 };
 
-type Added = { readonly kind: FaultKind; readonly host: string; readonly isLearned: boolean };
+const TO_DECIDE = "Give the test durable: true if the data must survive a restart, and otherwise durable: false";
+
+type Added = { readonly kind: FaultKind; readonly host: string; readonly isOfTest: boolean };
 
 /** Returns one entry for each fault kind that was enabled by default and has had an effect in the run. */
 function addedIn({ scenario, control, context, nemesis }: Run): Added[] {
@@ -21,23 +27,43 @@ function addedIn({ scenario, control, context, nemesis }: Run): Added[] {
   const all = injectedFaults(control).flatMap(({ kind, hosts }) =>
     hosts.flatMap((host): Added | [] => {
       const when = scenario.faults.addedKinds?.[context.nodes.includes(host) ? host : CLIENTS]?.[kind];
-      return when === undefined || !stats[kind]?.effective ? [] : { kind, host, isLearned: when === "learned" };
+      return when === undefined || !stats[kind]?.effective ? [] : { kind, host, isOfTest: when === "durable" };
     }),
   );
   return all.filter(({ kind }, i) => all.findIndex((other) => other.kind === kind) === i);
 }
 
-const remedyOf = (kind: FaultKind): string => `faults: { except: ["${kind}"] }`;
-
-function noteOf({ kind, host, isLearned }: Added): string {
-  const why = isLearned ? `, because ${REASONS[kind]}` : "";
-  return `${host} gets ${kind} by default${why}. If it need not survive that, give the test ${remedyOf(kind)}.`;
+function remedyOf({ service }: Scenario, kind: FaultKind): string {
+  return service === undefined ? `faults: { except: ["${kind}"] }` : `a list of faults without "${kind}"`;
 }
 
-export function addedFaults({ faults }: Scenario): Extension | null {
-  if (faults.addedKinds === undefined) return null;
+function noteOf(scenario: Scenario, { kind, host, isOfTest }: Added): string {
+  if (isOfTest) return `${host} gets ${kind}, because the field durable says that it must keep its data.`;
+  const why = REASONS[kind] === undefined ? "" : `, because ${REASONS[kind]}`;
+  return `${host} gets ${kind} by default${why}. If it need not survive that, give the test ${remedyOf(scenario, kind)}.`;
+}
+
+/** Returns the remark by which a campaign learns that it must not pass (campaign/summary/gaps.ts), if there is a reason. */
+function undecidedIn({ scenario, context }: Run): Remark[] {
+  const open = findingsOf(scenario.faults).filter(({ kind }) => kind !== "untested" && context.settings.hasFaults);
+  const remedy = open.some(({ kind }) => kind === "undecided") ? TO_DECIDE : "Run more seeds to repeat that failure";
+  const subject = open.map(({ text }) => text).join("; ");
+  return open.length === 0 ? [] : [{ kind: "undecided-crashes", subject, remedy }];
+}
+
+export function addedFaults(scenario: Scenario): Extension | null {
+  if (scenario.faults.addedKinds === undefined) return null;
   return {
-    findings: (run) => ({ notes: addedIn(run).map(noteOf) }),
-    remarks: (run) => addedIn(run).map(({ kind }) => ({ kind: "added-fault", subject: kind, remedy: remedyOf(kind) })),
+    setUp({ control }) {
+      for (const { kind, text } of findingsOf(scenario.faults))
+        if (kind === "untested") control.world.properties.leftOut.add(text);
+    },
+    findings: (run) => ({ notes: addedIn(run).map((added) => noteOf(scenario, added)) }),
+    remarks: (run) => [
+      ...addedIn(run).flatMap(({ kind, isOfTest }): Remark | [] =>
+        isOfTest ? [] : { kind: "added-fault", subject: kind, remedy: remedyOf(scenario, kind) },
+      ),
+      ...undecidedIn(run),
+    ],
   };
 }

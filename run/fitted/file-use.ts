@@ -1,43 +1,40 @@
-/** Watches which files the hosts of a profiling run write and read, to tell data from diagnostics and pid files. */
+/** Watches which files the hosts of a profiling run change, and whether they sync them. */
 import type { Control } from "../../sim/control.ts";
-
-/** One read or write. `file` identifies the file, whatever its name is at that time. */
-type Access = { readonly isWrite: boolean; readonly file: object; readonly timeUs: number };
+import { type Change, ChangeRecorder } from "../../sim/disk/changes.ts";
+import { isAtOrBelow } from "../../sim/disk/paths.ts";
 
 export class FileUse {
   readonly #control: Control;
-  readonly #accesses: Map<object, Access[]> = new Map();
+  /** For each file system, the names that programs have created or written, the most recent last. */
+  readonly #paths: Map<object, Set<string>> = new Map();
 
-  /** Starts recording the file accesses of all hosts. Construct the watcher before the run's first event. */
+  /** Starts recording the changes on all hosts. Construct the watcher before the run's first event. */
   constructor(control: Control) {
     this.#control = control;
-    for (const fileSystem of new Set(control.hosts.map(({ disk }) => disk.fileSystem))) {
-      const accesses: Access[] = [];
-      this.#accesses.set(fileSystem, accesses);
-      fileSystem.onAccess = (isWrite, file) => void accesses.push({ isWrite, file, timeUs: control.nowUs });
+    for (const { disk } of control.hosts) {
+      if (this.#paths.has(disk.fileSystem)) continue;
+      const paths = new Set<string>();
+      this.#paths.set(disk.fileSystem, paths);
+      disk.recordChanges(new ChangeRecorder([], notePath.bind(null, paths), null));
     }
   }
 
-  /** Returns the times from `fromUs` on at which the host's disk was written, in ascending order. */
-  writesUs(host: string, fromUs: number): number[] {
-    return this.#of(host).flatMap(({ isWrite, timeUs }) => (isWrite && timeUs >= fromUs ? timeUs : []));
-  }
-
-  /** True if, after its kill at `killUs`, the host has read a file that it had written since `fromUs`. */
-  readsBack(host: string, fromUs: number, killUs: number): boolean {
-    const accesses = this.#of(host);
-    const written = new Set(
-      accesses.flatMap(({ isWrite, file, timeUs }) => (isWrite && timeUs >= fromUs && timeUs <= killUs ? file : [])),
-    );
-    return accesses.some(({ isWrite, file, timeUs }) => !isWrite && timeUs > killUs && written.has(file));
+  /** Returns the files that the host's machine has written. A temporary file counts under the name that it got last. */
+  writtenBy(host: string): string[] {
+    const paths = [...(this.#paths.get(this.#control.host(host).disk.fileSystem) ?? [])];
+    const folders = new Set(paths.map((path) => path.slice(0, path.lastIndexOf("/"))));
+    return paths.filter((path) => !folders.has(path)).reverse();
   }
 
   hasSynced(host: string): boolean {
     const { hosts } = this.#control;
     return hosts.some(({ root, disk }) => root.name === host && disk.usage.syncs > 0);
   }
+}
 
-  #of(host: string): readonly Access[] {
-    return this.#accesses.get(this.#control.host(host).disk.fileSystem) ?? [];
-  }
+function notePath(paths: Set<string>, change: Change): void {
+  const { verb, path, present = path } = change;
+  if (verb === "rename") for (const each of paths) if (isAtOrBelow(each, path)) paths.delete(each);
+  if ("to" in change) paths.add(change.to);
+  else if (verb === "create" || verb === "mkdir" || verb === "write" || verb === "truncate") paths.add(present);
 }

@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { projects } from "../../runtime/guests/project.fixture.ts";
 import { redisServer } from "../../runtime/guests/emulators.ts";
-import { keyValue, lock } from "../../workloads/index.ts";
+import { compose } from "../compose/compose.ts";
+import { keyValue, lock, uniqueIds, workload } from "../../workloads/index.ts";
 import { learnTiming, run } from "../execute.ts";
 import { resolveInput } from "../resolve.ts";
 
@@ -26,22 +27,107 @@ async function addedTo(scenario) {
   const learned = await learnTiming(scenario);
   const faults = Array.from({ length: 60 }, (_, i) => resolveInput(learned, { seed: `${i}` }).plan.faults).flat();
   const added = faults.filter(({ kind }) => WATCHED.includes(kind));
-  return { kinds: WATCHED.filter((kind) => added.some((fault) => fault.kind === kind)), added };
+  const found = (learned.faults.profile.trials ?? []).map(({ kind, text }) => `${kind}: ${text}`);
+  return { kinds: WATCHED.filter((kind) => added.some((fault) => fault.kind === kind)), added, found };
 }
 
+const LOG = 'fs.appendFileSync("/tmp/log", value);';
+const UNSYNCED = "untested: power losses of n1 (no file is synced)";
+const LOSES = "untested: crashes of n1, whose data is lost at a restart (durable: true)";
+const gone = (file) =>
+  `undecided: n1 wrote "${file}", but the data was gone after a restart (linearizable failed in a trial run)`;
+/** A store whose data is only in the names of empty files, which it lists on demand. */
+const inNames = project({
+  "main.js": `const fs = require("node:fs"); fs.mkdirSync("/tmp/s", { recursive: true });
+    const nameOf = (key) => fs.readdirSync("/tmp/s").find((name) => name.startsWith(key + "="));
+    exports.read = (key) => nameOf(key)?.split("=")[1];
+    exports.write = (key, value) => {
+      const [old, next] = [nameOf(key), "/tmp/s/" + key + "=" + value];
+      old ? fs.renameSync("/tmp/s/" + old, next) : fs.closeSync(fs.openSync(next, "w"));
+    };`,
+});
+
 test.each([
-  ["nothing", store(""), []],
-  ["data", store(LOAD, replacing("{}")), ["kill"]],
-  ["synced data", store(LOAD, replacing("{ flush: true }")), ["kill", "power-loss"]],
-  ["a log that it rotates", store('fs.existsSync("/tmp/log");', 'fs.appendFileSync("/tmp/log", value);'), []],
+  ["nothing", store(""), [], [LOSES]],
+  ["data", store(LOAD, replacing("{}")), ["kill"], [UNSYNCED]],
   [
-    "a pid file",
-    store('if (fs.existsSync("/tmp/pid")) fs.readFileSync("/tmp/pid"); fs.writeFileSync("/tmp/pid", "1");'),
-    [],
+    "data that it saves after a delay",
+    store(LOAD, `setTimeout(() => { ${replacing("{}")} }, 1000);`),
+    ["kill"],
+    [UNSYNCED],
   ],
-  ["a child", store('if (!process.send) require("node:child_process").fork(__filename);'), ["kill-child"]],
-])("a host that keeps %s", async (_, participant, kinds) => {
-  expect((await addedTo(testOf(participant))).kinds).toEqual([...kinds, "clock-step"]);
+  ["data in the names of files", inNames, ["kill"], [UNSYNCED]],
+  ["synced data", store(LOAD, replacing("{ flush: true }")), ["kill", "power-loss"], []],
+  ["data that it never loads", store("", replacing("{ flush: true }")), [], [gone("/tmp/data")]],
+  [
+    "a log that it reads back",
+    store('fs.existsSync("/tmp/log") && fs.readFileSync("/tmp/log");', LOG),
+    [],
+    [gone("/tmp/log")],
+  ],
+  ["a child", store('if (!process.send) require("node:child_process").fork(__filename);'), ["kill-child"], [LOSES]],
+])("a host that keeps %s", async (_, participant, kinds, found) => {
+  expect(await addedTo(testOf(participant))).toMatchObject({ kinds: [...kinds, "clock-step"], found });
+});
+
+test("the field durable, and a test that names or excludes kill, need no trial", async () => {
+  const forgetful = store("", replacing("{ flush: true }"));
+  const seen = (more) => addedTo(testOf(forgetful, { clocks: () => ({ offsetUsMax: 1_000 }), ...more }));
+  for (const more of [
+    { durable: true },
+    { durable: ["participants"] },
+    { faults: { also: { participants: ["kill"] } } },
+  ])
+    expect(await seen(more)).toMatchObject({ kinds: ["kill", "power-loss"], found: [] });
+  for (const more of [{ durable: false }, { faults: { except: ["kill"] } }, { faults: { spared: { n1: ["kill"] } } }])
+    expect(await seen(more)).toMatchObject({ kinds: [], found: [] });
+});
+
+test("durable is refused if it names no host, or one that is never killed", () => {
+  const of = (more) => () => testOf(store(""), more);
+  expect(of({ durable: ["db"] })).toThrow(/durable\[0\]: no host "db"/);
+  expect(of({ durable: true, faults: { except: ["kill"] } })).toThrow(/durable: needs kills of n1/);
+  expect(of({ durable: ["n1"], faults: { participants: ["pause"] } })).toThrow(/durable: needs kills of n1/);
+});
+
+test("without reads of stored data, files count as data only if clients notice their loss", async () => {
+  const counting = project({
+    "main.js": `const fs = require("node:fs"); let last = fs.existsSync("/tmp/id") ? +fs.readFileSync("/tmp/id") : 0;
+      require("node:http").createServer((_, response) => {
+        fs.writeFileSync("/tmp/id", String(++last));
+        response.end(String(last));
+      }).listen(80);`,
+  });
+  const asking = project({
+    "main.js": `exports.generate = () => new Promise((resolve, reject) => require("node:http")
+      .get("http://n1", (response) => resolve(require("node:stream/consumers").text(response))).on("error", reject));`,
+  });
+  expect((await addedTo(uniqueIds({ server: counting, participant: asking, calls: 12 }))).found).toEqual([UNSYNCED]);
+  const unchecked = workload({ participant: store("", LOG), participants: 1, writes: { write: () => ["k", "v"] } });
+  expect((await addedTo(unchecked)).found).toEqual([
+    'undecided: n1 wrote "/tmp/log", but this workload cannot tell whether the data survives a restart',
+  ]);
+});
+
+test("a program that never serves after a restart fails the first run with faults, which replays", async () => {
+  const once = store(
+    `const isUsed = fs.existsSync("/tmp/used"); fs.writeFileSync("/tmp/used", "");`,
+    "if (isUsed) throw new Error('used');",
+  );
+  const scenario = () => testOf(once, { withinUs: 5_000_000 });
+  const { verdict, input, digest } = await run(scenario(), { seed: "1", settings: { hasFaults: true } });
+  expect(verdict).toBe("failed");
+  expect((await run(scenario(), input)).digest).toBe(digest);
+});
+
+test("a composition gets the crashes that each of its parts would get", async () => {
+  const keeping = (more) => testOf(store(LOAD, replacing("{}")), more);
+  const seen = (parts) => addedTo(compose({ name: "both", title: "two stores", parts }));
+  expect((await seen({ one: keeping(), other: keeping({ durable: true }) })).kinds).toContain("kill");
+  expect((await seen({ one: keeping(), other: keeping({ durable: false }) })).kinds).not.toContain("kill");
+  const { kinds, found } = await seen({ one: keeping(), other: testOf(store("", LOG)) });
+  expect(kinds).not.toContain("kill");
+  expect(found).toEqual([expect.stringMatching(/^undecided: the participants wrote .*the data was gone/)]);
 });
 
 test("an exact list, an exception, declared clocks and a workload of leases leave faults out", async () => {
@@ -63,7 +149,7 @@ test("an added kind hits only the servers that get it", async () => {
 });
 
 test("a failure that needs an added fault says how to leave it out, and replays without the profile", async () => {
-  const forgetful = () => testOf(store(LOAD, `if (key === "k0") { ${replacing("{}")} }`));
+  const forgetful = () => testOf(store(LOAD, `setTimeout(() => { ${replacing("{}")} }, 500);`));
   const [scenario, results] = [forgetful(), []];
   for (let i = 0; i < 40 && results.at(-1)?.verdict !== "failed"; i++)
     results.push(await run(scenario, { seed: `${i}` }));

@@ -1,7 +1,7 @@
 /**
  * Implements `faults.timing: "auto"`, which learns a scenario's profile from up to four kinds of run: one without
- * faults, a busy one for storms and load, one that calls the actions, and one that restarts the hosts which write
- * files. These runs have a fixed seed and fixed settings, so the profile depends only on the scenario, and is the same
+ * faults, a busy one for storms and load, one that calls the actions, and one for each program that restarts
+ * its hosts. These runs have a fixed seed and fixed settings, so the profile depends only on the scenario, and is the same
  * in every process.
  */
 import { BUSIEST } from "../../nemesis/execute/busiest.ts";
@@ -14,7 +14,8 @@ import type { Execute, Extension } from "../extension.ts";
 import { resolveSettings, type Settings } from "../settings.ts";
 import { drawsFromProfile, largestSizes, loadsOf, needsProfile } from "./draws.ts";
 import { FileUse } from "./file-use.ts";
-import { crashesNeeded, withNeeds } from "./keeping.ts";
+import { withCrashes } from "./keeping.ts";
+import { tryRestart } from "./restart-trial.ts";
 import { Profiler } from "./profiler.ts";
 import { sizesOf } from "./sizes.ts";
 import { boundsOf, contextOf, resolveInput } from "../resolve.ts";
@@ -32,6 +33,8 @@ const SEED = "profile";
  */
 const LENGTH_US = { min: 4_000_000, afterWorkload: 2_000_000, max: 10_000_000, slow: 60_000_000 };
 const EVENTS_MAX = 30_000;
+/** Limits a trial that restarts a program. Only a system that stays busy without recovering needs that many events. */
+const TRIAL_EVENTS_MAX = 200_000;
 /**
  * Budgets of extra events: `busy` for the later profiling runs, beyond the first run's events, and `load` for what a
  * higher load may add to an ordinary run.
@@ -101,10 +104,18 @@ async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Pr
     Math.min(LENGTH_US.max, workloadEndUs(workload, 0) + LENGTH_US.afterWorkload),
   );
   const completed = async (calm: Profiled, eventsOfBoth: number): Promise<Profile> => {
-    const profile = { ...calm.profile, ...(await learnBusy(scenario, input, calm, eventsOfBoth, execute)) };
+    const { files: busyFiles, ...busy } = await learnBusy(scenario, input, calm, eventsOfBoth, execute);
+    const learned = { ...calm.profile, ...busy };
     const acting = await learnActions(scenario, { ...input, workload }, calm, execute);
-    const needs = await learnCrashes(scenario, { ...input, workload }, calm, execute);
-    return withNeeds(acting === null ? profile : withReached(profile, acting.profile), needs);
+    const profile = acting === null ? learned : withReached(learned, acting.profile);
+    // A program that does not even work without faults has nothing to restart. Its ordinary runs report why.
+    if (!calm.hasWorked || scenario.faults.addedKinds === undefined) return profile;
+    const context = contextOf(calm.result.input.settings as Settings, scenario);
+    const files = [calm.files, busyFiles, acting?.files].filter((each) => each !== undefined);
+    const usual = { seed: SEED, context, workload, startUs: profile.startUs, eventsMax: TRIAL_EVENTS_MAX };
+    return withCrashes(scenario.faults, { profile, context, files }, (roles, { wipes }) =>
+      tryRestart(scenario, usual, { roles, wipes }, execute),
+    );
   };
   const hasSmallRuns = sizesOf(scenario).some(({ setting }) => new Set(setting.of).size > 1);
   const limits = { untilUs, eventsMax: BRIEF.events };
@@ -145,7 +156,7 @@ async function learnBusy(
   { profile, result: calm }: Profiled,
   eventsOfBoth: number,
   execute: Execute,
-): Promise<Pick<Profile, "busyHosts" | "loadMax" | "operationsPerMille">> {
+): Promise<Pick<Profile, "busyHosts" | "loadMax" | "operationsPerMille"> & { readonly files?: FileUse }> {
   if (calm.events >= EVENTS_MAX || calm.virtualUs <= profile.startUs) return {};
   const loads = loadsOf(scenario, (_, max) => max);
   const settings = resolveSettings(scenario, SEED, { ...usual.settings, ...loads }, "plan");
@@ -170,7 +181,7 @@ async function learnBusy(
   );
   const loadMax = 1 + Math.floor(ADDED_EVENTS.load / Math.max(1, eventsEach * (calm.input.workload?.length ?? 0)));
   const operationsPerMille = Math.min(1_000, Math.ceil((1_000 * eventsEach * calm.operations.ok) / calm.events));
-  return { busyHosts: busy.profile.hosts, loadMax, operationsPerMille };
+  return { busyHosts: busy.profile.hosts, loadMax, operationsPerMille, files: busy.files };
 }
 
 async function learnActions(
@@ -184,21 +195,6 @@ async function learnActions(
   if (faults.length === 0) return null;
   const limits = { untilUs: calm.virtualUs, eventsMax: calm.events + ADDED_EVENTS.busy, keepsRare: true };
   return profileRun(scenario, { ...usual, plan: { format: 1, faults } }, limits, execute);
-}
-
-function learnCrashes(
-  scenario: Scenario,
-  usual: RunInput & Required<Pick<RunInput, "workload">>,
-  { profile, files, result: calm }: Profiled,
-  execute: Execute,
-): ReturnType<typeof crashesNeeded> {
-  const context = contextOf(calm.input.settings as Settings, scenario);
-  // This profiling run kills hosts, so allow "kill" even if the scenario's own fault kinds exclude it.
-  const killing = { ...scenario, faults: { ...scenario.faults, kinds: [...scenario.faults.kinds, "kill" as const] } };
-  return crashesNeeded(scenario.faults, { profile, files, context }, async (faults, untilUs) => {
-    const limits = { untilUs, eventsMax: calm.events + ADDED_EVENTS.busy };
-    return (await profileRun(killing, { ...usual, plan: { format: 1, faults } }, limits, execute))?.files ?? null;
-  });
 }
 
 /**

@@ -9,6 +9,7 @@ import type { Refusal } from "../../sim/engine.ts";
 import type { Denial, Properties } from "../../sim/properties.ts";
 import type { CallRecord } from "../clients/call-records.ts";
 import { CRASH_LOOP_PROPERTY } from "../stuck/crash-loops.ts";
+import { PROGRESS } from "./progress.ts";
 import { WORKLOAD_START_US } from "../timeline.ts";
 
 /** The name of the property that is unknown when a program needed an add-on or API that cannot be simulated. */
@@ -16,9 +17,6 @@ export const UNSUPPORTED_PROPERTY = "unsupported";
 
 /** The prefix of each note that is added to the reason of a failed or unknown run. */
 export const NOTE = "note: ";
-
-/** The properties that fail if a system makes no progress. */
-const PROGRESS: readonly string[] = ["liveness", "final-reads", CRASH_LOOP_PROPERTY];
 const SHOWN_MAX = 3;
 
 /**

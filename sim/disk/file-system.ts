@@ -61,14 +61,12 @@ export class PartialWriteError extends DiskError {
 export class FileSystem {
   readonly names: NameTree;
   readonly space: Space;
-  /** Records changes to the file system. Null unless the crash checker or the explanation of a run needs them. */
+  /** Records changes to the file system. Null unless the crash checker, a profile or an explanation needs them. */
   recorder: ChangeRecorder | null = null;
   /** True if the crash checker uses this file system, and so rebuilds it from the recorded changes. */
   isRebuilt = false;
   /** Collects the paths that programs read. Null unless a service is being tested in episodes. */
   readPaths: Set<string> | null = null;
-  /** Called for each read and write. `file` stays the same object when the file is renamed. */
-  onAccess: ((isWrite: boolean, file: object) => void) | null = null;
   /**
    * Called before a file of the guest's project is copied onto this disk, which happens outside any system call. A
    * `CallScheduler` sets it, to apply its pending calls first. Null if there is no scheduler.
@@ -120,7 +118,7 @@ export class FileSystem {
       if (!isCreating) throw diskError("ENOENT", "open", path);
       this.#requireRoom("open", path);
       node = { isDirectory: false, data: createFileData(this.space, pathHash), openCount: 0, isLinked: true };
-      this.names.apply("create", [{ directory: place.directory, name: place.name, after: node }], null);
+      this.names.apply("create", [{ directory: place.directory, name: place.name, path, after: node }], null);
       this.recorder?.record({ verb: "create", path }, node);
     }
     node.openCount += 1;
@@ -159,7 +157,6 @@ export class FileSystem {
     this.require(file, "read");
     requireRange("read", file.path, offset, length);
     this.readPaths?.add(file.path);
-    this.onAccess?.(false, file.node);
     const bytes = readCache(file.node.data, offset, length);
     if (bytes.length > 0 || offset === 0) this.recorder?.read(file.names?.present ?? file.path, bytes);
     return bytes;
@@ -169,7 +166,6 @@ export class FileSystem {
   write(file: OpenFile, offset: number, bytes: Uint8Array): void {
     this.require(file, "write");
     requireRange("write", file.path, offset, bytes.length);
-    this.onAccess?.(true, file.node);
     const { data } = file.node;
     const { pageBytes } = this.space;
     const free = this.#pagesMax() - this.space.usedPages;
@@ -218,8 +214,8 @@ export class FileSystem {
     this.names.apply(
       "rename",
       [
-        { directory: source.directory, name: source.name, after: null },
-        { directory: target.directory, name: target.name, after: moved },
+        { directory: source.directory, name: source.name, path: from, after: null },
+        { directory: target.directory, name: target.name, path: to, after: moved },
       ],
       replaced?.isDirectory ? replaced : null,
     );
@@ -241,7 +237,7 @@ export class FileSystem {
     if (place === null || place.node !== undefined) throw diskError("EEXIST", "link", to);
     if (node.isDirectory) throw diskError("EISDIR", "link", from);
     node.extraLinks = (node.extraLinks ?? 0) + 1;
-    this.names.apply("create", [{ directory: place.directory, name: place.name, after: node }], null);
+    this.names.apply("create", [{ directory: place.directory, name: place.name, path: to, after: node }], null);
     this.recorder?.record({ verb: "link", path: from, to });
   }
 
@@ -250,7 +246,7 @@ export class FileSystem {
     if (place === null) throw diskError("EISDIR", "unlink", path);
     if (place.node === undefined) throw diskError("ENOENT", "unlink", path);
     if (place.node.isDirectory) throw diskError("EISDIR", "unlink", path);
-    this.names.apply("unlink", [{ directory: place.directory, name: place.name, after: null }], null);
+    this.names.apply("unlink", [{ directory: place.directory, name: place.name, path, after: null }], null);
     this.#unlinked(place.node);
     this.recorder?.record({ verb: "unlink", path });
   }
@@ -260,7 +256,7 @@ export class FileSystem {
     if (place === null || place.node !== undefined) throw diskError("EEXIST", "mkdir", path);
     this.#requireRoom("mkdir", path);
     const created = createDirectory();
-    this.names.apply("mkdir", [{ directory: place.directory, name: place.name, after: created }], null);
+    this.names.apply("mkdir", [{ directory: place.directory, name: place.name, path, after: created }], null);
     this.recorder?.record({ verb: "mkdir", path }, created);
   }
 
@@ -271,7 +267,7 @@ export class FileSystem {
     if (node === undefined) throw diskError("ENOENT", "rmdir", path);
     if (!node.isDirectory) throw diskError("ENOTDIR", "rmdir", path);
     if (node.entries.size > 0) throw diskError("ENOTEMPTY", "rmdir", path);
-    this.names.apply("rmdir", [{ directory: place.directory, name: place.name, after: null }], node);
+    this.names.apply("rmdir", [{ directory: place.directory, name: place.name, path, after: null }], node);
     this.recorder?.record({ verb: "rmdir", path });
   }
 

@@ -45,7 +45,13 @@ export type DirectoryNode = {
 
 export type Node = FileNode | DirectoryNode;
 
-export type NameChange = { readonly directory: DirectoryNode; readonly name: string; readonly after: Node | null };
+export type NameChange = {
+  readonly directory: DirectoryNode;
+  readonly name: string;
+  /** The whole path of the name at the time of the change. It is used only in messages. */
+  readonly path: string;
+  readonly after: Node | null;
+};
 
 export type NameOperation = {
   readonly verb: "create" | "mkdir" | "unlink" | "rmdir" | "rename";

@@ -40,6 +40,18 @@ export type HostProfile = {
   readonly codePoints?: readonly string[];
 };
 
+/** What the trial that restarts one program has left open (run/fitted/keeping.ts). */
+export type TrialFinding = {
+  /** The nodes that run the program, or `CLIENTS`. */
+  readonly hosts: readonly string[];
+  /**
+   * "untested": the hosts get no crashes, and a pass reports that. "undecided": the test must say whether they keep
+   * data. "stuck": the system did not recover, so every plan repeats the restart.
+   */
+  readonly kind: "untested" | "undecided" | "stuck";
+  readonly text: string;
+};
+
 export type Profile = {
   /** The time at which the first operation succeeded or, if none did, at which the first message arrived. */
   readonly startUs: number;
@@ -58,6 +70,7 @@ export type Profile = {
    * instead of `hosts`.
    */
   readonly busyHosts?: { readonly [name: string]: HostProfile };
+  readonly trials?: readonly TrialFinding[];
   /** The highest affordable value of a scenario setting that is marked `isLoad`. */
   readonly loadMax?: number;
   /**

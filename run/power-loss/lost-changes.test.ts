@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { run } from "../execute.ts";
+import { scenario } from "../scenario.ts";
+
+const bytes = new TextEncoder().encode("value");
+
+/** Returns the notes of the first failure of a store that saves one file, and leaves out the sync `omitted`. */
+async function notesWithout(omitted) {
+  const store = scenario({
+    name: "store",
+    title: "a saved file survives",
+    settings: { nodes: { kind: "choice", of: [1], about: "one node" } },
+    node: () => async (host) => {
+      const { disk } = host;
+      if (host.boot.incarnation > 1) {
+        const file = await disk.open("/data/x").catch(() => null);
+        return host.always(
+          `${file && (await file.read({ offset: 0, length: bytes.length }))}` === `${bytes}`,
+          "the file is whole",
+        );
+      }
+      const sync = (name, call) => name === omitted || call();
+      await disk.mkdir("/data");
+      await sync("/", () => disk.syncDir("/"));
+      const file = await disk.open("/data/new", { create: true });
+      await file.write(0, bytes);
+      await sync("file", () => file.sync());
+      await disk.rename("/data/new", "/data/x");
+      await sync("/data", () => disk.syncDir("/data"));
+    },
+    watch: () => ({}),
+    faults: { kinds: ["power-loss"] },
+    checks: [],
+  });
+  const plan = { format: 1, faults: [{ kind: "power-loss", hosts: ["n1"], atUs: 1_000_000, forUs: 1_000 }] };
+  for (let seed = 0; seed < 20; seed++) {
+    const { verdict, properties } = await run(store, { seed: `${seed}`, plan });
+    const lines = properties.flatMap(({ reason }) => reason.split("\n"));
+    if (verdict === "failed") return lines.filter((line) => line.startsWith("note:"));
+  }
+  return null;
+}
+
+test.each([
+  ["/", 'the creation of the folder "/data". A sync of the folder "/"'],
+  ["file", 'a write to "/data/x". A sync of that file'],
+  ["/data", 'the rename of "/data/new" to "/data/x". A sync of the folder "/data"'],
+])("without the sync of %s, the failure names the lost change and that sync", async (omitted, text) => {
+  expect(await notesWithout(omitted)).toEqual([
+    `note: the power loss of n1 at 1000 ms undid ${text} would have kept it.`,
+  ]);
+});
+
+test("with every sync, no run fails", async () => {
+  expect(await notesWithout("none")).toBeNull();
+});
