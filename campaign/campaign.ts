@@ -4,6 +4,7 @@
  * Results depend neither on the order of the runs (runs/run-order.ts) nor on the number of workers. A run that passed
  * leaves only a result line and its contribution to the totals.
  */
+import { setImmediate } from "node:timers/promises";
 import { isSampled } from "../run/execute.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 import { assertInvariant } from "../sim/invariant.ts";
@@ -90,6 +91,8 @@ export class Campaign {
         for (const { task, line, details, properties } of await this.#tolerated.release(() => this.#stopReason))
           this.#record(task, line, details, properties);
         if (!order.isOver) await this.#repeats.verify();
+        // Let timers and signal handlers run, even if this turn had no run to wait for.
+        await setImmediate();
       }
       await this.#repeats.writeTraces(this.#records, this.#stopReason === "time");
       await this.#repeats.verify();
@@ -150,7 +153,7 @@ export class Campaign {
       this.#count(index, line);
       if (this.#repeats.isFull) await this.#repeats.verify();
     }
-    this.#stopAtFailures();
+    this.#stopIfEnough();
   }
 
   /** Executes rounds of runs until the plan ends, or until too many runs are waiting to be executed again. */
@@ -178,6 +181,7 @@ export class Campaign {
       isBacklogged: () => this.#killed.isDue || this.#repeats.isFull || this.#tolerated.isFull,
       withoutFault: () => (this.#killed.waiting.size + this.#tolerated.length > 0 ? [] : this.aggregate.withoutFault()),
       hasEffect: (scenario, kind) => this.aggregate.hasEffect(scenario, kind),
+      isAbandoned: (scenario) => this.#isAbandoned(scenario),
       hasResult: (index) => this.#finished.has(index),
       taskAt: (index) => {
         const task = this.#task(index);
@@ -186,22 +190,17 @@ export class Campaign {
     });
   }
 
-  /**
-   * Returns true if the run is to be skipped because its scenario keeps failing with the same error. The plan's
-   * schedule waits for every result, so it is given the result of an earlier run with that error.
-   */
-  #leavesOut({ index, run, job }: Task): boolean {
-    const broken = isFromCorpus(run) || this.#plan.rounds ? null : this.#repeatedError(job.scenario);
-    if (broken !== null) this.#plan.schedule?.learn(index, broken);
-    return broken !== null;
+  /** Returns true if the run is to be skipped because its scenario is abandoned. */
+  #leavesOut({ run, job }: Task): boolean {
+    return !isFromCorpus(run) && !this.#plan.rounds && this.#isAbandoned(job.scenario.name);
   }
 
   /**
-   * Returns a result with the error that the scenario keeps failing with, or null. Always null with `failuresOf`,
-   * because a search for one property's violation continues after other failures.
+   * Returns true if the scenario keeps ending with the same error, so that it gets no further seeds. Always false with
+   * `failuresOf`, because a search for one property's violation continues after other failures.
    */
-  #repeatedError({ name }: { readonly name: string }): RunLine | null {
-    return this.#options.failuresOf === undefined ? this.aggregate.repeatedError(name) : null;
+  #isAbandoned(scenario: string): boolean {
+    return this.#options.failuresOf === undefined && this.aggregate.repeatedError(scenario) !== null;
   }
 
   #task(index: number, run: PlannedRun = this.#plan.at(index)): Task {
@@ -259,16 +258,15 @@ export class Campaign {
     const marked = this.#search?.known.mark(task.run, given) ?? given;
     const line = this.#records.write(task, marked, details, this.aggregate.kinds.wants(marked));
     this.#count(task.index, line);
-    const stopping = this.#hasEnoughFailures && { isStopping: true as const };
+    const stopping = this.#hasEnough && { isStopping: true as const };
     this.#options.onEvent?.({ type: "run", line, ...this.#progress, properties, ...stopping });
-    if (this.#repeatedError(task.job.scenario) !== null) this.#executor.withdraw((each) => this.#leavesOut(each));
-    if (line.verdict !== "failed" || isKnown(line)) return;
-    if (details !== null) {
+    if (this.#isAbandoned(task.job.scenario.name)) this.#executor.withdraw((each) => this.#leavesOut(each));
+    if (line.verdict === "failed" && !isKnown(line) && details !== null) {
       const place = scenarioPlace(task.job.scenario);
       this.#options.onEvent?.({ type: "failure", line, details, ...(place === null ? {} : { place }) });
       if (this.#repeats.traces.wants(task, line)) this.#repeats.traces.add(task, details.result.input, line);
     }
-    this.#stopAtFailures();
+    this.#stopIfEnough();
   }
 
   get #progress(): { readonly done: number; readonly total: number } {
@@ -277,14 +275,15 @@ export class Campaign {
     return { done: this.#done, total };
   }
 
-  #stopAtFailures(): void {
-    if (this.#hasEnoughFailures) this.#stop("failures");
+  #stopIfEnough(): void {
+    if (this.#hasEnough) this.#stop("failures");
   }
 
-  get #hasEnoughFailures(): boolean {
+  /** True if the campaign has reached its limit of failures, or has abandoned all its scenarios. */
+  get #hasEnough(): boolean {
     const { failuresMax = Number.POSITIVE_INFINITY, scenarios } = this.#options;
-    const areBroken = (): boolean => scenarios.every(({ scenario }) => this.#repeatedError(scenario) !== null);
-    return this.#failed >= failuresMax || (this.#failed > 0 && areBroken());
+    const areAbandoned = scenarios.length > 0 && scenarios.every(({ scenario }) => this.#isAbandoned(scenario.name));
+    return this.#failed >= failuresMax || areAbandoned;
   }
 
   #count(index: number, line: RunLine): void {

@@ -30,7 +30,7 @@ import { campaignIn, linkLatest, outputFolder, Store } from "./store/store.ts";
 import { COVERAGE_FOLDER } from "./store/store-files.ts";
 import { type ReportFiles, storeReport } from "./store/store-report.ts";
 import type { StoredFlags } from "./store/stored-campaign.ts";
-import { shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
+import { controlsMs, shrinkMs, shrinkReserveMs } from "./runs/time-limit.ts";
 import { savedFiles, withPinnedFiles } from "./workers/pinned-files.ts";
 import { conclude, type Conclusion } from "./summary/conclude.ts";
 import { BaselineRuns } from "./costs/baseline-runs.ts";
@@ -176,7 +176,8 @@ async function runAndShrink(
   // Failures of real processes are not shrunk, because their repros already contain only the failing episodes.
   const shrinkBudgetMs = realTimeWorkers ? 0 : (request.shrinking?.budgetMs ?? 0);
   const executor = new Executor({ runMsMax: running.runMsMax, signal });
-  const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), executor);
+  const controlsUntilMs = startMs + controlsMs(running.timeLimitMs);
+  const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), executor, controlsUntilMs);
   let needsLink = request.out === undefined && request.resume === undefined;
   const options: ConductedOptions = {
     ...(chosen.corpusRunsMax === undefined ? {} : { corpusRunsMax: chosen.corpusRunsMax }),

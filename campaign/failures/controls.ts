@@ -59,6 +59,7 @@ export class Controls {
   readonly #scenarios: readonly Cataloged[];
   readonly #onEvent: (event: CampaignEvent) => void;
   readonly #executor: Executor;
+  readonly #untilMs: number;
   readonly #rerunWithoutFaults: Set<string> = new Set();
   readonly #rerunOnDisks: Set<string> = new Set();
   readonly #rerunWithResets: Set<string> = new Set();
@@ -66,7 +67,14 @@ export class Controls {
   readonly #faultFree: Map<string, Failure["line"]> = new Map();
   #reported: Promise<void> = Promise.resolve();
 
-  constructor(scenarios: readonly Cataloged[], onEvent: (event: CampaignEvent) => void, executor: Executor) {
+  /** No control run starts after `untilMs`, a time of `performance.now`. Failures are then reported without findings. */
+  constructor(
+    scenarios: readonly Cataloged[],
+    onEvent: (event: CampaignEvent) => void,
+    executor: Executor,
+    untilMs: number = Number.POSITIVE_INFINITY,
+  ) {
+    this.#untilMs = untilMs;
     this.#scenarios = scenarios.filter(({ ref }) => ref.file !== null);
     this.#onEvent = onEvent;
     this.#executor = executor;
@@ -211,6 +219,7 @@ export class Controls {
     // Wait one turn of the event loop. If this failure ends the campaign, its worker is then free, and already has the
     // scenario compiled.
     await setImmediate();
+    if (performance.now() > this.#untilMs) return [];
     const batchRunner = this.#executor.batchRunner({ workers: 1, use: "any" });
     try {
       return (await batchRunner.run(as, inputs)).flatMap((result) => (result?.type === "done" ? result.summary : []));

@@ -59,7 +59,7 @@ export class Coordinator implements Elsewhere {
   /** The chunks that were enqueued and have no result yet, by job id. */
   readonly #waiting: Map<string, readonly Task[]> = new Map();
   readonly #stop: AbortController = new AbortController();
-  readonly #open: Open[] = [];
+  readonly #open: Set<Open> = new Set();
   readonly #guests: GuestVersions = new GuestVersions();
   /**
    * The permanent error with which Redis rejected the heartbeat, or null. Without the heartbeat, workers cannot find
@@ -116,10 +116,13 @@ export class Coordinator implements Elsewhere {
     };
     try {
       await untilAborted(this.#exchange(tasks[Symbol.iterator](), { ...listener, onResult }), this.#stop.signal);
-      // Finish the local re-executions even after a stop, so that a time limit cannot lose a failure that a worker
-      // reported.
+      // A stop must not lose a failure that a worker has reported, but thousands of runs may be open. So one run is
+      // still executed for each outcome.
       await this.#completing;
-      await this.#complete(listener);
+      await this.#complete(
+        new Map([...this.#open].reverse().map((task) => [outcomeOf(task), task])).values(),
+        listener,
+      );
     } catch (error) {
       throw explainReply(error, this.#connection, "\nResults so far are kept for --resume.");
     } finally {
@@ -147,13 +150,14 @@ export class Coordinator implements Elsewhere {
         if (answer !== null) await this.#take(chunk, answer, listener);
       }
       if (this.#isStopped) return;
-      this.#completing = this.#complete(listener);
+      this.#completing = this.#complete(this.#open, listener);
       await this.#completing;
     }
   }
 
-  async #complete(listener: RemoteListener): Promise<void> {
-    await this.#executor.run(this.#options.workers, this.#open.splice(0), (task, result) => {
+  async #complete(tasks: Iterable<Open>, listener: RemoteListener): Promise<void> {
+    await this.#executor.run(this.#options.workers, [...tasks], (task, result) => {
+      this.#open.delete(task);
       if (result.type === "done") {
         this.#guests.confirm(result.summary, task.remote);
         compare(task, task.remote?.digest, result.summary.digest, listener);
@@ -163,6 +167,7 @@ export class Coordinator implements Elsewhere {
   }
 
   stop(reason: StopReason): void {
+    if (!this.#isStopped) this.#executor.dropWaiting();
     this.#stop.abort();
     if (reason === "interrupted" || reason === "failures") this.#executor.close();
   }
@@ -219,11 +224,11 @@ export class Coordinator implements Elsewhere {
       if (found?.type === "done") compare(task, earlier[found.id], found.summary.digest, listener);
       if (isDeadly && chunk.length === 1) listener.onDeadly(task);
       else if (found === undefined) unanswered.push(task);
-      else if (found.type === "oversize") this.#open.push(task);
+      else if (found.type === "oversize") this.#open.add(task);
       else if (found.type !== "done") listener.onResult(task, found);
       else if (found.summary.verdict === "held" && this.#guests.areConfirmed(found.summary))
         listener.onResult(task, { ...found, details: null });
-      else this.#open.push({ ...task, remote: found.summary });
+      else this.#open.add({ ...task, remote: found.summary });
     }
     // Enqueue each run without a result on its own, to separate a run that kills its worker from those that never
     // started.
@@ -251,6 +256,12 @@ async function waitForOthers(redis: Connection["redis"], campaign: Announcement)
 function compare(task: Task, first: string | null | undefined, second: string | null, listener: RemoteListener): void {
   if (first === undefined || first === second) return;
   listener.onDiverged(task, `A worker reported digest ${first}, and the next execution produced ${second}.`);
+}
+
+/** Returns a key that is equal for runs of one scenario in which a worker found the same properties not to hold. */
+function outcomeOf({ job, remote }: Open): string {
+  const properties = remote?.properties.flatMap(({ name, verdict }) => (verdict === "valid" ? [] : [name, verdict]));
+  return JSON.stringify([job.scenario.name, properties ?? job.id]);
 }
 
 /** Makes a job's scenario path relative, because a remote worker resolves it against its own working folder. */

@@ -21,6 +21,8 @@ export type OrderParts = {
   readonly withoutFault: () => readonly string[];
   /** Returns true if a fault of this kind has had an effect in a run of this scenario. */
   readonly hasEffect: (scenario: string, kind: string) => boolean;
+  /** Returns true if the scenario gets no further seeds. */
+  readonly isAbandoned: (scenario: string) => boolean;
   readonly hasResult: (index: number) => boolean;
   /** Returns the task for the planned run at this index, or null if the run is to be skipped. */
   readonly taskAt: (index: number) => Task | null;
@@ -91,7 +93,8 @@ export class RunOrder {
 
   /** Advances the schedule to its next round if necessary, and returns true if a planned run can be dispatched. */
   #advance(): boolean {
-    const { plan, timeLimit, isStopped } = this.#parts;
+    const { plan, timeLimit, isStopped, isAbandoned } = this.#parts;
+    this.#next += plan.schedule?.skip?.(isAbandoned) ?? 0;
     plan.schedule?.advance(timeLimit.isSet);
     return !isStopped() && this.#mayHandOut;
   }

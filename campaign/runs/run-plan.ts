@@ -96,6 +96,8 @@ export type Schedule = Rounds & {
    * far.
    */
   advance(hasTimeLimit: boolean): void;
+  /** Between two rounds, skips all remaining runs of the abandoned scenarios, and returns their number. */
+  skip?(isAbandoned: (scenario: string) => boolean): number;
   /** Returns the index of the next run of the current round. */
   next(): number;
 };

@@ -25,6 +25,11 @@ export function shrinkMs(timeLimitMs: number | undefined, budgetMs: number, used
   return Math.floor(Math.min(budgetMs, Math.max(leftMs, shrinkReserveMs(timeLimitMs, budgetMs), SHRINK_MS_MIN)));
 }
 
+/** Returns how long after the start of a campaign its control runs may start. A late failure still gets some. */
+export function controlsMs(timeLimitMs: number = Number.POSITIVE_INFINITY): number {
+  return timeLimitMs + SHRINK_MS_MIN;
+}
+
 /**
  * Returns how long a cost comparison may keep starting runs: the rest of the time limit, but at least half of the
  * limit.

@@ -73,3 +73,13 @@ test("shards divide the runs, also where one has no run in a generation", () => 
   expect(runs.map(({ length }) => length)).toEqual(parts.map(({ size }) => size));
   expect(names(runs.flat())).toEqual(names(handOut(planOf())));
 });
+
+test.each([true, false])("an abandoned scenario's runs are skipped in one step (time limit: %s)", (hasTimeLimit) => {
+  const seeds = numberedSeeds("b/", 0, 1e9);
+  const plan = scheduleRuns({ first: [], seeds, scenarios, inputOf: (_entry, seed) => ({ seed }) }, "b", true);
+  const skipped = plan.schedule!.skip((name) => name !== "fresh");
+  plan.schedule!.advance(hasTimeLimit);
+  const round = Array.from({ length: plan.schedule!.end() - skipped }, () => plan.at(plan.schedule!.next()));
+  expect(skipped).toBe(2e9);
+  expect(new Set(round.map(({ entry }) => entry.ref.name))).toEqual(new Set(["fresh"]));
+});

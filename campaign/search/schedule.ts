@@ -15,6 +15,7 @@ import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "./aimed.ts";
 
 /** The scheduling state of one scenario. Its runs are called rows, and are numbered from 0. */
 type Lane = {
+  readonly scenario: string;
   readonly isAimed: boolean;
   readonly pairs: PairCoverage;
   readonly novelty: Novelty;
@@ -45,7 +46,7 @@ const EQUAL_SHARE = 0.25;
  */
 export function scheduleRuns(selection: RunSelection, base: string, mayAim: boolean): RunPlan {
   const { first, seeds, scenarios, inputOf } = selection;
-  const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(mayAim && isAimable(entry.scenario))]));
+  const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(entry, mayAim)]));
   const laneOf = (entry: Cataloged): Lane => lanes.get(entry)!;
   const mixed = aimedSeeds(base, seeds.length);
   const plan = planRuns({
@@ -59,9 +60,10 @@ export function scheduleRuns(selection: RunSelection, base: string, mayAim: bool
   return { ...plan, schedule: new Generations(plan, [...lanes.values()], first.length, seeds.length) };
 }
 
-function emptyLane(isAimed: boolean): Lane {
+function emptyLane({ scenario }: Cataloged, mayAim: boolean): Lane {
+  const isAimed = mayAim && isAimable(scenario);
   const counts = { events: 0, nextRow: 0, endRow: 0, missing: 0 };
-  return { isAimed, pairs: new PairCoverage(), novelty: new Novelty(), hits: {}, ...counts };
+  return { scenario: scenario.name, isAimed, pairs: new PairCoverage(), novelty: new Novelty(), hits: {}, ...counts };
 }
 
 class Generations implements Schedule {
@@ -89,6 +91,18 @@ class Generations implements Schedule {
   next(): number {
     const position = this.#handedOut++;
     return position < this.#firstCount ? position : this.#round.next().value;
+  }
+
+  skip(isAbandoned: (scenario: string) => boolean): number {
+    if (this.#handedOut < this.#end) return 0;
+    // Skip an abandoned scenario's runs in one step, because there may be a billion of them.
+    let skipped = 0;
+    for (const lane of this.#lanes.filter(({ scenario }) => isAbandoned(scenario))) {
+      skipped += this.#rowCount - lane.nextRow;
+      lane.nextRow = lane.endRow = this.#rowCount;
+    }
+    this.#handedOut += skipped;
+    return skipped;
   }
 
   advance(hasTimeLimit: boolean): void {

@@ -351,6 +351,7 @@ export class Aggregate {
   scenarios(
     notRun: ReadonlyMap<string, number> = new Map(),
     episodesPlanned: (name: string) => number = () => 0,
+    isEndless = false,
   ): ScenarioReport[] {
     return [...this.#sums].map(([name, sum]) => ({
       name,
@@ -380,7 +381,8 @@ export class Aggregate {
       ...sum.tested.report(),
       ...sum.remarks.report(),
       ...(hasFewUnknownRuns(sum) && withUnknownRunsHeld(sum)),
-      ...(sum.repeatedError.example !== null && (notRun.get(name) ?? 0) > 0 && { hasRepeatedError: true as const }),
+      ...(sum.repeatedError.example !== null &&
+        (isEndless || (notRun.get(name) ?? 0) > 0) && { hasRepeatedError: true as const }),
       ...(sum.repeatedError.example?.happened?.wasRefused && { wasRefused: true as const }),
       ...(sum.warnings?.length && { warnings: sum.warnings }),
       ...(sum.ofEpisodes.length === 0 ? {} : { episodes: episodesOf(sum.ofEpisodes, episodesPlanned(name)) }),

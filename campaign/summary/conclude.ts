@@ -57,7 +57,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   }
   const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
   const scenarios = aggregate
-    .scenarios(notRun, (name) => episodesPlanned(plan, name))
+    .scenarios(notRun, (name) => episodesPlanned(plan, name), isEndless)
     .map((each) => withAccount(withoutAdvice(each, plan), conclusion))
     .map((each) => withDeclared(each, plan))
     .map((each) => (conclusion.isPlanGiven ? withPlanAdvice(each) : each))

@@ -19,6 +19,7 @@ import {
 } from "../campaign-arguments.ts";
 import { costRequestOf, reportCompleter } from "../complete-report.ts";
 import { printEnd } from "../campaign-end.ts";
+import { suspendSignalListeners } from "../interruptible.ts";
 import { ownScenariosHint } from "../own-scenarios.ts";
 import { makeReporters, type Reporter, type Terminal } from "../report/reporters.ts";
 import { progressPrinter } from "../report/progress.ts";
@@ -33,7 +34,7 @@ export async function campaignCommand(args: CampaignArguments): Promise<number> 
   const isBare = args.scenarios.length === 0 && !args.lastFailed && args.resume === undefined;
   const terminal = makeTerminal(args);
   for (const line of isBare ? ownScenariosHint(terminal.command) : []) terminal.err(`${line}\n`);
-  return (await campaignWithShrinking(args)).exitCode;
+  return (await campaignWithShrinking(args, undefined, { isStandalone: true })).exitCode;
 }
 
 /**
@@ -49,6 +50,11 @@ type Round = Pick<RunChoice, "lastFailures"> & {
 
 export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisodes"> & {
   readonly round?: Round;
+  /**
+   * True if the caller has nothing to clean up. A signal then also ends the process while the user's code runs in this
+   * thread, as it does before the campaign starts. A listener would never be called if that code loops forever.
+   */
+  readonly isStandalone?: boolean;
   readonly prepared?: RealTimeOptions["prepared"];
   /**
    * Called with the property results of every run, including the runs made while shrinking. Returns true to interrupt
@@ -66,7 +72,7 @@ export type CampaignExtras = Pick<RunningOptions, "failuresOf" | "earlierEpisode
 export async function campaignWithShrinking(
   args: CampaignArguments,
   ownReporters?: readonly Reporter[],
-  { endsAt, beforeSummary, prepared, round, ...more }: CampaignExtras = {},
+  { endsAt, beforeSummary, prepared, round, isStandalone, ...more }: CampaignExtras = {},
 ): Promise<CampaignResult> {
   const engines = new Map<string, string>();
   const terminal = campaignTerminal(round?.terminal ?? makeTerminal(args), args, (name) => engines.get(name));
@@ -83,7 +89,8 @@ export async function campaignWithShrinking(
   const costs = costRequestOf(args);
 
   const interrupt = new AbortController();
-  let releaseSignals = (): void => {};
+  // A signal may end the process until the campaign has started, because there are no results to save.
+  let releaseSignals = isStandalone === true ? suspendSignalListeners() : (): void => {};
   let print = (event: CampaignEvent): void => {
     for (const reporter of reporters) reporter.onEvent(event);
   };
@@ -100,8 +107,7 @@ export async function campaignWithShrinking(
   const checked = new Set<string>();
   const onStep = async (step: CampaignStep): Promise<void> => {
     if (step.type === "started") {
-      // Handle signals only once the campaign has started. Before that there are no results to save, so a signal may
-      // end the process.
+      releaseSignals();
       releaseSignals = abortOnSignals(interrupt);
       if (dashboard === null) for (const reporter of reporters) reporter.onEvent(step);
       print = dashboard?.showRunning(step.folder, () => interrupt.abort(), print) ?? print;

@@ -22,30 +22,38 @@ export function notRunLines({ stopped, scenarios, totals, verdict, seeds, setAsi
   // Runs that --until skipped need no mention, unless the user requested them explicitly, which makes the verdict
   // unknown.
   if (stopped === undefined || (stopped === "novelty" && verdict !== "unknown")) return [];
-  if (totals.notRun === 0)
-    return stopped === "novelty" || !seeds.startsWith("until ")
-      ? []
-      : [`${STOPPED_BY[stopped]} before --until was met`];
+  const abandoned = scenarios.filter(({ hasRepeatedError }) => hasRepeatedError);
+  const repeated = `after ${REPEATED_ERRORS_MIN} ${repeatedErrorsOf(abandoned)}`;
+  if (totals.notRun === 0) {
+    const isUnmet = stopped !== "novelty" && seeds.startsWith("until ") && abandoned.length < scenarios.length;
+    return [
+      ...(abandoned.length === 0 ? [] : [`stopped ${repeated}: ${abandoned.map(({ name }) => name).join(", ")}`]),
+      ...(isUnmet ? [`${STOPPED_BY[stopped]} before --until was met`] : []),
+    ];
+  }
   const planned = totals.notRun + scenarios.reduce((sum, { runs, corpusRuns }) => sum + runs + corpusRuns, 0);
   const cut = scenarios.filter(({ notRun }) => notRun > 0);
   const parts = cut.map(({ name, notRun, runs, corpusRuns }) =>
     runs + corpusRuns === 0 ? `all of ${name}` : `${name} ${grouped(notRun)} of ${grouped(notRun + runs + corpusRuns)}`,
   );
   const broken = cut.filter(({ hasRepeatedError }) => hasRepeatedError).length;
-  const isFruitless = cut.some(
-    ({ hasRepeatedError, operations: { ok }, failures }) =>
-      hasRepeatedError && ok === 0 && failures[0]?.property !== SCENARIO_PROPERTY,
-  );
-  const cannotStart = cut.some((it) => it.hasRepeatedError && it.failures[0]?.property === CRASH_LOOP_PROPERTY);
-  const others = isFruitless ? "runs without a successful operation" : "identical scenario errors";
-  const failures = cannotStart ? "runs in which a program could not start" : others;
-  const repeated = `after ${REPEATED_ERRORS_MIN} ${cut.some((it) => it.wasRefused) ? "runs that a server refused" : failures}`;
   const why =
     broken === cut.length ? `stopped ${repeated}` : STOPPED_BY[stopped] + (broken > 0 ? `, or ${repeated}` : "");
   return [
     `${why}: ${grouped(totals.notRun)} of ${counted(planned, "run")} ${setAside ? "have no result" : "were not run"} (${parts.join(", ")})`,
     ...(setAside ? [`set aside for a second attempt: ${setAside.join("; ")}`] : []),
   ];
+}
+
+/** Names the runs because of which these scenarios were abandoned. */
+function repeatedErrorsOf(abandoned: CampaignReport["scenarios"]): string {
+  if (abandoned.some(({ wasRefused }) => wasRefused)) return "runs that a server refused";
+  if (abandoned.some(({ failures }) => failures[0]?.property === CRASH_LOOP_PROPERTY))
+    return "runs in which a program could not start";
+  const isFruitless = abandoned.some(
+    ({ operations: { ok }, failures }) => ok === 0 && failures[0]?.property !== SCENARIO_PROPERTY,
+  );
+  return isFruitless ? "runs without a successful operation" : "identical scenario errors";
 }
 
 /**

@@ -76,6 +76,29 @@ test("a scenario with the same error in every run is given up, and the others go
   expect(stdout).toContain("stopped after 5 identical scenario errors");
 });
 
+const REFUSED = `import { set } from "seedbed/workloads";
+
+export const refused = set({ name: "refused", participant: "./refused.cjs", participants: 1 });
+`;
+
+test("with unlimited seeds, a campaign ends once its scenarios are abandoned", async () => {
+  fs.writeFileSync(path.join(cwd, "refused.cjs"), "process.setuid(1000);");
+  fs.writeFileSync(path.join(cwd, "refused.mjs"), REFUSED);
+  const endless = (words: string) => seedbed(`campaign ${words} --seeds unlimited --base b -j 1`.split(" "), { cwd });
+  const alone = await endless("refused.mjs --time-limit 10m --out refused");
+  expect(alone.code).toBe(2);
+  expect(alone.stdout).toContain("stopped after 5 runs without a successful operation: refused\n");
+  expect(fs.existsSync(path.join(cwd, "refused", "junit.xml"))).toBe(true);
+});
+
+test("Ctrl-C ends a campaign whose scenario file loops forever", async () => {
+  const source = 'import { writeSync } from "node:fs";\nwriteSync(2, "looping");\nfor (;;);';
+  fs.writeFileSync(path.join(cwd, "loops.mjs"), source);
+  const ended = await seedbed(["campaign", "loops.mjs"], { cwd, onErr: (_text, kill) => kill("SIGINT") });
+  expect(ended.stderr).toBe("looping");
+  expect([null, 130]).toContain(ended.code);
+});
+
 test("no monitor of a rare event makes a short campaign of a built-in scenario unknown", async () => {
   for (const { name, load } of LISTED.filter(({ variable }) => variable === undefined))
     expect(await load(), name).toMatchObject({
