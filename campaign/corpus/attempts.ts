@@ -4,7 +4,7 @@
  */
 import { costOf, MOVES, neighbourOf, type Origin, type RecordedRun } from "./neighbours.ts";
 import { removedOf } from "./quoted-names.ts";
-import { lostOf, reachedIn } from "./reached.ts";
+import { lostOf, messagesNamedIn, reachedIn } from "./reached.ts";
 import type { Repro } from "../failures/repro.ts";
 import { brokenOperation } from "./operations.ts";
 import type { Task } from "../workers/executor.ts";
@@ -75,6 +75,20 @@ export function lostIn({ run, recorded, attempts, reached, results }: Search): s
     run.entry.ref.file,
   );
   return lost.filter((name) => !removed.includes(name));
+}
+
+/**
+ * Returns the types of message that the stored faults of a corpus entry name, and that occurred in its original failure
+ * but in none of its runs today. Such a fault no longer has an effect, even if the message was only renamed. If there is
+ * a shrunk run, only its faults count, because the failure needs no others.
+ */
+export function staleMessagesIn({ run, recorded, reached, results }: Search): string[] {
+  const { input } = recorded.find(({ isShrunk }) => isShrunk) ?? recorded[0]!;
+  const before = [...(run.kept.reached ?? []), ...(run.kept.kept?.otherReached ?? [])];
+  const gone = messagesNamedIn(input).filter((name) => before.includes(name) && !reached.has(name));
+  // A few runs may miss a message by chance. The sources must then confirm that it is gone.
+  const quoted = gone.filter((name) => run.kept.quoted?.includes(name));
+  return results >= recorded.length + MOVES.length ? gone : removedOf(quoted, run.entry.ref.file);
 }
 
 export function brokenIn({ run, recorded, attempts }: Search): string | undefined {

@@ -3,7 +3,8 @@
  * today. If one of them no longer occurs, the entry probably no longer tests its bug. If all still occur, that does not
  * prove that it does.
  */
-import type { RunResult } from "../../run/result.ts";
+import type { Plan } from "../../nemesis/index.ts";
+import type { RunInput, RunResult } from "../../run/result.ts";
 
 /**
  * Matches the marks that the simulator itself reports for a fault's damage. They are left out of the comparison,
@@ -20,6 +21,15 @@ export function reachedIn({ faults = {}, costs = {}, marks = {} }: Partial<RunRe
     ...Object.keys(costs).flatMap((name) => (OF_MESSAGE.test(name) ? name.replace(OF_MESSAGE, "message $1") : [])),
     ...Object.keys(marks).flatMap((name) => (OF_SIMULATOR.test(name) ? [] : `mark ${name}`)),
   ].sort();
+}
+
+/** Returns the types of message that the faults of a run delay or wait for, in the form that `reachedIn` returns. */
+export function messagesNamedIn({ plan }: RunInput): string[] {
+  const types = ((plan as Plan | undefined)?.faults ?? []).flatMap((fault) => [
+    ...(fault.kind === "delay" && fault.type !== undefined ? [fault.type] : []),
+    ...(fault.when?.on === "message" ? [fault.when.name] : []),
+  ]);
+  return [...new Set(types)].map((type) => `message ${type}`);
 }
 
 /**

@@ -39,6 +39,8 @@ export type CorpusReport = {
    * reached. `lost` lists the missing names. Absent if there is no such entry.
    */
   readonly drifted?: readonly (EntryName & { readonly lost: readonly string[] })[];
+  /** The corpus entries with stored faults that name `messages` which no longer occur. Absent if there are none. */
+  readonly stale?: readonly (EntryName & { readonly messages: readonly string[] })[];
   /** The number of variations of corpus entries that ran. `unknownRuns` is how many of them had no verdict. */
   readonly nearRuns: number;
   readonly unknownRuns: number;
@@ -105,12 +107,17 @@ export function corpusReport(
     return rules.length === 0 ? [] : { ...nameOf(line), ...(!isCertain && { mayBeObligation: true as const }) };
   });
   const drifted = lines.flatMap((line) => (line.entry?.lost ? { ...nameOf(line), lost: line.entry.lost } : []));
+  const stale = lines.flatMap((line) => {
+    const messages = line.entry?.stale?.map((name) => name.replace("message ", ""));
+    return messages === undefined ? [] : { ...nameOf(line), messages };
+  });
   const isVerified = (line: RunLine): boolean => keptOf(line, entries)?.kept?.verifiedWith === toolVersion();
   return {
     entries: sum((line) => refusalOf(line) === undefined),
     known: sum(({ entry }) => entry?.known !== undefined),
     ...(entries.length > 0 && { verified: sum((line) => refusalOf(line) === undefined && isVerified(line)) }),
     ...(drifted.length > 0 && { drifted }),
+    ...(stale.length > 0 && { stale }),
     nearRuns: sum(({ entry }) => entry?.nearRuns),
     unknownRuns: sum(({ entry }) => entry?.unknownRuns),
     cut: sum(({ entry }) => entry?.isCut),

@@ -14,7 +14,7 @@ function kept(seed, fails, { known, kinds = ["p: own"], other, ...more } = {}) {
 }
 
 function resultOf(kinds = []) {
-  const summary = { verdict: kinds.length === 0 ? "held" : "failed", events: 10 };
+  const summary = { verdict: kinds.length === 0 ? "held" : "failed", events: 10, costs: { "messages sent": 1 } };
   const evidence = { property: "p", lines: ["wrong"], proof: [], kinds: kinds.map((kind) => kind.slice(3)) };
   const details = {
     result: { properties: [{ name: "p", verdict: "invalid", monitor: false }] },
@@ -176,4 +176,17 @@ test("a known entry with the former name of a kind excuses that kind", () => {
   const [now, former] = ["p: two leaders in one term", "p: two holders got the same token"];
   const { entries } = search([kept("a", [[now]], { known: "open", kinds: [former] })]);
   expect(entries.a).toMatchObject({ known: "open", excused: { [now]: "open" } });
+});
+
+test.each([
+  ["delays", (type) => ({ kind: "delay", type })],
+  ["waits for", (name) => ({ kind: "kill", when: { on: "message", name } })],
+])("an entry whose fault %s a message that no longer occurs says so, also if it has a patch", (_, fault) => {
+  const entryWith = (reached, name = "status") => {
+    const run = kept("a", [], { plan: { faults: [{ ...fault(name), atUs: 5 }] } });
+    return search([{ ...run, kept: { ...run.kept, reached, kept: { bug: "a.patch" } } }]).entries.a;
+  };
+  expect(entryWith(["message put", "message status"]).stale).toEqual(["message status"]);
+  expect(entryWith(["message put"]).stale).toBeUndefined();
+  expect(entryWith(["message sent"], "sent").stale).toBeUndefined();
 });

@@ -22,6 +22,7 @@ import {
   runOf,
   type Search,
   shownAs,
+  staleMessagesIn,
 } from "./attempts.ts";
 import { NEIGHBOURS_DEFAULT, neighboursWithin } from "./neighbours.ts";
 import { reachedIn } from "./reached.ts";
@@ -302,7 +303,9 @@ export class CorpusSearch {
     const runs = end === undefined ? search.results : end + 1;
     const isUnknown = ({ result }: Attempt): boolean => result.type === "done" && result.summary.verdict === "unknown";
     const unknown = [...search.attempts].filter(([at, attempt]) => at > 0 && at < runs && isUnknown(attempt)).length;
-    const lost = this.#isExhausted(search) && !isKnownEntry(search) ? lostIn(search) : [];
+    const hasHeld = end === undefined && !isKnownEntry(search);
+    const stale = hasHeld && search.results >= search.recorded.length ? staleMessagesIn(search) : [];
+    const lost = hasHeld && this.#isExhausted(search) ? lostIn(search).filter((name) => !stale.includes(name)) : [];
     const entry: EntryResult = {
       nearRuns: Math.max(0, runs - search.recorded.length),
       ...(unknown > 0 && { unknownRuns: unknown }),
@@ -310,6 +313,7 @@ export class CorpusSearch {
       ...(end === undefined && !this.#isExhausted(search) && { isCut: true }),
       ...(isKnownEntry(search) && this.#knownResult(search)),
       ...(lost.length > 0 && { lost }),
+      ...(stale.length > 0 && { stale }),
       ...this.#relation(search, number, runs),
     };
     const { task, result } = search.attempts.get(number)!;

@@ -137,6 +137,8 @@ export type EntryResult = {
    * variation of the entry reaches now. An example is "mark checkpoint".
    */
   readonly lost?: readonly string[];
+  /** Lists the types of message that the entry's stored faults name, but that no longer occur, as in "message vote". */
+  readonly stale?: readonly string[];
   /** Set if the run fails, but with none of the kinds of failure for which the corpus entry was kept. */
   readonly isOtherKind?: true;
   /**
@@ -177,6 +179,7 @@ const lineSchema = z.looseObject({
       unknownRuns: count.optional(),
       goneKinds: z.array(z.string()).optional(),
       lost: z.array(z.string()).optional(),
+      stale: z.array(z.string()).optional(),
     })
     .optional(),
   reason: z.string().optional(),

@@ -120,6 +120,12 @@ export function entryConcerns({ corpus, failureKinds = [], vacuous = [] }: Repor
       ({ scenario, id, mayBeObligation }) =>
         `corpus: entry ${id} of ${scenario} was kept for a design rule that has been deleted${mayBeObligation ? OR_OBLIGATION : ""}`,
     ),
+    ...(corpus?.stale ?? []).flatMap(({ scenario, id, messages }) =>
+      messages.map(
+        (name) =>
+          `corpus: a fault of entry ${id} of ${scenario} names the message ${JSON.stringify(name)}, which no longer occurs, so the entry may miss its bug. If the message was renamed, rename it in the entry too.`,
+      ),
+    ),
     ...refused.map(
       ({ scenario, id, reason }) =>
         `corpus: ${scenario} cannot run entry ${id}: ${reason.replace(/\s*\n\s*/g, " ")} Edit the entry, or remove it: ${command(`corpus remove ${id}`)}`,
