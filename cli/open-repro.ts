@@ -47,14 +47,16 @@ export type OpenedRepro = {
    * What has changed since the repro was recorded, such as the code or Seedbed's version. Each entry is one sentence.
    */
   readonly differences: readonly string[];
+  /** A sentence that names the scenario's file, if it was found elsewhere than at its recorded path. */
+  readonly elsewhere: readonly string[];
   /** Notes for the user that are not changes since the recording, such as which catalogued bug was applied. */
   readonly notices: readonly string[];
 };
 
 /**
  * Reads a repro and loads its scenario. The callback is called twice with what has changed since the repro was
- * recorded: first before the scenario is loaded, and then with the changes of its TLA+ specification and environment
- * variables. Throws UsageError.
+ * recorded: first before the scenario is loaded, also with the place of its file, and then with the changes of its TLA+
+ * specification and environment variables. Throws UsageError.
  */
 export async function openRepro(
   target: string,
@@ -62,7 +64,7 @@ export async function openRepro(
   onDifferences: (differences: readonly string[]) => void,
 ): Promise<OpenedRepro> {
   const repro = readRepro(target);
-  const located = locateScenario(repro, target, scenarioFile);
+  const located = locateScenario(repro, target, { given: scenarioFile });
   const bug = repro.bug === undefined ? null : mutantOf(target, repro.bug, repro.file);
   const differences = [
     ...editedParts(repro).map((part) => `${part} was edited after the failure was recorded`),
@@ -72,7 +74,7 @@ export async function openRepro(
       ? []
       : [`the patch of the bug ${bug.bug.id} has changed since the failure was recorded`]),
   ];
-  onDifferences(differences);
+  onDifferences([...located.elsewhere, ...differences]);
   const ref = { name: repro.scenario, file: located.file };
   const code = bug === null ? { execute, loadScenario } : await loadMutant(bug);
   const scenario = await scenarioOf(target, ref, code.loadScenario);
@@ -92,6 +94,7 @@ export async function openRepro(
     execute: code.execute,
     ...(bug === null ? {} : { runnerEntry: bug.runnerEntry }),
     differences: [...differences, ...later],
+    elsewhere: located.elsewhere,
     notices,
   };
 }

@@ -12,6 +12,7 @@ import { toolRoot, toolVersion } from "../../runtime/sources/version.ts";
 import { type Cataloged, loadScenario } from "../catalog.ts";
 import { changeEntries, fullId, type ListedEntry, withKept } from "../corpus/edit.ts";
 import { corpusIdOf } from "../corpus/file.ts";
+import { projectOf } from "../corpus/folders.ts";
 import { patchedFolder, patchFile } from "../corpus/patch-files.ts";
 import { locateScenario } from "../failures/locate.ts";
 import type { Repro } from "../failures/repro.ts";
@@ -32,6 +33,7 @@ export type CorpusVerifyOptions = Omit<VerifyOptions, "patched" | "unpatched"> &
   readonly workers: number;
   readonly isRenewing: boolean;
   readonly onStart: (entry: ListedEntry) => void;
+  readonly onNotice: (message: string) => void;
   readonly onResult: (verification: Verification) => void;
 };
 
@@ -82,7 +84,7 @@ async function verifyOne(
 ): Promise<void> {
   options.onStart(entry);
   const { repro } = entry;
-  const loaded = await scenarioOf(entry);
+  const loaded = await scenarioOf(entry, options.onNotice);
   if (typeof loaded === "string") return conclude({ entry, patch, status: "unusable", reason: loaded }, repro, options);
   const verifier = new EntryVerifier(repro, loaded, options);
   const finding = await verifier.verify();
@@ -92,9 +94,16 @@ async function verifyOne(
 }
 
 /** Loads the scenario of an entry, or returns the reason why it cannot be verified. */
-async function scenarioOf({ repro, file }: ListedEntry): Promise<Cataloged | string> {
+async function scenarioOf(
+  { repro, file }: ListedEntry,
+  onNotice: (message: string) => void,
+): Promise<Cataloged | string> {
   try {
-    const ref = { name: repro.scenario, file: locateScenario(repro, file).file };
+    // The corpus of another package of the repository belongs to that package's scenario, as its patches do.
+    const home = patchedFolder(file);
+    const located = locateScenario(repro, file, { from: projectOf(home) === projectOf(".") ? "." : home });
+    for (const each of located.elsewhere) onNotice(each);
+    const ref = { name: repro.scenario, file: located.file };
     const scenario = await loadScenario(ref);
     return isRealTime(scenario) ? "a patch cannot be applied to real processes" : { ref, scenario };
   } catch (error) {

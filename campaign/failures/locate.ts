@@ -6,9 +6,10 @@ import { toolVersion } from "../../runtime/sources/version.ts";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
+import { ancestorsOf, isWithin } from "../../runtime/files/paths.ts";
+import { projectOf } from "../corpus/folders.ts";
 import type { Repro } from "./repro.ts";
 import { changedSources, hashUserFile, type Sources } from "../../runtime/sources/sources.ts";
-import { isSameHash } from "../../runtime/sources/line-endings.ts";
 
 /** Maximum number of characters of a path in an error message. */
 const PLACE_MAX = 200;
@@ -18,26 +19,32 @@ export type ScenarioLocation = {
   readonly file: string | null;
   /** Hashes of the scenario's file and its imports. Empty for a built-in scenario. */
   readonly sources: Sources;
+  /** A sentence that names the file, if it is not at its recorded path under the working folder. Otherwise empty. */
+  readonly elsewhere: readonly string[];
 };
 
 /**
- * Finds the scenario file of a repro, unless `given` (`--scenario`) names it. Tries the recorded path if it is
- * absolute, then the working folder, then each folder above the repro, each also with the file's base name alone.
- * Returns the first file whose hashes match the repro, or else the first that exists. Throws a UsageError that lists
- * the paths tried.
+ * Finds the scenario file of a repro, unless `given` (`--scenario`) names it. The project around the folder `from` comes
+ * first. The hashes play no part, because a copy that is still as recorded lacks the fix that the user wants to try.
+ * Throws a UsageError that lists the paths tried.
  */
-export function locateScenario(repro: Repro, reproFile: string, given?: string): ScenarioLocation {
+export function locateScenario(
+  repro: Repro,
+  reproFile: string,
+  { given, from = "." }: { readonly given?: string | undefined; readonly from?: string } = {},
+): ScenarioLocation {
   if (given !== undefined) {
     if (!isFile(given)) throw new UsageError(`--scenario: there is no file ${quoted(given)}.`);
     return at(path.resolve(given));
   }
-  if (repro.file === null) return { file: null, sources: {} };
-  const places = candidates(repro.file, reproFile);
-  const present = places.filter(isFile);
-  const located = present.map(at);
-  const same = located.find(({ sources }) => isAsRecorded(repro.sources, sources));
-  const found = same ?? located[0];
-  if (found !== undefined) return found;
+  if (repro.file === null) return { file: null, sources: {}, elsewhere: [] };
+  const places = candidates(repro.file, reproFile, path.resolve(from));
+  const found = places.find(isFile);
+  if (found === path.resolve(repro.file)) return at(found);
+  if (found !== undefined) {
+    const [used, recorded] = [path.relative(".", found), repro.file].map(shortened);
+    return { ...at(found), elsewhere: [`the scenario is loaded from ${used}, and was recorded as ${recorded}`] };
+  }
   throw new UsageError(
     `${reproFile}: file: the scenario ${quoted(repro.scenario)} comes from ${quoted(repro.file)}, and there is no such file under the working folder ` +
       `or above the repro (looked at: ${places.slice(0, 4).map(shortened).join(", ")}${places.length > 4 ? ", …" : ""}). Give its current path with --scenario FILE.`,
@@ -62,24 +69,23 @@ function isFile(place: string): boolean {
 }
 
 function at(file: string): ScenarioLocation {
-  return { file, sources: hashUserFile(file) };
+  return { file, sources: hashUserFile(file), elsewhere: [] };
 }
 
-function isAsRecorded(then: Sources, now: Sources): boolean {
-  return Object.keys(now).every((name) => isSameHash(then[name], now[name]));
-}
-
-function candidates(recorded: string, reproFile: string): string[] {
-  const isAbsolute = path.isAbsolute(recorded);
-  const name = recorded.split(/[\\/]/).at(-1)!;
-  const wanted = isAbsolute ? [name] : [recorded, name];
-  const roots = [process.cwd()];
-  for (let folder = path.dirname(path.resolve(reproFile)); ; folder = path.dirname(folder)) {
-    roots.push(folder);
-    if (path.dirname(folder) === folder) break;
-  }
-  const places = roots.flatMap((root) => wanted.map((each) => path.resolve(root, each)));
-  return [...new Set(isAbsolute ? [recorded, ...places] : places)];
+/**
+ * Returns the places where a scenario's file may be, in the order in which they are tried. The recorded path is
+ * relative to the folder in which its campaign ran. That is `from`, a folder above it in its project, or a folder above
+ * the repro in the repro's git checkout. The file may also have moved, so its base name is tried in these folders too.
+ */
+function candidates(recorded: string, reproFile: string, from: string): string[] {
+  const project = projectOf(from);
+  const isInProject = (place: string): boolean => isWithin(place, project);
+  const above = ancestorsOf(path.dirname(path.resolve(reproFile)));
+  const checkout = above.findIndex((folder) => fs.existsSync(path.join(folder, ".git")));
+  const roots = [...ancestorsOf(from).filter(isInProject), ...(checkout < 0 ? above : above.slice(0, checkout + 1))];
+  const byPath = roots.map((root) => path.resolve(root, recorded));
+  const byName = roots.map((root) => path.resolve(root, recorded.split(/[\\/]/).at(-1)!));
+  return [...new Set([...byPath.filter(isInProject), byPath[0]!, ...byName.filter(isInProject), ...byPath, ...byName])];
 }
 
 /** Returns messages that describe which source files have changed since the repro was recorded. */

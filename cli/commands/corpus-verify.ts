@@ -42,6 +42,7 @@ export async function corpusVerifyCommand(args: VerifyArguments): Promise<number
   const entries = [...new Map(chosen.map((entry) => [fullId(entry), entry])).values()];
   const patched = entries.filter(({ repro }) => repro.kept?.bug !== undefined && repro.kept.known === undefined);
   const results: Verification[] = [];
+  const notices = new Set<string>();
   const interrupt = new AbortController();
   await withProgress(terminal, (show, clear) =>
     verifyEntries(patched, {
@@ -49,6 +50,11 @@ export async function corpusVerifyCommand(args: VerifyArguments): Promise<number
       isRenewing: args.renew,
       signal: interrupt.signal,
       onStart: (entry) => show(`verifying ${nameOf(entry)}, entry ${results.length + 1} of ${patched.length}`),
+      onNotice: (message) => {
+        clear();
+        if (!notices.has(message)) terminal.err(`${message}\n`);
+        notices.add(message);
+      },
       onResult: (result) => {
         clear();
         results.push(result);

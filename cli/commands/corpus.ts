@@ -187,6 +187,7 @@ async function kindsOf(file: string, inputs: readonly Repro["input"][]): Promise
   if (inputs.length === 0) return [];
   const { openRepro, recordedOptions } = await import("../open-repro.ts");
   const opened = await openRepro(file, undefined, () => {});
+  for (const each of opened.elsewhere) makeTerminal({}).err(`${each}\n`);
   const kinds: string[] = [];
   for (const input of inputs) {
     const run = await opened.execute(opened.entry.scenario, input, recordedOptions(opened));

@@ -136,7 +136,7 @@ async function conclude(
   ];
   if (args.json) {
     const digest = isSame ? [] : [`digest ${result.digest}, recorded ${repro.digest}`];
-    const warnings = [...notices, ...differences, ...digest, ...changed, ...warningsOf(result)];
+    const warnings = [...opened.elsewhere, ...notices, ...differences, ...digest, ...changed, ...warningsOf(result)];
     terminal.out(`${JSON.stringify({ ...result, wallMs, warnings }, null, 2)}\n`);
   } else {
     const at = args.scenario === undefined ? "" : ` ${shellFlag("--scenario", args.scenario)}`;

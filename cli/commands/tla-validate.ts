@@ -54,7 +54,8 @@ async function chosenRun(args: TlaValidateArguments): Promise<Chosen> {
   if (isReproFile(target)) {
     if (args.seed !== undefined || args.set.length > 0 || args.plan !== undefined)
       throw new UsageError("tla validate of a repro takes no --seed, --set or --plan: the file contains them.");
-    const { repro, entry } = await openRepro(target, undefined, () => {});
+    const { repro, entry, elsewhere } = await openRepro(target, undefined, () => {});
+    for (const each of elsewhere) makeTerminal(args).err(`${each}\n`);
     demandInput(entry.scenario, repro.input, reproPlaces(target));
     return { entry, input: repro.input, replay: `${toolCommand()} tla validate ${shellPath(target)}` };
   }

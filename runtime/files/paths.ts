@@ -10,3 +10,7 @@ export function ancestorsOf(folder: string): string[] {
   const parent = path.dirname(folder);
   return parent === folder ? [folder] : [folder, ...ancestorsOf(parent)];
 }
+
+export function isWithin(file: string, folder: string, separator: string = path.sep): boolean {
+  return file === folder || file.startsWith(folder.endsWith(separator) ? folder : folder + separator);
+}

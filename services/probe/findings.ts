@@ -5,7 +5,7 @@
 import * as path from "node:path";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
-import { GUEST_ROOT, isWithin, manifestFolder } from "../../runtime/guests/project/project.ts";
+import { GUEST_ROOT, manifestFolder } from "../../runtime/guests/project/project.ts";
 import { isNodeName } from "../../run/definition/node-names.ts";
 import { isAwsName } from "../../servers/aws/names.ts";
 import { SERVERS } from "../../servers/kinds.ts";
@@ -17,6 +17,7 @@ import { canServe, dataServiceIn, guessedIn } from "./aws.ts";
 import type { ProbeResult, ProbeRequest, MissingServer } from "./probe-result.ts";
 import type { Probe, UnservedConnection } from "./probe.ts";
 import { protocolOf } from "./protocols.ts";
+import { isWithin } from "../../runtime/files/paths.ts";
 
 /** Matches the commonly used Postgres extensions that PGlite provides. */
 const EXTENSIONS = /^(?:uuid-ossp|pgcrypto|citext|pg_trgm|unaccent|hstore|ltree|fuzzystrmatch|btree_gi(?:n|st))$/;

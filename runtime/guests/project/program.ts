@@ -12,8 +12,8 @@ import type { Replacements } from "../modules/replacements.ts";
 import { isPath, Resolver } from "../modules/resolver.ts";
 import { type Source, sourceOf } from "../modules/source.ts";
 import { firstBasesOf, isOwnProgram } from "./own-programs.ts";
-import { isHiddenFile, isWithin, manifestFolder, manifestOf, Project, packagesHolder, realOrNull } from "./project.ts";
-import { ancestorsOf, isInPackages } from "../../files/paths.ts";
+import { isHiddenFile, manifestFolder, manifestOf, Project, packagesHolder, realOrNull } from "./project.ts";
+import { ancestorsOf, isInPackages, isWithin } from "../../files/paths.ts";
 import { forgettable } from "../../user-code/reload.ts";
 
 export type GuestProgram = {

@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { isInPackages } from "../../files/paths.ts";
+import { isInPackages, isWithin } from "../../files/paths.ts";
 import { isMiscased } from "../../files/platform.ts";
 
 /** The path at which a guest sees the root directory of its program. */
@@ -128,10 +128,6 @@ export function packagesHolder(file: string): string | null {
 /** Returns the name of the innermost package that contains a file, or null for the project's own files. */
 export function packageOf(file: string): string | null {
   return /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(file)?.[1] ?? null;
-}
-
-export function isWithin(file: string, folder: string, separator: string = path.sep): boolean {
-  return file === folder || file.startsWith(folder.endsWith(separator) ? folder : folder + separator);
 }
 
 export type Manifest = {

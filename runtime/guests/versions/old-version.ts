@@ -10,10 +10,11 @@ import { runAs } from "../../guards/guards.ts";
 import { REVISION } from "../../engine/undecided.ts";
 import type { GuestOptions } from "../boot.ts";
 import { programOf, topOf } from "../project/program.ts";
-import { isWithin, realOrNull } from "../project/project.ts";
+import { realOrNull } from "../project/project.ts";
 import { providePackages } from "./packages.ts";
 import { exportRevision, link, VersionError } from "./revision.ts";
 import { forgettable } from "../../user-code/reload.ts";
+import { isWithin } from "../../files/paths.ts";
 
 /**
  * Selects the old version of a program. Give exactly one of `revision` and `directory`. Paths are relative to the

@@ -7,8 +7,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { shellIn } from "../../text/shell.ts";
 import { topOf } from "../project/program.ts";
-import { isWithin } from "../project/project.ts";
-import { ancestorsOf } from "../../files/paths.ts";
+import { ancestorsOf, isWithin } from "../../files/paths.ts";
 import { type Exported, link, VersionError } from "./revision.ts";
 
 const NPM_LOCK = "package-lock.json";
