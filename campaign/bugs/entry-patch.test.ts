@@ -55,7 +55,8 @@ test("a patch keeps its description, applies to a source with CRLF, and is recog
 test.each([
   ["a file outside the repository", diff("a/../../other.js", "b/../../other.js"), "there is no file"],
   ["an absolute path outside the repository", diff(path.join(outside, "other.js")), "there is no file"],
-  ["a new file", diff("/dev/null", "b/new.js"), 'it creates "b/new.js"'],
+  ["a new file that exists", diff("/dev/null", "b/src/störe.js"), "which already exists"],
+  ["a new file outside the repository", diff("/dev/null", "b/../../new.js"), "there is no file"],
   ["a Go program", diff("a/main.go", "b/main.go"), "patches of Go programs are not supported"],
   ["UTF-16 without a byte order mark", Buffer.from(CLEAN, "utf16le"), "Save the file as UTF-8"],
   ["a wrapped line", CLEAN.replace("-sync", "-\nsync"), "line 7 is in a hunk"],
@@ -63,6 +64,35 @@ test.each([
   ["no hunk", "", "this is not a unified diff"],
 ])("a patch with %s is refused", (_, patch, message) => {
   expect(() => read(patch)).toThrow(message);
+});
+
+const DELETION = "--- b/app/src/störe.js\n+++ /dev/null\n@@ -1 +0,0 @@\n-write();\n";
+const CREATION = "diff --git b/x a/x\n--- /dev/null\n+++ a/app/src/old/cache.js\n@@ -0,0 +1 @@\n+cache();\n";
+const RENAME = "diff --git a/x b/y\nrename from app/src/störe.js\nrename to app/src/old.js\n";
+const renamed = (text) => ({ "störe.js": null, "old.js": text });
+
+test.each([
+  ["deletes", DELETION, { "störe.js": null }],
+  ["creates", CREATION, { "old/cache.js": "cache();\n" }],
+  ["renames", RENAME, renamed(SOURCE)],
+  ["renames and edits", `${RENAME}index 1..2\n${diff("a/x", "b/y")}`, renamed("write();\n\nreply();\n")],
+])("a patch that %s a file does the same once it is stored", (_, patch, texts) => {
+  const patched = new Map(Object.entries(texts).map(([name, text]) => [path.join(project, "src", name), text]));
+  const { text, ...found } = read(patch);
+  expect(found).toEqual({ patched, isApplied: false });
+  expect(read(text)).toEqual({ text, ...found });
+});
+
+test("a patch that only deletes a missing file is already applied", () => {
+  expect(read(DELETION.replace("störe", "gone")).isApplied).toBe(true);
+});
+
+test("among functions that look alike, the line numbers decide where a patch applies, and whether it is applied", () => {
+  const source = (...syncs) => syncs.map((it) => `write();\n\n${it ? "sync();\n" : ""}reply();\n`).join("");
+  const ofSecond = CLEAN.replace("-1,4 +1,3", "-5,4 +5,3");
+  expect(read(ofSecond, source(true, true, false)).patched.get(file)).toBe(source(true, false, false));
+  expect(read(ofSecond, source(true, false, false)).isApplied).toBe(true);
+  expect(() => read(ofSecond, `// moved\n${source(true, true, false)}`)).toThrow("fits in 2 places");
 });
 
 test("each patch of Seedbed's own corpus applies to the sources, and belongs to an entry", () => {

@@ -6,23 +6,45 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
-import { ancestorsOf } from "../../runtime/files/paths.ts";
+import { ancestorsOf, isWithin } from "../../runtime/files/paths.ts";
 import { readTextFile } from "../../runtime/files/text-file.ts";
 import { portable } from "../../runtime/sources/sources.ts";
 import { PATCH_READING } from "../corpus/patch-files.ts";
-import { applyExactly, applyLoosely, type FilePatch, type Hunk, PatchError, parsePatch, reversed } from "./patch.ts";
+import {
+  applyAtLineNumbers,
+  applyExactly,
+  applyLoosely,
+  createdText,
+  fitsSomewhere,
+  type FilePatch,
+  type Hunk,
+  PatchError,
+  parsePatch,
+  reversed,
+} from "./patch.ts";
 
 /** A patch whose files were found in a project. */
 export type EntryPatch = {
   /** The patch with its description, and with paths that are relative to the project. */
   readonly text: string;
-  /** The patched text of each file, by its real path. Empty if `isApplied`. */
-  readonly patched: ReadonlyMap<string, string>;
+  /** The patched text of each file by its real path, or null if the patch deletes the file. Empty if `isApplied`. */
+  readonly patched: ReadonlyMap<string, string | null>;
   /** True if the project's files already contain the patch's changes. */
   readonly isApplied: boolean;
 };
 
-type Target = { readonly file: string; readonly hunks: readonly Hunk[]; readonly patched: string | null };
+/**
+ * A file's change with the absolute paths of the file before and after it. `from` is null for a new file, and `to` for a
+ * deleted one. `text` is the patched text, or null if the project already has the change.
+ */
+type Target = {
+  readonly from: string | null;
+  readonly to: string | null;
+  readonly hunks: readonly Hunk[];
+  readonly text: string | null;
+};
+
+type Read = (file: string) => string;
 
 const NO_FILE = "/dev/null";
 /**
@@ -39,50 +61,84 @@ export function readEntryPatch(file: string, project: string): EntryPatch {
   const home = path.resolve(project);
   const ofProgram = parsePatch(text).filter(({ from, to }) => !OF_CORPUS.test(to === NO_FILE ? from : to));
   if (ofProgram.length === 0) throw new PatchError("it changes only the files of the corpus");
-  // Skip the diffs that delete a whole file. The file does no harm if it stays, because the patch also removes every
-  // import of it.
-  const changes = ofProgram.filter(({ to }) => to !== NO_FILE);
-  if (changes.length === 0) throw new PatchError("it only deletes files");
-  const patched = new Map<string, string>();
-  const targets = changes.map((change) => {
-    const target = targetOf(
-      change,
-      home,
-      (each) => patched.get(fs.realpathSync(each)) ?? readTextFile(each, PATCH_READING),
-    );
-    if (target.patched !== null) patched.set(fs.realpathSync(target.file), target.patched);
+  const go = ofProgram.flatMap(namesOf).find((name) => name.endsWith(".go"));
+  if (go !== undefined) throw new PatchError(`it changes ${quoted(go)}, and patches of Go programs are not supported`);
+  const patched = new Map<string, string | null>();
+  const read: Read = (each) => patched.get(realPathOf(each)) ?? readTextFile(each, PATCH_READING);
+  // Git's paths are relative to the repository, and those of a stored patch to `home`. A file that exists shows which
+  // applies to the files that do not.
+  const upwards = foldersUpToRoot(home);
+  const isShown = (folder: string): boolean =>
+    ofProgram.some((change) => placesOf(change, [folder], home).some(isFile));
+  const likely = /^diff --git /m.test(text) ? upwards.toReversed() : upwards;
+  const bases = [...new Set([...likely.filter(isShown), ...likely])];
+  const all = ofProgram.map((change) => {
+    const target = targetOf(change, bases, home, read);
+    if (target.text === null) return target;
+    if (target.from !== null) patched.set(realPathOf(target.from), null);
+    if (target.to !== null) patched.set(realPathOf(target.to), target.text);
     return target;
   });
-  const applied = targets.find((target) => target.patched === null);
+  // A file that the patch deletes may have been deleted since, for another reason.
+  const targets = all.filter(({ to, text }) => patched.size === 0 || to !== null || text !== null);
+  const applied = targets.find((target) => target.text === null);
   if (applied !== undefined && patched.size > 0)
-    throw new PatchError(`${path.relative(".", applied.file)} already has its changes, and its other files do not`);
-  const description = text.slice(0, text.search(/^(diff |Index: |--- )/m));
-  const sections = targets.flatMap(({ file, hunks }) => {
-    const name = portable(path.relative(home, file));
-    return [`--- a/${name}`, `+++ b/${name}`, ...hunks.flatMap(({ header, lines }) => [header, ...lines])];
-  });
+    throw new PatchError(`${path.relative(".", applied.to!)} already has its changes, and its other files do not`);
+  const description = text.slice(0, text.search(/^(diff |Index: |--- |rename from )/m));
+  const sections = targets.flatMap((target) => sectionOf(target, home));
   return { text: `${description}${sections.join("\n")}\n`, patched, isApplied: applied !== undefined };
 }
 
-/**
- * Returns the file to which `change` applies, with its patched text. The text is null if the file is already patched.
- */
-function targetOf(change: FilePatch, home: string, read: (file: string) => string): Target {
+/** Returns the lines of a file's change in a stored patch, whose paths are relative to `home`. */
+function sectionOf(target: Target, home: string): string[] {
+  const [from, to] = [target.from, target.to].map((file) => file && portable(path.relative(home, file)));
+  const names = [`--- ${from ? `a/${from}` : NO_FILE}`, `+++ ${to ? `b/${to}` : NO_FILE}`];
+  const header = from && to && from !== to ? [`rename from ${from}`, `rename to ${to}`, ...names] : names;
+  return [...header, ...target.hunks.flatMap(({ header, lines }) => [header, ...lines])];
+}
+
+/** Finds the files to which `change` applies, and patches the text. `bases` are the folders that its paths may start in. */
+function targetOf(change: FilePatch, bases: readonly string[], home: string, read: Read): Target {
   const { hunks } = change;
-  const files = filesNamedIn(change, home);
-  const ways = [
-    (name: string, text: string): string => applyExactly(name, text, hunks),
-    (name: string, text: string): null => {
-      applyExactly(name, text, hunks.map(reversed));
-      return null;
-    },
-    (name: string, text: string): string => applyLoosely(name, text, hunks),
+  if (change.from !== NO_FILE && change.to !== NO_FILE && !change.isRename) {
+    const files = placesOf(change, [...foldersUpToRoot(home), "."], home).filter(isFile);
+    if (files.length === 0) throw noSuchFile(change.to);
+    const { file, text } = edited(files, hunks, read);
+    return { from: file, to: file, hunks, text };
+  }
+  const [from = null, to = null] = [change.from, change.to].map((name) =>
+    name === NO_FILE ? null : placeOf(name, bases, home),
+  );
+  if (to === null) return { from, to, hunks, text: isFile(from!) ? "" : null };
+  if (isFile(to)) {
+    if (from === null ? read(to).trimEnd() === createdText(hunks).trimEnd() : !isFile(from))
+      return { from, to, hunks, text: null };
+    throw new PatchError(`it creates ${quoted(path.relative(".", to))}, which already exists`);
+  }
+  if (from === null) return { from, to, hunks, text: createdText(hunks) };
+  if (!isFile(from)) throw noSuchFile(change.from);
+  return { from, to, hunks, text: edited([from], hunks, read).text ?? read(from) };
+}
+
+/**
+ * Applies hunks to the first of `files` that they fit. The returned text is null if that file is already patched.
+ * Similar code may fit a hunk in one place and its reverse in another, so matching line numbers count first.
+ */
+function edited(files: readonly string[], hunks: readonly Hunk[], read: Read): { file: string; text: string | null } {
+  const undoing = hunks.map(reversed);
+  const ways: readonly ((name: string, text: string) => string | null | undefined)[] = [
+    (_, text) => applyAtLineNumbers(text, hunks) ?? undefined,
+    (_, text) => (applyAtLineNumbers(text, undoing) === null ? undefined : null),
+    (name, text) => applyExactly(name, text, hunks),
+    (_, text) => (fitsSomewhere(text, undoing) && !fitsSomewhere(text, hunks) ? null : undefined),
+    (name, text) => applyLoosely(name, text, hunks),
   ];
   let misfit: unknown;
   for (const apply of ways)
     for (const file of files)
       try {
-        return { file, hunks, patched: apply(path.relative(".", file), read(file)) };
+        const text = apply(path.relative(".", file), read(file));
+        if (text !== undefined) return { file, text };
       } catch (error) {
         if (!(error instanceof PatchError || error instanceof UsageError)) throw error;
         if (file === files[0]) misfit = error;
@@ -91,22 +147,45 @@ function targetOf(change: FilePatch, home: string, read: (file: string) => strin
 }
 
 /**
- * Returns the existing files to which a file's diff may refer, the likeliest first. Git's paths have a prefix such as
- * `a/`, and are relative to the repository. The paths of `diff -u` are relative to where it ran, and either of the two
- * may name a backup copy.
+ * Returns the paths in the repository to which a file's diff may refer, the likeliest first. Git's paths have a prefix
+ * such as `a/`. The paths of `diff -u` are relative to where it ran, and either of the two may name a backup copy.
  */
-function filesNamedIn({ from, to }: FilePatch, home: string): string[] {
-  if (from === NO_FILE) throw new PatchError(`it creates ${quoted(to)}. Put that code into a file that exists`);
-  if (to.endsWith(".go"))
-    throw new PatchError(`it changes ${quoted(to)}, and patches of Go programs are not supported`);
-  const folders = foldersUpToRoot(home);
-  const names = [to, from].flatMap((name) => [name.replace(/^[^/\\.][^/\\]*[/\\]/, ""), name]);
-  const ordered = /^[ab]\//.test(to) ? names : [to, from, ...names];
-  const places = ordered.flatMap((name) => [...folders, "."].map((folder) => path.resolve(folder, name)));
-  const inside = [...new Set(places)].filter((place) => ancestorsOf(place).includes(folders.at(-1)!));
-  const files = inside.filter((place) => fs.existsSync(place) && fs.statSync(place).isFile());
-  if (files.length > 0) return files;
-  throw new PatchError(`there is no file ${quoted(to.replace(/^[ab]\//, ""))} in the project`);
+function placesOf(change: Pick<FilePatch, "from" | "to">, folders: readonly string[], home: string): string[] {
+  const given = namesOf(change);
+  const names = given.flatMap((name) => [name.replace(/^[^/\\.][^/\\]*[/\\]/, ""), name]);
+  const ordered = /^[ab]\//.test(given[0]!) ? names : [...given, ...names];
+  const places = ordered.flatMap((name) => folders.map((folder) => path.resolve(folder, name)));
+  const root = foldersUpToRoot(home).at(-1)!;
+  return [...new Set(places)].filter((place) => isWithin(place, root));
+}
+
+/** Returns the path of a file that may not exist: the first place that has the file, or else the most of its folders. */
+function placeOf(name: string, bases: readonly string[], home: string): string {
+  const bare = name.replace(/^[ab]\//, "./");
+  const places = placesOf({ from: NO_FILE, to: bare }, bases, home);
+  const missing = (place: string): number => ancestorsOf(place).findIndex((each) => fs.existsSync(each));
+  const [place] = places.sort((x, y) => missing(x) - missing(y));
+  if (place === undefined) throw noSuchFile(name);
+  return place;
+}
+
+function namesOf({ from, to }: Pick<FilePatch, "from" | "to">): string[] {
+  return [to, from].filter((name) => name !== NO_FILE);
+}
+
+function isFile(place: string): boolean {
+  return fs.existsSync(place) && fs.statSync(place).isFile();
+}
+
+/** Resolves the symbolic links in a path, whose last parts need not exist. */
+function realPathOf(place: string): string {
+  return fs.existsSync(place)
+    ? fs.realpathSync(place)
+    : path.join(realPathOf(path.dirname(place)), path.basename(place));
+}
+
+function noSuchFile(name: string): PatchError {
+  return new PatchError(`there is no file ${quoted(name.replace(/^[ab]\//, ""))} in the project`);
 }
 
 /**

@@ -14,15 +14,23 @@ export class PatchError extends Error {
 /** A hunk's `@@` line, and its other lines, each of which begins with " ", "-" or "+". */
 export type Hunk = { readonly header: string; readonly lines: readonly string[] };
 
-/** The changes to one file. `from` and `to` are its names in the lines `---` and `+++`, with any prefix such as `a/`. */
-export type FilePatch = { readonly from: string; readonly to: string; readonly hunks: readonly Hunk[] };
+/**
+ * The changes to one file. `from` and `to` are its names in the lines `---` and `+++`, with any prefix such as `a/`.
+ * `isRename` is set if git's header says that the file moves. Such a change may have no hunk.
+ */
+export type FilePatch = {
+  readonly from: string;
+  readonly to: string;
+  readonly hunks: readonly Hunk[];
+  readonly isRename?: true;
+};
 
 /** `applyLoosely` applies a change only within this many lines of a line that matches its context. */
 const NEAR_LINES = 10;
 
 /** Parses a unified diff. Throws PatchError if the text is not a unified diff. */
 export function parsePatch(text: string): FilePatch[] {
-  const files: { from: string; to: string; hunks: Hunk[] }[] = [];
+  const files: { from: string; to: string; hunks: Hunk[]; isRename?: true }[] = [];
   const lines = text.split("\n");
   let hunk: string[] | null = null;
   // Treat an empty line as a context line whose leading space an editor has stripped, but only if the hunk continues
@@ -30,8 +38,15 @@ export function parsePatch(text: string): FilePatch[] {
   let emptyLines = 0;
   for (let i = 0; i < lines.length; i++) {
     const line = lines[i]!;
-    if (line.startsWith("--- ") && lines[i + 1]?.startsWith("+++ ")) {
-      files.push({ from: nameIn(line), to: nameIn(lines[++i]!), hunks: [] });
+    if (line.startsWith("rename from ") && lines[i + 1]?.startsWith("rename to ")) {
+      const [from, to] = [line, lines[++i]!].map((each) => nameIn(each.replace(/^rename \w+ /, "")));
+      files.push({ from: `a/${from}`, to: `b/${to}`, hunks: [], isRename: true });
+      hunk = null;
+      // Skip the second pair of names, which precedes the hunks of a file that also changes.
+      if (lines[i + 1]?.startsWith("index ")) i++;
+      if (lines[i + 1]?.startsWith("--- ")) i += 2;
+    } else if (line.startsWith("--- ") && lines[i + 1]?.startsWith("+++ ")) {
+      files.push({ from: nameIn(line.slice(4)), to: nameIn(lines[++i]!.slice(4)), hunks: [] });
       hunk = null;
     } else if (line.startsWith("@@")) {
       const file = files.at(-1);
@@ -45,14 +60,14 @@ export function parsePatch(text: string): FilePatch[] {
       throw new PatchError(`line ${i + 1} is in a hunk, and does not begin with a space, "-" or "+"`);
     emptyLines = line === "" ? emptyLines + 1 : 0;
   }
-  if (files.length === 0 || files.some(({ hunks }) => hunks.length === 0))
+  if (files.length === 0 || files.some(({ hunks, isRename }) => hunks.length === 0 && !isRename))
     throw new PatchError("this is not a unified diff");
   return files;
 }
 
-/** Returns the file's name in a header line. `diff` appends a time to it, and git quotes unusual names as C does. */
+/** Returns the file's name in the rest of a header line. `diff` appends a time to it, and git quotes unusual names as C does. */
 function nameIn(header: string): string {
-  const name = header.slice(4).split("\t")[0]!.trim();
+  const name = header.split("\t")[0]!.trim();
   if (!name.startsWith('"')) return name;
   const bytes = Buffer.from(name.slice(1, -1))
     .toString("latin1")
@@ -90,6 +105,34 @@ export function applyExactly(path: string, text: string, hunks: readonly Hunk[])
   return lines.join("\n");
 }
 
+/** Applies hunks at their own line numbers. Returns null unless the context and removed lines of each match there. */
+export function applyAtLineNumbers(text: string, hunks: readonly Hunk[]): string | null {
+  const lines = text.split("\n");
+  for (const hunk of hunks.toReversed()) {
+    const before = without("+", hunk.lines);
+    const start = startOf(hunk);
+    if (before.length === 0 || !before.every((line, i) => lines[start + i] === line)) return null;
+    lines.splice(start, before.length, ...without("-", hunk.lines));
+  }
+  return lines.join("\n");
+}
+
+/** Returns true if the context and removed lines of each hunk match in at least one place. */
+export function fitsSomewhere(text: string, hunks: readonly Hunk[]): boolean {
+  const lines = text.split("\n");
+  return hunks.every((hunk) => placesOf(without("+", hunk.lines), lines).length > 0);
+}
+
+/** Returns the text of the file that these hunks create. */
+export function createdText(hunks: readonly Hunk[]): string {
+  return hunks.flatMap(({ lines }) => without("-", lines).map((line) => `${line}\n`)).join("");
+}
+
+/** Returns the index of a hunk's first line in the file from which the patch was made. */
+function startOf({ header }: Hunk): number {
+  return Number(/-(\d+)/.exec(header)?.[1]) - 1;
+}
+
 /**
  * Applies hunks to a text whose context lines may have been edited. Each block of changed lines is applied where its
  * removed lines match. Among several such places, the one with the most matching context lines is chosen. Indentation
@@ -107,7 +150,10 @@ export function applyLoosely(path: string, text: string, hunks: readonly Hunk[])
 
 /** Returns the hunk that undoes a hunk. */
 export function reversed({ header, lines }: Hunk): Hunk {
-  return { header, lines: lines.map((line) => line.replace(/^[+-]/, (sign) => (sign === "+" ? "-" : "+"))) };
+  return {
+    header: header.replace(/-(\S+) \+(\S+)/, "-$2 +$1"),
+    lines: lines.map((line) => line.replace(/^[+-]/, (sign) => (sign === "+" ? "-" : "+"))),
+  };
 }
 
 /**
@@ -119,9 +165,10 @@ type Change = Readonly<Record<"above" | "removed" | "added" | "below", readonly 
   readonly formerAt: number;
 };
 
-function changesOf({ header, lines }: Hunk): Change[] {
+function changesOf(hunk: Hunk): Change[] {
+  const { lines } = hunk;
   const old = (from: number, to?: number): string[] => without("+", lines.slice(from, to)).map((line) => line.trim());
-  const start = Number(/-(\d+)/.exec(header)?.[1]) - 1;
+  const start = startOf(hunk);
   const signs = lines.map((line) => line[0]).join("");
   return [...signs.matchAll(/[+-]+/g)].map(({ index, 0: { length } }) => ({
     above: old(0, index).reverse(),

@@ -15,8 +15,18 @@ const CODE = [
   ...["js", "mjs", "cjs", "jsx", "ts", "mts", "cts", "tsx", "sql"].map((extension) => `:(top)*.${extension}`),
   ...["*.test.*", "*.spec.*"].map((pattern) => `:(top,exclude)${pattern}`),
 ];
-/** Makes git write a plain patch of the modified files, whatever the user has configured. */
-const PLAIN = "--diff-filter=M --no-color --no-ext-diff --no-textconv --no-relative --unified=3".split(" ");
+/**
+ * Selects the new files that count as part of a fix. A program finds its migrations by listing their folder. Any other
+ * new file is unused once the reversed fix has removed its imports, and may well belong to the test.
+ */
+const MIGRATIONS = [":(top)*.sql", ":(top,icase)*migrations/*"];
+/** Makes git write a plain patch, whatever the user has configured. */
+const PLAIN = "--no-renames --no-color --no-ext-diff --no-textconv --no-relative --unified=3".split(" ");
+/** The changes that count as part of a fix, each as git's `--diff-filter` and pathspecs. */
+const CHANGES = [
+  { filter: "--diff-filter=MD", paths: CODE },
+  { filter: "--diff-filter=A", paths: MIGRATIONS },
+];
 const PREFIXES = ["--src-prefix=a/", "--dst-prefix=b/"];
 
 /**
@@ -41,16 +51,24 @@ export function reversedFix(
     return failedHashes.some((then) => isSameHash(then, now));
   };
   const reverseOf = (source: string, ...revisions: string[]): ReversedFix | null => {
-    const diff = (paths: readonly string[], ...flags: string[]): string =>
-      git("diff", "-R", ...PLAIN, ...flags, ...revisions, "--", ...paths);
-    const files = diff(CODE, "--name-only", "-z")
-      .split("\0")
-      .filter((name) => name !== "" && !isAsItFailed(name));
-    if (files.length === 0) return null;
-    const patch = diff(
-      files.map((name) => `:(top,literal)${name}`),
-      ...PREFIXES,
+    const namesIn = (listing: string): string[] =>
+      listing.split("\0").filter((name) => name !== "" && !isAsItFailed(name));
+    const tracked = CHANGES.flatMap(({ filter, paths }) =>
+      namesIn(git("diff", ...PLAIN, filter, "--name-only", "-z", ...revisions, "--", ...paths)),
     );
+    // Untracked migrations count only next to committed ones, because the whole test may be untracked.
+    const untracked = (
+      revisions.length > 1 ? [] : namesIn(git("ls-files", "-oz", "--exclude-standard", "--full-name", ...MIGRATIONS))
+    ).filter(
+      (name) => name.includes("/") && git("ls-tree", "--full-tree", "HEAD", `${path.posix.dirname(name)}/`) !== "",
+    );
+    const files = [...tracked, ...untracked];
+    if (files.length === 0) return null;
+    const literal = tracked.map((name) => `:(top,literal)${name}`);
+    const patch = [
+      ...(tracked.length === 0 ? [] : [git("diff", "-R", ...PLAIN, ...PREFIXES, ...revisions, "--", ...literal)]),
+      ...untracked.map((name) => deletionOf(name, fs.readFileSync(path.join(root, name), "utf8"))),
+    ].join("");
     const changed = new Set(changedLinesOf(patch));
     const isTaken = patches
       .map(changedLinesOf)
@@ -62,17 +80,21 @@ export function reversedFix(
   const failedAt = failures.map(({ commit }) => commit?.id ?? "");
   if (uncommitted !== null || !failedAt.every((id) => /^[\da-f]+$/.test(id))) return uncommitted;
   const newer = ["HEAD", ...failedAt.map((id) => `^${id}`)];
-  const commit = git(
-    "log",
-    "-1",
-    "--diff-filter=M",
-    "--no-show-signature",
-    "--format=%h",
-    ...newer,
-    "--",
-    ...CODE,
-  ).trim();
-  return commit === "" ? null : reverseOf(`commit ${commit}`, `${commit}~`, commit);
+  const latest = (...words: string[]): string =>
+    git("log", "-1", "--topo-order", "--no-renames", "--no-show-signature", "--format=%h", ...words).trim();
+  const commits = CHANGES.flatMap(({ filter, paths }) => latest(filter, ...newer, "--", ...paths) || []);
+  if (commits.length === 0) return null;
+  const commit = latest(...commits, "--");
+  return reverseOf(`commit ${commit}`, `${commit}~`, commit);
+}
+
+/** Returns the patch that deletes the file `name` with this text. */
+function deletionOf(name: string, text: string): string {
+  const lines = text
+    .replace(/\n$/, "")
+    .split("\n")
+    .map((line) => `-${line}\n`);
+  return `diff --git a/${name} b/${name}\n--- a/${name}\n+++ /dev/null\n@@ -1,${lines.length} +0,0 @@\n${lines.join("")}`;
 }
 
 /** Returns the lines that a patch adds or removes, each with its sign and without its indentation. */

@@ -17,7 +17,7 @@ import { patchedFolder, patchFile } from "../corpus/patch-files.ts";
 import { locateScenario } from "../failures/locate.ts";
 import type { Repro } from "../failures/repro.ts";
 import { Executor } from "../workers/executor.ts";
-import { readEntryPatch } from "./entry-patch.ts";
+import { type EntryPatch, readEntryPatch } from "./entry-patch.ts";
 import { PatchError } from "./patch.ts";
 import { EntryVerifier, type Finding, type VerifyOptions } from "./verify-entry.ts";
 
@@ -67,7 +67,7 @@ export async function verifyEntries(entries: readonly ListedEntry[], options: Co
 }
 
 /** Returns the patched text of each file by its real path, or the reason why the patch cannot be applied. */
-function patchedTexts(patch: string, project: string): ReadonlyMap<string, string> | string {
+function patchedTexts(patch: string, project: string): EntryPatch["patched"] | string {
   try {
     const { patched, isApplied } = readEntryPatch(patch, project);
     return isApplied ? "the sources already contain its changes, so the bug is not fixed" : patched;

@@ -1,4 +1,4 @@
 export const OVERLAY_VARIABLE: string;
-export function writeOverlay(into: string, given: ReadonlyMap<string, string>): void;
+export function writeOverlay(into: string, given: ReadonlyMap<string, string | null>): void;
 export function overlayFolder(): string | null;
 export function overlaidText(file: string): string | undefined;

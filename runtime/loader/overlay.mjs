@@ -1,4 +1,4 @@
-// An overlay substitutes the text of some source files for a process and its children, and leaves the files on disk
+// An overlay changes, adds or hides some source files for a process and its children, and leaves the files on disk
 // unchanged. It is a folder that contains the substitute texts, and also the bundles built from them.
 //
 // This file is also the loader hook that applies the overlay. Node calls it in the main thread or, on old versions, in
@@ -7,6 +7,7 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
+import { overlayNames } from "./overlay-names.mjs";
 
 /** The environment variable that holds the path of the overlay's folder. */
 export const OVERLAY_VARIABLE = "SEEDBED_OVERLAY";
@@ -14,8 +15,13 @@ export const OVERLAY_VARIABLE = "SEEDBED_OVERLAY";
 const TEXTS = "texts.json";
 const folder = process.env[OVERLAY_VARIABLE] || null;
 const texts = new Map(folder === null ? [] : JSON.parse(fs.readFileSync(path.join(folder, TEXTS), "utf8")));
+/** The files of the overlay that are not on the disk. */
+const added = new Set([...texts.keys()].filter((file) => texts.get(file) !== null && !fs.existsSync(file)));
 
-/** Creates an overlay in the folder `into`. `given` maps real, absolute file paths to their substitute texts. */
+/**
+ * Creates an overlay in the folder `into`. `given` maps real, absolute file paths to their substitute texts, or to null
+ * for a file that is to be absent.
+ */
 export function writeOverlay(into, given) {
   fs.mkdirSync(into, { recursive: true });
   fs.writeFileSync(path.join(into, TEXTS), JSON.stringify([...given]));
@@ -28,7 +34,7 @@ export function overlayFolder() {
 
 /** Returns the overlay's text for a file, or undefined if the overlay does not replace that file. */
 export function overlaidText(file) {
-  return texts.get(file);
+  return texts.get(file) ?? undefined;
 }
 
 let areReadsOverlaid = false;
@@ -46,6 +52,8 @@ export function overlayReads() {
     encoding === "utf8" ? texts.get(file instanceof URL ? fileURLToPath(file) : file) : undefined;
   fs.readFileSync = (file, encoding) => textOf(file, encoding) ?? readFileSync(file, encoding);
   promises.readFile = async (file, encoding) => textOf(file, encoding) ?? readFile(file, encoding);
+  const hidden = new Set([...texts.keys()].filter((file) => texts.get(file) === null));
+  if (added.size + hidden.size > 0) overlayNames({ added, hidden, texts, folder, model: path.join(folder, TEXTS) });
   syncBuiltinESMExports();
 }
 
@@ -53,9 +61,18 @@ export function initialize() {
   overlayReads();
 }
 
+export function resolve(specifier, context, nextResolve) {
+  const isPath = added.size > 0 && /^(\.\.?\/|\/|file:)/.test(specifier) && URL.canParse(specifier, context.parentURL);
+  const url = isPath ? new URL(specifier, context.parentURL) : null;
+  if (url?.protocol === "file:" && added.has(fileURLToPath(url))) return { url: url.href, shortCircuit: true };
+  return nextResolve(specifier, context);
+}
+
 export function load(url, context, nextLoad) {
-  const loaded = nextLoad(url, context);
-  const source = url.startsWith("file:") ? texts.get(fileURLToPath(url)) : undefined;
+  const file = url.startsWith("file:") ? fileURLToPath(url) : null;
+  const source = overlaidText(file);
+  // Node reads a file from the disk only if the context has no source.
+  const loaded = nextLoad(url, added.has(file) ? { ...context, source } : context);
   if (source === undefined) return loaded;
   // A result without a source means that the CommonJS loader will read the file, through the patched node:fs.
   const overlaid = (result) => (result.source == null ? result : { ...result, source });

@@ -123,3 +123,26 @@ test("a bug in a hard-linked package of an unmodified program is verified, and i
   expect(await tool(VERIFY)).toContain("1 entry: 1 live");
   expect(fs.readFileSync(installed, "utf8")).toBe(library("value >= 15"));
 });
+
+const FINDS_BUG = `const fs = require("node:fs");
+const isFixed = fs.readdirSync(__dirname + "/../migrations").includes("2.sql");
+`;
+
+test.each([
+  ["an unmodified program", 'guestClient("./client.cjs")'],
+  ["a program that the scenario imports", "(host) => ({ invoke: (operation) => invoke(operation, host) })"],
+])("the offered patch of %s removes the fix's migration, and restores the file that it deleted", async (_, client) => {
+  const { cwd, write, tool, id } = project(client);
+  const shows = "exports.echo = (value) => (isFixed ? value : wrong(value));\n";
+  write("migrations/1.sql", "CREATE TABLE t (a int);\n");
+  write("library/old/wrong.js", "module.exports = (value) => -1 - value;\n");
+  write("library/index.js", `${FINDS_BUG}const wrong = require("./old/wrong");\n${shows}`);
+  execSync("git add . && git -c user.name=t -c user.email=t@example.com commit -qm bug", { cwd });
+  await tool(`${CAMPAIGN} --seeds 1 --bail`, 1);
+  await tool("keep 1 --known open");
+  write("migrations/2.sql", "CREATE UNIQUE INDEX ON t (a);\n");
+  write("library/index.js", `${FINDS_BUG}const wrong = (value) => value;\n${shows}`);
+  fs.rmSync(path.join(cwd, "library/old"), { recursive: true });
+  await tool(/seedbed (keep .*)/.exec(await tool(`corpus fixed ${await id()}`))[1]);
+  expect(await tool(VERIFY)).toContain("1 live");
+});
