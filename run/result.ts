@@ -239,15 +239,18 @@ export type Tested = {
 export type Remark = {
   readonly kind:
     | "untested-liveness"
+    | "skipped-invariants"
     | "busy-timer"
     | "at-rest"
     | "uncaught-error"
     | "postgres-engine"
     | "added-fault"
     | "undecided-crashes";
-  /** What the remark is about: functions, a timer, a message, a host, an engine or a fault kind. */
+  /** What the remark is about: functions, a timer, a message, a host, a field, an engine or a fault kind. */
   readonly subject: string;
   readonly remedy: string;
+  /** For "skipped-invariants": the `count` of checks that were left out, and the number `of` checks that were due. */
+  readonly share?: { readonly count: number; readonly of: number };
 };
 
 export type RunResult = {

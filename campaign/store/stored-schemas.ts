@@ -78,7 +78,12 @@ export const testedSchema: z.ZodType = z.looseObject({
   openCallsWithFaults: thrown.optional(),
 });
 
-const remark = { kind: z.string(), subject: z.string(), remedy: z.string() };
+const remark = {
+  kind: z.string(),
+  subject: z.string(),
+  remedy: z.string(),
+  share: z.looseObject({ count, of: count }).optional(),
+};
 export const remarkSchema: z.ZodType = z.looseObject(remark);
 
 const run = { seed: z.string(), property: z.string(), repro: z.string().nullable() };

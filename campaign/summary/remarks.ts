@@ -25,7 +25,10 @@ export class RemarkSum {
     for (const [key, remark] of new Map(keyed.toReversed())) {
       const before = this.#byKey.get(key);
       const first = before && compareSeeds(before.seed, line.seed) <= 0 ? before : { ...remark, ...referenceTo(line) };
-      this.#byKey.set(key, { ...first, runs: (before?.runs ?? 0) + 1, events: (before?.events ?? 0) + line.events });
+      const { count = 0, of = 0 } = before?.share ?? {};
+      const share = remark.share && { share: { count: count + remark.share.count, of: of + remark.share.of } };
+      const sums = { runs: (before?.runs ?? 0) + 1, events: (before?.events ?? 0) + line.events, ...share };
+      this.#byKey.set(key, { ...first, ...sums });
     }
   }
 

@@ -21,6 +21,8 @@ const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
     failed > 0
       ? null
       : `untested: liveness in ${counted(runs, "run")} of ${name}, where ${subject} only threw expected errors after healing (${remedy})`,
+  "skipped-invariants": ({ subject, runs, remedy, share: { count, of } = { count: 0, of: 1 } }, { name }) =>
+    `untested: ${Math.ceil((100 * count) / of)}% of the checks of invariants in ${counted(runs, "run")} of ${name}, because they read too much, above all ${subject} (${remedy})`,
   "busy-timer": ({ subject, events, remedy }, report) =>
     events * 2 > report.events ? `note: ${subject} caused most events of ${report.name} (${remedy})` : null,
   // A single atRest() message needs no line here, because the failure's own block shows it.

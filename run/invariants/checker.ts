@@ -1,7 +1,9 @@
 /**
  * Decides when the invariants of one system are evaluated: after each event that has changed something that they read.
- * Traversing a large state after every event would make a run's time quadratic. So each event adds to a budget, and
- * evaluations are postponed while it is spent. An evaluation always sees the current states of all hosts.
+ * Traversing a large state after every event would make a run's time quadratic. So each event adds to two budgets. The
+ * first pays for whole copies of the states, which the trace shows. While it is spent, the second pays for partial
+ * copies (copies.ts), in which only the fields that invariants read cost anything. While both are spent, the check is
+ * left out, unless a call has completed. An evaluation always sees the current states of all hosts.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import type { Invalid } from "../../checkers/verdict.ts";
@@ -17,7 +19,7 @@ import { HostStates } from "./host-states.ts";
 import { CALLS, type Invariant, type Moment } from "./invariant.ts";
 
 /**
- * The budget for evaluating invariants, counted in values visited while the hosts' states are copied. It starts at
+ * Each budget for evaluating invariants, counted in values visited while the hosts' states are copied. It starts at
  * `atStart`, and each event adds `perEvent`.
  */
 const VISITS = { atStart: 30_000, perEvent: 50 };
@@ -30,10 +32,15 @@ export class InvariantChecker {
   readonly #control: Control;
   readonly #onFailure: () => void;
   readonly #calls: ClientCalls = new ClientCalls();
-  #budget: number = VISITS.atStart;
+  readonly #budgets: { whole: number; partial: number } = { whole: VISITS.atStart, partial: VISITS.atStart };
+  /** How often a check was due, and how often the budgets did not allow it. */
+  readonly checks: { due: number; leftOut: number } = { due: 0, leftOut: 0 };
   /** The states at the latest evaluation. */
   #checked: ClusterState["states"] = {};
+  /** The states at the latest evaluation on whole copies. */
+  #checkedWhole: ClusterState["states"] = {};
   #hasNewCalls = false;
+  #hasCompletedCall = false;
   /** True if a host has gone down or was wiped since the latest evaluation. */
   #hasFault = false;
 
@@ -46,6 +53,7 @@ export class InvariantChecker {
   noteCall(host: string, record: CallRecord, event: HistoryEvent): void {
     this.#calls.record(host, record, event);
     this.#hasNewCalls = true;
+    this.#hasCompletedCall ||= event.type !== "invoke";
   }
 
   noteLifecycle(host: string, change: LifecycleChange): void {
@@ -61,12 +69,32 @@ export class InvariantChecker {
     this.#check(null);
     this.states.latest.clear();
     this.#checked = {};
+    this.#checkedWhole = {};
   }
 
   afterEvent(owner: Incarnation | null): void {
-    this.#budget += VISITS.perEvent;
+    const budgets = this.#budgets;
+    budgets.whole += VISITS.perEvent;
+    budgets.partial += VISITS.perEvent;
     const isStarting = owner !== null && this.states.touch(owner);
-    if (isStarting || this.#hasFault || this.#budget > this.states.copier.visits) this.#check(owner?.hostName ?? null);
+    const host = owner?.hostName ?? null;
+    const isDue = this.invariants.length > 0 && (this.states.isStale || (this.#hasNewCalls && this.#readsCalls));
+    if (isDue) this.checks.due++;
+    if (isStarting || this.#hasFault || budgets.whole > 0) budgets.whole -= this.#check(host);
+    else if (!isDue) this.#hasCompletedCall = false;
+    else if (budgets.partial > 0) budgets.partial -= this.#check(host, true);
+    else if (this.#hasCompletedCall) this.#check(host, true);
+    else this.checks.leftOut++;
+  }
+
+  get #readsCalls(): boolean {
+    return this.invariants.some((invariant) => invariant.dependsOn(CALLS));
+  }
+
+  /** Returns the name of the largest input that the invariants read: a field of a state, or `calls`. */
+  largestInput(): string {
+    const { name, size } = this.states.largestRead();
+    return this.#readsCalls && this.#calls.all.length > size ? "calls" : name;
   }
 
   /** Call this at the end of the run. It performs any postponed evaluation, and checks again for misspelt fields. */
@@ -76,17 +104,22 @@ export class InvariantChecker {
   }
 
   /**
-   * Evaluates the invariants whose inputs have changed. `host` has just executed an event, and is named in the trace.
+   * Evaluates the invariants whose inputs have changed, and returns the cost in visits. `host` has just executed an
+   * event, and is named in the trace.
    */
-  #check(host: string | null): void {
-    this.states.refresh();
-    const { changed, started, mistake } = this.states;
-    if (changed.size === 0 && !this.#hasNewCalls && !this.#hasFault && mistake === null) return;
-    if (this.failure === null && this.invariants.length > 0) this.#evaluate(host);
+  #check(host: string | null, isPartial = false): number {
+    const { copier, changed, started } = this.states;
+    const visits = copier.visits;
+    this.states.refresh(isPartial);
+    const hasNews = changed.size > 0 || this.#hasNewCalls || this.#hasFault || this.states.mistake !== null;
+    if (hasNews && this.failure === null && this.invariants.length > 0) this.#evaluate(host);
+    if (!isPartial) this.#checkedWhole = this.#checked;
     changed.clear();
     started.clear();
     this.#hasNewCalls = false;
+    this.#hasCompletedCall = false;
     this.#hasFault = false;
+    return copier.visits - visits;
   }
 
   #evaluate(host: string | null): void {
@@ -103,7 +136,17 @@ export class InvariantChecker {
       if (!hasOtherHosts && !inputs.some((input) => invariant.dependsOn(input))) continue;
       moment ??= this.#moment();
       this.failure ??= invariant.evaluate(moment);
-      if (invariant.dependsOn(CALLS)) this.#budget -= this.#calls.all.length;
+      // Repeat the evaluation until it reads no skipped field. If that field is already copied, the invariant has read
+      // it in `previous`, and gets the latest whole states instead.
+      let previous = this.#checked;
+      while (this.failure === null && invariant.skippedReads.length > 0) {
+        if (this.states.include(invariant.skippedReads)) this.states.refresh(true);
+        else if (previous !== this.#checkedWhole) previous = this.#checkedWhole;
+        else break;
+        this.failure = invariant.evaluate(this.#moment(previous));
+        moment = undefined;
+      }
+      if (invariant.dependsOn(CALLS)) this.states.copier.visits += this.#calls.all.length;
     }
     if (changed.size > 0) this.#checked = moment?.cluster.states ?? this.#current();
     if (this.failure === null) return;
@@ -120,13 +163,14 @@ export class InvariantChecker {
     return states;
   }
 
-  #moment(): Moment {
+  #moment(checked: ClusterState["states"] = this.#checked): Moment {
     const { hosts, nowUs } = this.#control;
     const states = this.#current();
     const damaged = Object.freeze(hosts.filter(({ disk }) => disk.hasLastingHarm).map(({ name }) => name));
-    const previous = { ...states, ...this.#checked };
+    const previous = { ...states, ...checked };
     for (const host of this.states.started) if (damaged.includes(host)) previous[host] = states[host];
     const cluster = { states, previous, down: Object.freeze(this.states.down()), damaged };
-    return { cluster, calls: this.#calls, timeUs: nowUs, hosts: () => hosts.map(({ name }) => name) };
+    const { copier } = this.states;
+    return { cluster, copier, calls: this.#calls, timeUs: nowUs, hosts: () => hosts.map(({ name }) => name) };
   }
 }

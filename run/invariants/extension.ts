@@ -4,8 +4,12 @@ import { STATE_RESET } from "../../sim/channel.ts";
 import { PART_PREFIX } from "../../sim/handles.ts";
 import { unknownVerdict, validVerdict } from "../checks.ts";
 import type { Extension, Findings } from "../extension.ts";
+import { boundsOf } from "../resolve.ts";
+import type { Remark } from "../result.ts";
 import type { Run } from "../run.ts";
 import type { Scenario } from "../scenario.ts";
+import { SettingError } from "../settings.ts";
+import { SCENARIO_PROPERTY } from "../verdict/run-error.ts";
 import { InvariantChecker } from "./checker.ts";
 import { Invariant } from "./invariant.ts";
 
@@ -51,6 +55,7 @@ export function invariants({ invariants = {} }: Scenario): Extension {
         [...checkers.values()].filter(({ invariants }) => invariants.length > 0),
         run,
       ),
+    remarks: () => [...checkers.values()].flatMap(leftOutChecks),
   };
 }
 
@@ -64,7 +69,27 @@ function followCalls(run: Run, checkers: ReadonlyMap<string, InvariantChecker>):
   };
 }
 
-function findingsOf(checkers: readonly InvariantChecker[], { error, scenario }: Run): Findings {
+function leftOutChecks(checker: InvariantChecker): Remark[] {
+  const { due, leftOut } = checker.checks;
+  if (leftOut === 0) return [];
+  const remedy = "let them read a summary or the latest part of it";
+  return [{ kind: "skipped-invariants", subject: checker.largestInput(), remedy, share: { count: leftOut, of: due } }];
+}
+
+/**
+ * Throws SettingError if an invariant has read a host that the scenario always has, and that a given setting has
+ * removed. That is a mistake in the command, and not in the test.
+ */
+function demandHost({ name, absentHost }: Invariant, { scenario, context }: Run): void {
+  const [, letter, number] = /^([nc])([1-9]\d*)$/.exec(absentHost ?? "") ?? [];
+  const setting = letter === "n" ? "nodes" : "clients";
+  const count = context.settings[setting];
+  if (letter === undefined || Number(number) <= count || Number(number) > boundsOf(scenario, setting)[0]!) return;
+  throw new SettingError(`${setting} cannot be ${count}: the invariant "${name}" reads the state of ${absentHost}.`);
+}
+
+function findingsOf(checkers: readonly InvariantChecker[], run: Run): Findings {
+  const { error, scenario } = run;
   if (error !== null) return {};
   const verdicts: Verdict[] = [];
   const untested: Verdict[] = [];
@@ -77,6 +102,7 @@ function findingsOf(checkers: readonly InvariantChecker[], { error, scenario }: 
     if (unread !== null) untested.push(thin(unknownVerdict(PROPERTY, 0, unread)));
     for (const invariant of checker.invariants) {
       const { name, evaluations } = invariant;
+      if (failure?.checker === SCENARIO_PROPERTY) demandHost(invariant, run);
       if (name === failure?.checker) continue;
       const why = unread ?? invariant.whyIdle(states.copier.fields);
       verdicts.push(validVerdict(name, why === null ? evaluations : 0));

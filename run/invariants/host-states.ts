@@ -9,7 +9,7 @@ import type { HostGlobals } from "../../sim/engine.ts";
 import type { Incarnation } from "../../sim/kernel.ts";
 import { globalsOf } from "../definition/under-guards.ts";
 import { describeThrown } from "../place.ts";
-import { addChanges, type Changes, Copier, type Copy, NotData, valueIn } from "./copies.ts";
+import { addChanges, type Changes, Copier, type Copy, NotData, sizeOf, valueIn } from "./copies.ts";
 
 /** The function with which one boot exposes its state. */
 type Reader = {
@@ -39,6 +39,8 @@ export class HostStates {
   readonly #readers: Map<string, Reader> = new Map();
   /** The readers whose host has executed an event since they were last read. */
   readonly #stale: Set<Reader> = new Set();
+  /** The readers whose latest state is a partial copy (copies.ts). */
+  readonly #partial: Set<Reader> = new Set();
 
   constructor(control: Control, root: string) {
     this.#control = control;
@@ -68,11 +70,50 @@ export class HostStates {
     return !reader.hasState;
   }
 
-  /** Reads the state of each host that has executed an event since it was last read. */
-  refresh(): void {
+  /** True if a host has executed an event since its state was last read. */
+  get isStale(): boolean {
+    return this.#stale.size > 0;
+  }
+
+  /** Reads the state of each host that has executed an event since it was last read, or completes a partial copy. */
+  refresh(isPartial: boolean): void {
+    if (!isPartial) this.#outdatePartial();
     if (this.#stale.size === 0) return;
-    for (const reader of this.#stale) this.mistake ??= this.#read(reader);
+    this.copier.isPartial = isPartial;
+    for (const reader of this.#stale) {
+      this.mistake ??= this.#read(reader);
+      if (isPartial) this.#partial.add(reader);
+    }
+    this.copier.isPartial = false;
     this.#stale.clear();
+  }
+
+  /** Makes partial copies include these fields, from the next `refresh` on. Returns false if they already do. */
+  include(fields: readonly string[]): boolean {
+    const { wanted } = this.copier;
+    if (fields.every((field) => wanted.has(field))) return false;
+    for (const field of fields) wanted.add(field);
+    this.#outdatePartial();
+    return true;
+  }
+
+  #outdatePartial(): void {
+    if (this.#partial.size === 0) return;
+    for (const reader of this.#partial) this.#stale.add(reader);
+    this.#partial.clear();
+  }
+
+  /** Returns the name and the size of the largest field that partial copies include. A state may be a single field. */
+  largestRead(): { readonly name: string; readonly size: number } {
+    const fields = [...this.latest].flatMap(([host, state]) => {
+      if (typeof state !== "object" || state?.shape !== "Object")
+        return { name: `the state of ${host}`, size: sizeOf(state) };
+      const { keys, items } = state;
+      return keys.flatMap((key, i) =>
+        this.copier.skips(key, items[i]) ? [] : { name: `${key}`, size: sizeOf(items[i]) },
+      );
+    });
+    return fields.reduce((most, each) => (each.size > most.size ? each : most), { name: "the state", size: 0 });
   }
 
   /**
@@ -84,6 +125,7 @@ export class HostStates {
     if (reader === undefined) return;
     this.#read(reader);
     this.#stale.delete(reader);
+    this.#partial.delete(reader);
     this.#readers.delete(host);
     if (this.latest.has(host)) this.startErrors.delete(host);
   }

@@ -9,6 +9,7 @@ import { globalsOf } from "../definition/under-guards.ts";
 import { describeThrown } from "../place.ts";
 import { SCENARIO_PROPERTY } from "../verdict/run-error.ts";
 import type { ClientCalls } from "./calls.ts";
+import type { Copier } from "./copies.ts";
 import type { ClientCall, ClusterState, Invariants } from "./definition.ts";
 import { describeReads, Reads } from "./reads.ts";
 
@@ -18,6 +19,8 @@ export type Moment = {
   readonly calls: ClientCalls;
   readonly timeUs: number;
   readonly hosts: () => string[];
+  /** The copier of the states. It records the invariant's reads of fields that a partial copy has skipped. */
+  readonly copier: Pick<Copier, "skippedReads">;
 };
 
 type States = ClusterState["states"];
@@ -40,6 +43,10 @@ export class Invariant {
   readonly name: string;
   /** How often the invariant has been evaluated and held. Evaluations that read no host's state do not count. */
   evaluations = 0;
+  /** The skipped fields (copies.ts) that aborted the latest evaluation. It must be repeated once they are copied. */
+  skippedReads: readonly string[] = [];
+  /** The name that the invariant has read in `states`, although the run has no such host. Null if there is none. */
+  absentHost: string | null = null;
   #nextAudit = 1;
   readonly #holds: Invariants[string];
   readonly #hasCalls: () => boolean;
@@ -73,13 +80,13 @@ export class Invariant {
     this.#awaited = null;
     let result: unknown;
     try {
-      result = this.#call(moment, null);
+      result = this.#callOnCurrent(moment);
     } catch (error) {
-      if (this.#awaited !== null) return null;
+      if (this.#isAborted) return null;
       if (Object(error).name !== "AssertionError") return this.#mistake(moment, whatWentWrong(error));
       result = (error as Error).message;
     }
-    if (this.#awaited !== null) return null;
+    if (this.#isAborted) return null;
     if (result === false || typeof result === "string") return this.#violation(moment, result || "");
     if (result !== true && result !== undefined) {
       const found = isThenable(result) ? "a promise" : showValue(result);
@@ -109,6 +116,21 @@ export class Invariant {
     const similar = nearest(field, [...fields]);
     const advice = similar === null ? "If it is optional, expose it as null." : `Did you mean "${similar}"?`;
     return `${subject} reads a field "${field}" that no state has. ${advice}`;
+  }
+
+  get #isAborted(): boolean {
+    return this.#awaited !== null || this.skippedReads.length > 0;
+  }
+
+  /** Calls the user's invariant, and aborts it if it reads a field that a partial copy has skipped. */
+  #callOnCurrent(moment: Moment): unknown {
+    moment.copier.skippedReads = [];
+    this.skippedReads = moment.copier.skippedReads;
+    try {
+      return this.#call(moment, null);
+    } finally {
+      moment.copier.skippedReads = null;
+    }
   }
 
   /** Calls the user's invariant. If `reads` is given, the invariant gets proxies that record its reads there. */
@@ -161,9 +183,9 @@ export class Invariant {
   #lacksState(host: string): never {
     const { moment } = this.#running!; // A view is used only during a call.
     const hosts = moment.hosts();
-    if (!hosts.includes(host))
-      throw new Mistake(`reads the state of ${showValue(host)}, which is no host. ${suggestion(host, hosts, "Hosts")}`);
-    return this.#abandon(host);
+    if (hosts.includes(host)) return this.#abandon(host);
+    this.absentHost = host;
+    throw new Mistake(`reads the state of ${showValue(host)}, which is no host. ${suggestion(host, hosts, "Hosts")}`);
   }
 
   #abandon(awaited: string): never {

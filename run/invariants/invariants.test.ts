@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, expect, test } from "vitest";
 import { idleMonitors } from "../../campaign/summary/never.ts";
+import { RemarkSum } from "../../campaign/summary/remarks.ts";
 import { TestedSum } from "../../campaign/summary/tested.ts";
+import { remarkLines } from "../../cli/report/remarks.ts";
 import { compose } from "../compose/compose.ts";
 import { execute, run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
@@ -126,6 +128,66 @@ test("a large state is not traversed after every event, but its last version is 
   const short = ({ states }) => states.n1.length < 21_000;
   expect(failureOf(await run(toy({ short }, program), QUIET)).name).toBe("short");
   expect(reads).toBeLessThan(50);
+});
+
+describe("next to a large field", () => {
+  /** Takes a step every millisecond. Each step changes `db.step` and `late`. */
+  const stepping = async (host) => {
+    const state = {
+      db: { rows: Array.from({ length: 5_000 }, (_, id) => ({ id })), step: 0 },
+      late: Array(10).fill(0),
+    };
+    host.observe("state", () => state);
+    while (state.db.step < 1_000) await host.timers.sleep(1_000).then(() => state.late.fill(++state.db.step));
+  };
+  const runWith = (holds, options) => execute(toy({ holds }, stepping), QUIET, options).then(({ result }) => result);
+
+  test("that no invariant reads, every step is checked, also with a trace", async () => {
+    const holds = ({ states }) => states.n1.db.step !== 700;
+    const result = await runWith(holds);
+    expect([failureOf(result).name, result.remarks]).toEqual(["holds", undefined]);
+    expect(await runWith(holds, { isTracing: true })).toEqual(result);
+  });
+
+  test("a field that an invariant first reads late is current, and `previous` is one consistent state", async () => {
+    const isWhole = ({ db, late }) => late[0] === db.step;
+    const holds = ({ states, previous }) => {
+      try {
+        return states.n1.db.step < 500 || (isWhole(states.n1) && isWhole(previous.n1));
+      } catch {
+        return false;
+      }
+    };
+    expect((await runWith(holds)).verdict).toBe("held");
+  });
+
+  test("that an invariant reads, the run says how many checks were left out", async () => {
+    const result = await runWith(({ states }) => states.n1.db.rows.length > 0);
+    const sum = new RemarkSum();
+    for (const seed of ["1", "2"]) sum.add({ ...result, seed });
+    expect(remarkLines({ name: "toy", ...sum.report() })).toEqual([
+      expect.stringMatching(/^untested: (9\d|100)% of the checks of invariants in 2 runs of toy, .* above all db /),
+    ]);
+  });
+
+  test("that an invariant reads, it is still checked whenever a call completes", async () => {
+    const seen = new Set();
+    const holds = ({ states, calls }) =>
+      void seen.add(states.n1.db.rows.length && calls.filter(({ status }) => status === "ok").length);
+    const client = (host) => ({ invoke: () => host.timers.sleep(2_000).then(() => ({ type: "ok" })) });
+    const operations = () => Array(50).fill({ process: 0, afterUs: 1_000, f: "ping", value: null });
+    const { operations: counts } = await run(toy({ holds }, stepping, { client, operations }), QUIET);
+    expect([counts.ok >= 50, seen.size]).toEqual([true, counts.ok + 1]);
+  });
+});
+
+test("a setting that removes a host which an invariant reads is refused", async () => {
+  const settings = { nodes: { kind: "choice", of: [2], about: "nodes" } };
+  const both = toy({ both: ({ states }) => states.n1.term + states.n2.term >= 0 }, counter, { settings });
+  await expect(run(both, { ...QUIET, settings: { ...SETTINGS, nodes: 1 } })).rejects.toMatchObject({
+    name: "SettingError",
+    message: 'nodes cannot be 1: the invariant "both" reads the state of n2.',
+  });
 });
 
 test.each([
