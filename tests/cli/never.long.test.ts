@@ -87,7 +87,7 @@ test("with unlimited seeds, a campaign ends once its scenarios are abandoned", a
   const endless = (words: string) => seedbed(`campaign ${words} --seeds unlimited --base b -j 1`.split(" "), { cwd });
   const alone = await endless("refused.mjs --time-limit 10m --out refused");
   expect(alone.code).toBe(2);
-  expect(alone.stdout).toContain("stopped after 5 runs without a successful operation: refused\n");
+  expect(alone.stdout).toContain("stopped after 5 runs without a successful operation: refused");
   expect(fs.existsSync(path.join(cwd, "refused", "junit.xml"))).toBe(true);
 });
 
