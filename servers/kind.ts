@@ -41,6 +41,8 @@ export type Start = {
   readonly channels: readonly string[];
   /** For an installed server: the directory with the data that each run starts from. */
   readonly image: string | undefined;
+  /** Returns true if the seed decides how requests interleave, and false if episodes do. Call it when the host boots. */
+  readonly isRandom?: () => boolean;
   readonly onMail?: (mail: Mail) => void;
 };
 

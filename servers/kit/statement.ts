@@ -41,9 +41,9 @@ export type Statement = {
   readonly names?: readonly string[];
   /**
    * Present if the statement has the same effect when wrapped in its own transaction (`Protocol.wrapping`). `hasQuery`
-   * is true if it also reads rows that it need not lock.
+   * is true if it also reads rows that it need not lock, and `hasCall` if it calls a function.
    */
-  readonly wrappable?: { readonly hasQuery: boolean } | undefined;
+  readonly wrappable?: { readonly hasQuery: boolean; readonly hasCall: boolean } | undefined;
   /** The tables that are in `reads` or `writes` only because of foreign keys. */
   readonly implied?: readonly string[];
 };
@@ -85,6 +85,7 @@ export function combined(all: readonly Statement[]): Statement {
   const union = (list: "reads" | "writes" | "names"): string[] => [
     ...new Set(parts.flatMap((each) => each[list] ?? [])),
   ];
+  const hasCall = parts.some(({ wrappable }) => wrappable?.hasCall);
   return {
     role: (parts.findLast(endsTransaction) ?? parts.find(({ role }) => role === "begin") ?? EMPTY).role,
     reads: union("reads"),
@@ -92,7 +93,7 @@ export function combined(all: readonly Statement[]): Statement {
     names: union("names"),
     locks: parts.some(({ locks }) => locks),
     isUnknown: parts.some(({ isUnknown }) => isUnknown),
-    ...(parts.every(({ wrappable }) => wrappable) ? { wrappable: { hasQuery: true } } : {}),
+    ...(parts.every(({ wrappable }) => wrappable) ? { wrappable: { hasQuery: true, hasCall } } : {}),
   };
 }
 

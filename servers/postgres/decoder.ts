@@ -17,7 +17,7 @@ import { shownSql } from "../kit/shown-sql.ts";
 import { sqliteStatement } from "../sqlite/statement.ts";
 import { combined, EMPTY, HOUSEKEEPING, UNKNOWN } from "../kit/statement.ts";
 import { postgresStatement } from "./statement.ts";
-import { message, messagesIn, textsOf, typeOf } from "./wire.ts";
+import { executing, message, messagesIn, SYNC, typeOf } from "./wire.ts";
 
 /** The decoded text of a connection's startup message, which is treated as a request with a response. */
 export const CONNECT = "(connect)";
@@ -44,15 +44,11 @@ const FAILURE: Failure = {
       : undefined;
   },
 };
-/**
- * Returns the messages that wrap a statement in a transaction. The BEGIN discards the unnamed prepared statement, so
- * `lost` supplies its Parse message if the wrapped request relies on an earlier one.
- */
-const wrappingOf = (lost: () => readonly Buffer[]): Wrapping => ({
-  get begin() {
-    return Buffer.concat([message("Q", "BEGIN"), ...lost()]);
-  },
-  commit: message("Q", "COMMIT"),
+/** Runs `sql` as a named statement, because a Query would discard the client's unnamed one, which it may still need. */
+const ownRequest = (sql: string): Buffer => Buffer.concat([...executing(sql), SYNC]);
+export const WRAPPING: Wrapping = {
+  begin: ownRequest("BEGIN"),
+  commit: ownRequest("COMMIT"),
   reply: (received) => {
     const all = [...messagesIn(received)].map(([, start, end]) => received.subarray(start - 5, end));
     const [begun, done, committed] = [...all.keys()].filter((i) => typeOf(all[i]!) === "Z");
@@ -60,11 +56,10 @@ const wrappingOf = (lost: () => readonly Buffer[]): Wrapping => ({
     // Remove only the replies to the added messages. Notifications, and the error of a deferred constraint, still reach
     // the client.
     const isOwn = (each: Buffer, i: number): boolean =>
-      ((i <= begun! || (i >= done! && i < committed)) && "CZ".includes(typeOf(each))) ||
-      (i === begun! + lost().length && typeOf(each) === "1");
+      (i <= begun! || (i >= done! && i < committed)) && "123CZ".includes(typeOf(each));
     return Buffer.concat([...all.filter((each, i) => !isOwn(each, i)), received.subarray(Buffer.concat(all).length)]);
   },
-});
+};
 
 export function isPostgres(bytes: Buffer): boolean {
   if (bytes.length < 8 || bytes.readUInt16BE(0) !== 0) return false;
@@ -82,13 +77,6 @@ export function postgres(): Protocol {
   let error: Response["error"];
   let code: string | undefined;
   let executes = false;
-  /**
-   * `unnamed` is the latest Parse message of the unnamed statement. `isEarlier` is true once a Sync or Flush has
-   * followed that Parse.
-   */
-  let unnamed = [] as Buffer[];
-  let isEarlier = false;
-  let lost = [] as Buffer[];
 
   const request: Parser<Request> = (bytes) => {
     if (!isStarted) {
@@ -101,9 +89,6 @@ export function postgres(): Protocol {
       };
     }
     return framed<Request>(bytes, (type, body) => {
-      if (type === "P" && bytes[5] === 0) [unnamed, isEarlier] = [[bytes.subarray(0, 1 + bytes.readInt32BE(1))], false];
-      if (type === "Q" || type === "B") lost = type === "B" && isEarlier && textsOf(bytes, 2)[1] === "" ? unnamed : [];
-      isEarlier ||= type === "S" || type === "H";
       if (type === "Q") {
         const text = body.text();
         return { text, statement: () => postgresStatement(text) };
@@ -153,7 +138,7 @@ export function postgres(): Protocol {
     request,
     response,
     failure: FAILURE,
-    wrapping: wrappingOf(() => lost),
+    wrapping: WRAPPING,
     advice: SQL_ADVICE,
   };
 }

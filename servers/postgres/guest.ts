@@ -16,6 +16,7 @@ import { keepingData, postgresServer } from "../../runtime/guests/emulators.ts";
 import { guest } from "../../runtime/guests/guest.ts";
 import { sourceOf } from "../../runtime/guests/modules/source.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
+import { delayingFront, type Front } from "./commit-delays.ts";
 import { onEngine, requirePglite } from "./engine.ts";
 import { installedEngine } from "./real/program.ts";
 import { sqlEngineGuest } from "./sql-engine.ts";
@@ -34,10 +35,13 @@ export type PostgresGuestOptions = GuestOptions & {
 export function postgres({ engine, ...options }: PostgresGuestOptions = {}): Program {
   if (engine !== undefined && !POSTGRES_ENGINES.includes(engine))
     throw new UsageError(`postgres(): engine must be "pglite", "seedbed" or "installed", not ${quoted(engine)}.`);
-  return keepingData(onEngine({ engine }, (chosen) => PROGRAMS[chosen](options)));
+  return keepingData(onEngine({ engine }, (chosen) => PROGRAMS[chosen](options, delayingFront)));
 }
 
-const PROGRAMS: { readonly [engine in PostgresEngine]: (options: GuestOptions) => Program } = {
+type ProgramOf = (options: GuestOptions, front: Front, image?: string) => Program;
+
+/** The program of each engine. PGlite takes no front, because its transactions never overlap. */
+export const PROGRAMS: { readonly [engine in PostgresEngine]: ProgramOf } = {
   installed: installedEngine,
   seedbed: sqlEngineGuest,
   pglite: (options) =>

@@ -4,9 +4,10 @@
  */
 import type { ServerKind } from "../kind.ts";
 import { SQL_EXAMPLE } from "../query.ts";
+import { delayingFront, type Front, plainFront } from "./commit-delays.ts";
 import { isPostgres } from "./decoder.ts";
 import { engineOf, onEngine } from "./engine.ts";
-import { postgres } from "./guest.ts";
+import { PROGRAMS } from "./guest.ts";
 import { selectOnInstalled, selectOnOwnEngine, selectOnPglite } from "./invariant.ts";
 import { execute } from "./query.ts";
 import { installedPostgresServer } from "./real/program.ts";
@@ -23,12 +24,12 @@ export const POSTGRES: ServerKind = {
   detection: { recognizes: isPostgres, ports: [5432] },
   urls: { postgres: "postgres://app@localhost/app", postgresql: "postgresql://app@localhost/app" },
   real: (definition) => (engineOf(definition) === "installed" ? installedPostgresServer : undefined),
-  program: ({ definition: { engine, argv = [] } }, { channels, image }) =>
-    onEngine({ engine }, (chosen) =>
-      chosen === "installed"
-        ? installedPostgresServer.program(argv, image)
-        : postgres({ engine: chosen, argv, ...(chosen === "seedbed" && { channels }) }),
-    ),
+  program: ({ definition: { engine, argv = [] } }, { channels, image, isRandom }) => {
+    const front: Front = (host) => (isRandom?.() ? delayingFront : plainFront)(host);
+    return onEngine({ engine }, (chosen) =>
+      PROGRAMS[chosen]({ argv, ...(chosen === "seedbed" && { channels }) }, front, image),
+    );
+  },
   standalone: STANDALONE,
   store: (context, server) => new PostgresStore(context, server),
   query: {

@@ -13,8 +13,8 @@ import { sqlServer } from "../../runtime/guests/emulators.ts";
 import { requireOptions } from "../../runtime/guests/options.ts";
 import { programOf } from "../../runtime/guests/project/program.ts";
 import { bootGuest } from "../../runtime/guests/realm.ts";
-import { withTls } from "../../runtime/guests/tls-terminator.ts";
 import { INSTALL_POSTGRES } from "../../runtime/packages/installed.ts";
+import type { Front } from "./commit-delays.ts";
 import { NAME_PGLITE } from "./engine.ts";
 
 /**
@@ -35,13 +35,12 @@ const FLAGS = {
   set: { type: "string", short: "c", multiple: true },
 } as const;
 
-export function sqlEngineGuest(options: GuestOptions): Program {
+export function sqlEngineGuest(options: GuestOptions, front: Front): Program {
   requireOptions(options);
   const argv = translate(options.argv ?? []);
   const channels = [...new Set([...(options.channels ?? []), REFUSED, INTERNAL])];
   const program = programOf(fileURLToPath(sqlServer));
-  return (host) =>
-    void bootGuest(reporting(withTls(host, "postgres")), program, { ...options, argv, channels }, "service");
+  return (host) => void bootGuest(reporting(front(host)), program, { ...options, argv, channels }, "service");
 }
 
 function translate(argv: readonly string[]): string[] {

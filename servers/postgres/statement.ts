@@ -91,6 +91,7 @@ function usesOf(root: Node): Statement {
   const queries: string[] = [];
   const names: string[] = [];
   let locks = false;
+  let hasCall = false;
   let isUnknown = false;
   const lastOf = (path: readonly Node[] = []): string[] =>
     path.slice(-1).flatMap((part) => ("String" in part ? [part.String.sval!] : []));
@@ -99,6 +100,7 @@ function usesOf(root: Node): Statement {
     for (const [key, value] of Object.entries(node)) {
       if (typeof value !== "object" || value === null) continue;
       locks ||= key === "lockingClause";
+      hasCall ||= key === "FuncCall";
       isUnknown ||= key === "intoClause" || key === "CurrentOfExpr";
       // Do not descend into FOR UPDATE OF, whose names are aliases rather than tables.
       if (key !== "lockingClause") pending.push(value);
@@ -122,7 +124,7 @@ function usesOf(root: Node): Statement {
     // Include the names of WITH queries, because one may hide a table of the same name that the statement also reads.
     names: distinct([...names, ...queries]),
     locks,
-    wrappable: { hasQuery: "MergeStmt" in root || relations.some((name) => !queries.includes(name)) },
+    wrappable: { hasQuery: "MergeStmt" in root || relations.some((name) => !queries.includes(name)), hasCall },
     isUnknown: isUnknown || names.some((name) => STATEFUL.test(name)),
   };
 }

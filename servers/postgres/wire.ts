@@ -4,6 +4,9 @@
  */
 
 export const PROTOCOL_3_0 = 196_608;
+export const STARTUP_BYTES_MAX = 10_000;
+/** The types of the messages of the extended protocol, whose replies the client requests with Sync or Flush. */
+export const EXTENDED = "PBDEC";
 export const SYNC: Buffer = message("S");
 export const FLUSH: Buffer = message("H");
 
@@ -12,6 +15,17 @@ export function message(type: string, ...parts: readonly (string | number | Buff
   const bytes = Buffer.concat([Buffer.from(`${type}\0\0\0\0`, "latin1"), ...parts.map(bytesOf)]);
   bytes.writeInt32BE(bytes.length - type.length, type.length);
   return bytes;
+}
+
+/**
+ * Returns the messages that run a statement of Seedbed's own in a client's session. They leave the unnamed statement
+ * and portal alone. An error skips the closing messages at the end, so the same ones also come first.
+ */
+export function executing(sql: string): Buffer[] {
+  const name = "seedbed";
+  const closing = ["P", "S"].map((kind) => message("C", kind + name));
+  const running = [message("P", name, sql, Buffer.alloc(2)), message("B", name, name, Buffer.alloc(6))];
+  return [...closing, ...running, message("E", name, 0), ...closing];
 }
 
 function bytesOf(part: string | number | Buffer): Buffer {

@@ -83,15 +83,11 @@ test.each([
   return afterLogin(REDIS, joined(sent), joined("+OK\r\n"), ({ server }) => expect(`${server}`).toBe(passed));
 });
 
-test.each([
-  ["unnamed, and parsed earlier", "", [message("S")], true],
-  ["unnamed, and parsed in the same request", "", [], false],
-  ["named", "s1", [message("S")], false],
-])("a transaction around a Postgres statement that is %s keeps the statement", (_name, name, pause, isRepeated) => {
-  const [{ request, wrapping }, parsed] = [postgres(), parse(name, "DELETE FROM t")];
-  for (const each of [startup("shop"), parsed, ...pause, ...execute(name)]) request(each);
-  expect(wrapping.begin).toEqual(joined(message("Q", "BEGIN"), isRepeated ? parsed : ""));
+test("the client of a wrapped Postgres statement gets only its own replies", () => {
   const done = (tag) => joined(message("C", tag), message("Z", joined("I")));
-  const own = joined(pause.length === 0 ? message("1") : "", message("2"), done("DELETE 1"));
-  expect(wrapping.reply(joined(done("BEGIN"), isRepeated ? message("1") : "", own, done("COMMIT")))).toEqual(own);
+  const added = (tag) => joined(message("3"), message("1"), message("2"), done(tag));
+  const own = joined(message("1"), message("2"), done("DELETE 1"));
+  const { reply } = postgres().wrapping;
+  expect(reply(joined(added("BEGIN"), own))).toBeUndefined();
+  expect(reply(joined(added("BEGIN"), own, added("COMMIT")))).toEqual(own);
 });

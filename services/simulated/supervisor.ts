@@ -135,7 +135,8 @@ export class Supervisor {
     if (isServer(definition)) {
       const { folder, programs = {} } = this.#template ?? {};
       const onMail = this.outbox.onMail.bind(this.outbox, name);
-      const start = { channels: this.#channels, onMail, image: folder && path.join(folder, name) };
+      const isRandom = (): boolean => this.startup !== null;
+      const start = { channels: this.#channels, onMail, isRandom, image: folder && path.join(folder, name) };
       const server = SERVERS[definition.server].program?.(this.#layout.server(name), start) ?? this.outside!.program;
       return (host) => {
         for (const [program, hash] of Object.entries(programs)) host.identify(program, hash);

@@ -3,7 +3,7 @@
  * replies show when the batch has ended. Messages of the extended protocol are held until the client requests their
  * replies with Sync or Flush.
  */
-import { FLUSH, typeOf } from "../wire.ts";
+import { EXTENDED, FLUSH, typeOf } from "../wire.ts";
 
 export type Batch = {
   readonly messages: readonly Buffer[];
@@ -14,7 +14,6 @@ export type Batch = {
 /** A session's next step: a batch to run on the backend, a message to send to the client, or the end of the session. */
 export type Next = Batch | Buffer | "terminate";
 
-const EXTENDED = "PBDEC";
 const COPY_DATA = "dcf";
 /** The message types that complete the reply to a Parse, Bind, Close, Describe or Execute. */
 const FINAL_REPLIES = "123TnCIs";

@@ -9,8 +9,8 @@ import { runAs } from "../../../runtime/guards/guards.ts";
 import { INSTALL_POSTGRES, type Installed, installedPostgres } from "../../../runtime/packages/installed.ts";
 import type { GuestOptions } from "../../../runtime/guests/boot.ts";
 import { writableCacheOf } from "../../../runtime/guests/project/cache.ts";
-import { withTls } from "../../../runtime/guests/tls-terminator.ts";
 import { Instances, LockStep, type RealServer } from "../../kit/real-server.ts";
+import { type Front, plainFront } from "../commit-delays.ts";
 import { NAME_PGLITE } from "../engine.ts";
 import { Cluster, imageName } from "./cluster.ts";
 import { rewrite } from "./rewrite.ts";
@@ -43,7 +43,7 @@ const clusters = new Instances<Cluster>();
 export const installedPostgresServer: RealServer = {
   require: requirePostgres,
   imageName: () => imageName(requirePostgres()),
-  program: (argv, image) => installedEngine({ argv }, image),
+  program: (argv, image) => installedEngine({ argv }, plainFront, image),
   saveImage: (hostName, image) => clusters.released(hostName).save(image),
 };
 
@@ -58,7 +58,7 @@ export function requirePostgres(): Installed {
  * Returns the program that serves the installed Postgres. `image` is the data directory that each run starts from.
  * Throws UsageError for an invalid option, or if Postgres is not installed.
  */
-export function installedEngine({ argv = [], ...others }: GuestOptions, image?: string): Program {
+export function installedEngine({ argv = [], ...others }: GuestOptions, front: Front, image?: string): Program {
   const [unused] = Object.keys(others);
   if (unused !== undefined)
     throw new UsageError(`postgres(): ${unused} has no effect with engine "installed". ${NAME_PGLITE}`);
@@ -67,12 +67,12 @@ export function installedEngine({ argv = [], ...others }: GuestOptions, image?: 
   return (host) => {
     const lockStep = new LockStep(host, "Postgres", installed);
     for (const what of settings.flatMap((setting) => untestedIn(setting.join("=")))) lockStep.leaveOut(what);
+    const served = front(host);
     lockStep.act(() => {
       const server = clusters.boot(lockStep, {
         create: () => new Cluster(installed),
         start: (cluster) => cluster.start(image ?? cluster.emptyImage(writableCacheOf(process.cwd())), settings),
-        boot: (cluster) =>
-          new Server(withTls(host, "postgres"), lockStep, cluster, new Roles(cluster, role === "ordinary")),
+        boot: (cluster) => new Server(served, lockStep, cluster, new Roles(cluster, role === "ordinary")),
       });
       server.listen(port, sql);
     });

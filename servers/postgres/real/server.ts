@@ -11,16 +11,20 @@ import type { Cluster } from "./cluster.ts";
 import { Logins, parametersOf } from "./login.ts";
 import { type Roles, SETUP_CLIENT } from "./roles.ts";
 import { Session } from "./session.ts";
-import { encoded, Framer, fatal, typeOf } from "../wire.ts";
+import { WITHIN_ROUTINES } from "./settings.ts";
+import { encoded, Framer, fatal, STARTUP_BYTES_MAX, typeOf } from "../wire.ts";
 
 const CANCEL_REQUEST = 80_877_102;
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
-const STARTUP_BYTES_MAX = 10_000;
 /** The lowest simulated process id. It is above all real process ids, which `pg_stat_activity` shows. */
 const PID_MIN = 5_000_000;
 const PIDS_PER_BOOT = 100_000;
 /** The delay before a backend notices that its lock has been granted. It is shorter than a round trip to a client. */
 const WAKE_US = { min: 5, max: 100 };
+/** Finds a user's function or procedure that may write. Seedbed's own are in `pg_catalog`, or part of an extension. */
+const ROUTINES = `SELECT 1 FROM pg_catalog.pg_proc p WHERE oid >= 16384 AND provolatile = 'v'
+  AND pronamespace <> 'pg_catalog'::regnamespace
+  AND NOT EXISTS (SELECT FROM pg_catalog.pg_depend WHERE classid = p.tableoid AND objid = p.oid AND deptype = 'e') LIMIT 1`;
 
 export class Server {
   readonly host: Host;
@@ -29,6 +33,8 @@ export class Server {
   readonly cluster: Cluster;
   readonly roles: Roles;
   readonly #bootUs: number;
+  /** The databases that have been searched for routines. `untestedIn` notices those that are created later. */
+  readonly #databases: Set<string> = new Set();
   #logins: Logins | null = null;
   #connections = 0;
 
@@ -164,7 +170,9 @@ export class Server {
       return null;
     }
     const pid = PID_MIN + ((this.host.boot.incarnation - 1) % 1000) * PIDS_PER_BOOT + ++this.#connections;
-    const { user, application_name: client } = parametersOf(startup);
+    const { user, database = "", application_name: client } = parametersOf(startup);
+    if (!this.#databases.has(database) && backend.query(ROUTINES).length > 0) this.lockStep.leaveOut(WITHIN_ROUTINES);
+    this.#databases.add(database);
     const privileges =
       !this.roles.areOrdinary || user === "postgres" ? "never" : client === SETUP_CLIENT ? "always" : "as needed";
     const session = new Session(this, connection, backend, pid, privileges);

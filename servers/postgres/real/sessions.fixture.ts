@@ -4,7 +4,8 @@ import { Control } from "../../../sim/control.ts";
 import type { Connection, Host } from "../../../sim/host.ts";
 import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { UNDECIDED, type Undecided } from "../../../runtime/engine/undecided.ts";
-import { postgres } from "../guest.ts";
+import { delayingFront, plainFront } from "../commit-delays.ts";
+import { type PostgresEngine, PROGRAMS } from "../guest.ts";
 import { Framer, fieldOf, firstValue, message, PROTOCOL_3_0, textsOf, typeOf } from "../wire.ts";
 
 const ADDRESS = { host: "db", port: 5432 };
@@ -93,11 +94,16 @@ export type Stage = {
   readonly strike: (fault: (control: Control) => void) => Promise<void>;
 };
 
-export type Played<T> = { readonly result: T; readonly digest: string; readonly refusal: string | null };
+export type Played<T> = {
+  readonly result: T;
+  readonly digest: string;
+  readonly refusal: string | null;
+  readonly leftOut: string[];
+};
 
 export function play<T>(
   script: (stage: Stage) => Promise<T>,
-  { seed = "play", argv = [] as string[] } = {},
+  { seed = "play", argv = [] as string[], engine: server = "installed" as PostgresEngine, delaysCommits = false } = {},
 ): Promise<Played<T>> {
   return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
     const control = new Control({ seed, engine });
@@ -117,8 +123,11 @@ export function play<T>(
       [outcome] = await Promise.allSettled([
         script({ host, connect, sleep, strike, nowMs: () => control.nowUs / 1000 }),
       ]);
+      // Seedbed's engine has periodic timers, which would run until the limit.
+      if (server !== "installed") control.world.pause();
     };
-    control.addHost({ name: "db", program: postgres({ engine: "installed", argv }), isSupervised: false });
+    const front = delaysCommits ? delayingFront : plainFront;
+    control.addHost({ name: "db", program: PROGRAMS[server]({ argv }, front), isSupervised: false });
     control.addHost({ name: "app", program });
     for (const name of ["db", "app"]) control.boot(name, true);
     await control.run(3_600_000_000);
@@ -127,7 +136,8 @@ export function play<T>(
     if (outcome?.status === "rejected")
       throw refusal === null ? outcome.reason : new Error(refusal, { cause: outcome.reason });
     if (outcome === undefined && refusal === null) throw new Error("The script has not ended.");
-    return { result: outcome?.value as T, digest: control.world.digest.hex(), refusal };
+    const leftOut = [...control.world.properties.leftOut];
+    return { result: outcome?.value as T, digest: control.world.digest.hex(), refusal, leftOut };
   });
 }
 

@@ -78,11 +78,15 @@ export const DEFAULTS: { readonly [name: string]: string } = {
 
 const UNITS_US: { readonly [unit: string]: number } = { us: 1, ms: 1e3, s: 1e6, min: 6e7, h: 3.6e9, d: 8.64e10 };
 
+/** Seedbed can suspend a backend between statements and before a commit, but not within a statement. */
+export const WITHIN_ROUTINES = "races inside a function, procedure or trigger of Postgres, which runs as one step";
+
 /** The options whose effect the simulation lacks, each with the text that lists it as untested. */
 const UNTESTED: readonly (readonly [RegExp, string])[] = [
   [/\bsynchronous_commit\W+(?:to\W+)?(?:off|false|no|0)\b/i, "commits that Postgres loses without synchronous_commit"],
   [/\b(?:create|set)\s+unlogged\b/i, "unlogged tables, which Postgres empties after a crash"],
   [/\bdeadlock_timeout\s*(?:=|to\b)/i, "deadlock_timeout, because deadlocks are detected at once"],
+  [/\bcreate\s+(?:or\s+replace\s+)?(?:function|procedure)\b|(?:^|;)\s*do\s+(?:\$|'|language\b)/i, WITHIN_ROUTINES],
 ];
 
 /**

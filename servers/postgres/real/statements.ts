@@ -3,14 +3,9 @@ import { ServerError } from "../../kit/channel.ts";
 import type { Backend } from "./backend.ts";
 import { rewrite, type Statement } from "./rewrite.ts";
 import { INERT, untestedIn, type Timeouts, timeoutsOf, timeoutUs } from "./settings.ts";
-import { decoded, firstValue, message, SYNC, textsOf, typeOf } from "../wire.ts";
+import { decoded, executing, firstValue, message, SYNC, textsOf, typeOf } from "../wire.ts";
 
 const TEXT_MAX = 200;
-/**
- * The name of Seedbed's own prepared statement and portal. It cannot use the unnamed ones, which the client may still
- * need.
- */
-const NAME = "seedbed";
 
 export function brief(statement: string): string {
   const flat = decoded(statement.slice(0, 10 * TEXT_MAX))
@@ -68,12 +63,7 @@ export class Statements {
     if (!this.#mayHaveChanged || status === "E") return [];
     this.#mayHaveChanged = status !== "I";
     const names = timeoutsOf(this.#major);
-    const showing = names.flatMap((name) => [
-      message("P", NAME, `SHOW ${INERT}${name}`, Buffer.alloc(2)),
-      message("B", NAME, NAME, Buffer.alloc(6)),
-      message("E", NAME, 0),
-      ...["P", "S"].map((kind) => message("C", kind + NAME)),
-    ]);
+    const showing = names.flatMap((name) => executing(`SHOW ${INERT}${name}`));
     backend.send(Buffer.concat([...showing, SYNC]));
     const replies = backend.untilReady();
     const values = replies.filter((each) => typeOf(each) === "D").map(firstValue);
