@@ -36,7 +36,7 @@ export function firstWrong(
     const check = checked.checks.find(({ name }) => name === failed?.name);
     if (check === undefined) return null;
     const context = contextOf(result.input.settings as Settings, scenario);
-    const known = check.needsInsight && { insight: insightOf(checked, context) };
+    const known = check.needsInsight && { insight: insightOf(checked, context, result.input.plan) };
     const checkPrefix = (length: number): Verdict =>
       check.check({ ...context, ...known, history: history.slice(0, length), stepsMax: STEPS_MAX });
     const whole = checkPrefix(history.length);

@@ -69,7 +69,7 @@ function checkableOf(run: Run, history: Ending["history"]): Checkable {
     context,
     history: checkedUntilUs === null ? history : history.filter(({ timeUs }) => timeUs <= checkedUntilUs),
     watch: run.watch,
-    insight: run.order && insightOf(scenario, context, { hints: run.order.hints(), firstFaultUs }),
+    insight: run.order && insightOf(scenario, context, run.input.plan, { hints: run.order.hints(), firstFaultUs }),
     limits: { checkerStepsMax: Math.ceil(limits.checkerStepsMax * (options.stepsShare ?? 1)) },
     isBrief: options.isCheckedBriefly === true,
     isTraced: options.isTracing === true,

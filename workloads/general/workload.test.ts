@@ -4,6 +4,7 @@ import { pairOperations } from "../../checkers/history.ts";
 import { compose } from "../../run/compose/compose.ts";
 import { execute, run } from "../../run/execute.ts";
 import { satisfies } from "../../run/named-checks.ts";
+import { WORKLOAD_START_US } from "../../run/timeline.ts";
 import { rpc } from "../../systems/kit/rpc.ts";
 import { drawValue } from "./arguments.ts";
 import { workload } from "./workload.ts";
@@ -199,4 +200,42 @@ test("a scenario of the lower level reports the storms and final reads that it l
   expect(await leftOutBy(lacking)).toEqual(["storms (faults.storms)", "final reads (finalOperations)"]);
   expect(await leftOutBy({ ...lacking, leftOut: [] })).toBeUndefined();
   expect(await leftOutBy(whole)).toBeUndefined();
+});
+
+const STEP = { kind: "clock-step", hosts: ["n1"], byUs: 60_000_000, forUs: 2_000_000 };
+
+test.each([
+  ["a correct expiry under a default clock step", 300_000, 0, {}, "valid"],
+  ["the same, if the test names clock steps", 300_000, 0, { faults: { also: { servers: ["clock-step"] } } }, "invalid"],
+  ["an early expiry before the step", 1, 5_000_000, {}, "invalid"],
+])("%s", async (_name, lifeUs, stepAfterUs, change, expected) => {
+  const scenario = list({
+    server: (host, _, ends = []) =>
+      api.serve(host, {
+        add: () => ends.push(host.clock.wallUs() + lifeUs) - 1,
+        get: (id) => host.clock.wallUs() < ends[id],
+      }),
+    model: {
+      initial: () => [],
+      add(ends) {
+        return ends.push(this.after(300_000)) - 1;
+      },
+      get(ends, id) {
+        return !this.hasPassed(ends[id]);
+      },
+    },
+    participants: 1,
+    stress: false,
+    ...change,
+  });
+  const { properties } = await run(scenario, {
+    seed: "1",
+    settings: { chaosUs: 8_000_000, latencyUs: 100 },
+    workload: [
+      { process: 0, afterUs: 0, f: "add", value: ["v"] },
+      ...Array.from({ length: 9 }, () => ({ process: 0, afterUs: 20_000, f: "get", value: [0] })),
+    ],
+    plan: { format: 1, faults: [{ ...STEP, atUs: WORKLOAD_START_US + 100_000 + stepAfterUs }] },
+  });
+  expect(properties.find(({ name }) => name === "linearizable").verdict).toBe(expected);
 });

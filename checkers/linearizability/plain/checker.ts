@@ -66,6 +66,7 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
       const clocks = {
         epochUs: integerOption(options, "epoch-us", insight?.epochUs ?? 0, 0),
         skewUs: integerOption(options, "skew-us", insight?.skewUs ?? 0, 0),
+        steps: insight?.steps,
       };
       const echoes = new Echoes(history, operations);
       const keyOf = (operation: Operation): string => keyIn(plain, operation);

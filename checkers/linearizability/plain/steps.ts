@@ -14,7 +14,15 @@ import type { Echoes } from "./recorded.ts";
 import { isSameInAnyOrder, jsonOf } from "./results.ts";
 
 /** The wall-clock time at which the history's times begin, and how far a host's clock may be from the true one. */
-export type Clocks = { readonly epochUs: number; readonly skewUs: number };
+export type Clocks = {
+  readonly epochUs: number;
+  readonly skewUs: number;
+  /**
+   * The clock steps that may explain a result. Each adds its size to the skew from `atUs` on. That lasts beyond its
+   * end, because a program may have removed an entry or set a timer by the wrong time.
+   */
+  readonly steps?: readonly { readonly atUs: number; readonly byUs: number }[] | undefined;
+};
 
 export type StepOptions = Clocks & {
   readonly echoes: Echoes;
@@ -189,7 +197,9 @@ export class Steps {
   }
 
   #contextOf({ callUs, returnUs, isPending }: Operation, choose: (count: number) => number): ModelContext {
-    const { epochUs, skewUs } = this.#options;
+    const { epochUs, steps = [] } = this.#options;
+    const begun = steps.filter(({ atUs }) => isPending || atUs <= returnUs);
+    const skewUs = begun.reduce((sum, { byUs }) => sum + Math.abs(byUs), this.#options.skewUs);
     // Bounds on the wall-clock time at which the call takes effect. Each result of `hasPassed` narrows them.
     let earliestUs = epochUs + Math.floor(callUs * (1 - DRIFT)) - skewUs;
     let latestUs = isPending ? Infinity : epochUs + Math.ceil(returnUs * (1 + DRIFT)) + skewUs;
