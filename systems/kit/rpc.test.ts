@@ -164,3 +164,24 @@ test.each([
   });
   expect((await run(story, { seed: "1" })).verdict).toBe("held");
 });
+
+test.each([
+  [{}, 1_000, "within 1000 ms"],
+  [{}, 100_000, "answered"],
+  [{ timeoutUs: 1_000_000 }, 100_000, "within 1000 ms"],
+])(
+  "with the options %j and a latency of %i us, a call of 1.5 s ends with: %s",
+  async (options, latencyUs, expected) => {
+    const slow = rpc<{ work(): string }>(1, ["work"], options);
+    const nodes = cluster({
+      server: (host) => slow.serve(host, { work: () => host.timers.sleep(1_500_000).then(() => "answered") }),
+      app: (host) => slow.client(host, "server"),
+    });
+    let outcome = "";
+    const story = scripted("far", nodes, async (t) => {
+      outcome = await t.on("app", (server) => server.work().catch((error) => error.message));
+    });
+    await run(story, { seed: "1", settings: { latencyUs } });
+    expect(outcome).toContain(expected);
+  },
+);
