@@ -188,12 +188,14 @@ const CHECKS = {
     assert.equal(MD5OfMessageAttributes, "adb59cd4678ea5a855436b949cd07ab6");
     assert.deepEqual([bodies(await receive()), await receive()], ["job", []]);
     const MessageSystemAttributeNames = ["ApproximateReceiveCount", "DeadLetterQueueSourceArn"];
-    const [{ Attributes }] = await dead.receive({ MessageSystemAttributeNames, VisibilityTimeout: 0 });
+    const [{ Attributes, MessageId }] = await dead.receive({ MessageSystemAttributeNames, VisibilityTimeout: 0 });
     assert.deepEqual(Attributes, { ApproximateReceiveCount: "2", DeadLetterQueueSourceArn: arn("source") });
     assert.deepEqual((await dead.call("listDeadLetterSourceQueues")).queueUrls, ["http://n1:4566/000000000000/source"]);
     await sqs.startMessageMoveTask({ SourceArn: arn("dead") });
     const { Results } = await sqs.listMessageMoveTasks({ SourceArn: arn("dead") });
-    assert.deepEqual([Results[0].ApproximateNumberOfMessagesMoved, bodies(await receive())], [1, "job"]);
+    const redriven = await receive();
+    assert.deepEqual([Results[0].ApproximateNumberOfMessagesMoved, bodies(redriven)], [1, "job"]);
+    assert.notEqual(redriven[0].MessageId, MessageId);
   },
 
   async spellings() {
