@@ -105,3 +105,20 @@ test("a UDP socket on loopback does not hear other hosts", async () => {
   const programs = { n1: programOf(server), c1: programOf(client) };
   expect((await simulate(programs, (control) => control.run(2_000_000))).lines).toEqual(["0.0.0.0"]);
 });
+
+test("WebAssembly is compiled from a response, and a wrong response is refused, as in Node", async () => {
+  const file = write({
+    "main.js": `const bytes = Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0);
+      const response = (type, status) => new Response(bytes, { status, headers: { "Content-Type": type } });
+      const fetched = () => fetch("data:application/wasm;base64," + Buffer.from(bytes).toString("base64"));
+      (async () => {
+        console.log((await WebAssembly.compileStreaming(await fetched())) instanceof WebAssembly.Module);
+        console.log((await WebAssembly.instantiateStreaming(fetched(), {})).instance instanceof WebAssembly.Instance);
+        for (const wrong of [bytes, response("text/plain", 200), response("application/wasm", 404)])
+          await WebAssembly.instantiateStreaming(wrong).catch((error) => console.log(error.name, error.code));
+      })();`,
+  });
+  const expected = execFileSync(process.execPath, [file], { encoding: "utf8", env: {} }).trimEnd().split("\n");
+  expect(expected).toHaveLength(5);
+  expect((await runScript(file)).lines).toEqual(expected);
+});

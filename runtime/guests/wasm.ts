@@ -33,18 +33,41 @@ function moduleOf(source: ArrayBuffer | ArrayBufferView): object {
   return module;
 }
 
+/** Reads a response, or a promise of one. Throws the TypeError of Node for one that cannot be compiled as a stream. */
+async function bodyOf(source: unknown): Promise<ArrayBuffer> {
+  const response = (await source) as Response;
+  const refuse = (message: string, code: string): never => {
+    throw Object.assign(new TypeError(message), { code });
+  };
+  const refuseResponse = (why: string): never => refuse(`WebAssembly response ${why}`, "ERR_WEBASSEMBLY_RESPONSE");
+  // Each boot has a `Response` class of its own, so instanceof cannot be used.
+  if (Object(response)[Symbol.toStringTag] !== "Response")
+    refuse(
+      'The "source" argument must be an instance of Response or an Promise resolving to Response',
+      "ERR_INVALID_ARG_TYPE",
+    );
+  const type = response.headers.get("Content-Type");
+  if (type !== "application/wasm") refuseResponse(`has unsupported MIME type '${type}'`);
+  if (!response.ok) refuseResponse(`has status code ${response.status}`);
+  if (response.bodyUsed) refuseResponse("body has already been used");
+  return response.arrayBuffer();
+}
+
 /**
  * Returns a `WebAssembly` object that compiles synchronously. Each boot has its own, because programs may replace its
  * members.
  */
 export function makeWebAssembly(): object {
+  const instantiate = async (source: object, imports?: object): Promise<object> => {
+    if (source instanceof engine.Module) return new engine.Instance(source, imports);
+    const module = moduleOf(source as ArrayBuffer);
+    return { module, instance: new engine.Instance(module, imports) };
+  };
   const own = {
     compile: async (source: ArrayBuffer) => moduleOf(source),
-    instantiate: async (source: object, imports?: object) => {
-      if (source instanceof engine.Module) return new engine.Instance(source, imports);
-      const module = moduleOf(source as ArrayBuffer);
-      return { module, instance: new engine.Instance(module, imports) };
-    },
+    instantiate,
+    compileStreaming: async (source: unknown) => moduleOf(await bodyOf(source)),
+    instantiateStreaming: async (source: unknown, imports?: object) => instantiate(await bodyOf(source), imports),
   };
   return Object.create(engine, Object.getOwnPropertyDescriptors(own));
 }
