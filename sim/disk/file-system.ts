@@ -5,6 +5,7 @@
  * Errors are those of POSIX on Linux, checked in the same order as Linux checks them. The conformance suite compares
  * them with Node's fs.
  */
+import { hashText } from "../hash.ts";
 import { DiskError, type DiskErrorCode } from "../host.ts";
 import type { Kernel } from "../kernel.ts";
 import type { ChangeRecorder } from "./changes.ts";
@@ -150,7 +151,12 @@ export class FileSystem {
 
   /** Closes all file handles, or only those of the host `opener`. Called when the host's process ends. */
   closeAll(opener?: string): void {
-    for (const file of this.#handles) if (opener === undefined || file.opener === opener) this.close(file);
+    for (const file of this.#handles) {
+      if (opener !== undefined && file.opener !== opener) continue;
+      // The pending calls of other processes were answered as if the file were still open (machines/timeline.ts).
+      file.node.isInodeReserved = true;
+      this.close(file);
+    }
   }
 
   read(file: OpenFile, offset: number, length: number): Uint8Array {
@@ -219,7 +225,7 @@ export class FileSystem {
       ],
       replaced?.isDirectory ? replaced : null,
     );
-    if (replaced !== undefined && !replaced.isDirectory) this.#unlinked(replaced);
+    if (replaced !== undefined && !replaced.isDirectory) this.#unlinked(replaced, target.directory);
     for (const { path, node, names = {} } of this.#handles) {
       const name = names.present ?? path;
       if (node.isLinked && isAtOrBelow(name, from)) names.present = to + name.slice(from.length);
@@ -247,7 +253,7 @@ export class FileSystem {
     if (place.node === undefined) throw diskError("ENOENT", "unlink", path);
     if (place.node.isDirectory) throw diskError("EISDIR", "unlink", path);
     this.names.apply("unlink", [{ directory: place.directory, name: place.name, path, after: null }], null);
-    this.#unlinked(place.node);
+    this.#unlinked(place.node, place.directory);
     this.recorder?.record({ verb: "unlink", path });
   }
 
@@ -279,12 +285,17 @@ export class FileSystem {
     this.#handles.clear();
     this.space.usedPages = 0;
     const counted = new Set<FileNode>();
-    eachFile(root, "entries", (_path, file) => {
+    const inodes = new Set<number>();
+    eachFile(root, "entries", (path, file) => {
       if (counted.has(file)) {
         file.extraLinks = (file.extraLinks ?? 0) + 1;
         return;
       }
       counted.add(file);
+      // A power loss can bring back a file whose inode number another one has got. One of the two then loses it.
+      const inode = file.times?.inode;
+      if (inode !== undefined && inodes.has(inode)) file.times = { ...file.times!, inode: hashText(path).lo >>> 0 };
+      if (inode !== undefined) inodes.add(inode);
       if (file.extraLinks) file.extraLinks = 0;
       file.openCount = 0;
       file.isLinked = true;
@@ -296,7 +307,8 @@ export class FileSystem {
     if (this.beforeInstall !== null && this.names.place("install", path)?.node === undefined) this.beforeInstall();
   }
 
-  #unlinked(node: FileNode): void {
+  #unlinked(node: FileNode, directory: DirectoryNode): void {
+    directory.lastRemoved = node;
     if (node.extraLinks) node.extraLinks -= 1;
     else node.isLinked = false;
     this.#freeIfGone(node);

@@ -7,6 +7,10 @@ export type SymbolicLink = { readonly path: string; readonly target: string };
 /** An event that may update a timestamp: a file or directory is read, or a file is about to lose one of its names. */
 export type Stamp = "read" | "unlink";
 
+/** A file or directory, as far as the reuse of inode numbers is concerned. */
+type Inode = { times?: FileTimes | null; isInodeReserved?: boolean };
+type Removed = Inode & { readonly isLinked: boolean; readonly openCount: number };
+
 type Entry = { readonly isDirectory: boolean; readonly times?: FileTimes | null };
 
 const DAY_MS = 86_400_000;
@@ -25,6 +29,18 @@ export function stamped({ isDirectory, times }: Entry, event: Stamp, nowMs: numb
   if (event === "unlink") return isDirectory ? null : { ...times, changedMs: nowMs };
   const isStale = times.accessedMs <= Math.max(times.modifiedMs, times.changedMs, nowMs - DAY_MS);
   return isStale ? { ...times, accessedMs: nowMs, accessedNs: 0 } : null;
+}
+
+/**
+ * Gives a new file the inode number of a removed one, as ext4 does, if that has no name and no handle left. A socket
+ * keeps its number, by which its listener is found.
+ */
+export function inheritInode(created: Inode, removed: Removed | undefined): void {
+  if (removed === undefined || removed.isLinked || removed.openCount > 0 || removed.isInodeReserved) return;
+  const { inode, isSocket } = removed.times ?? {};
+  if (inode === undefined || isSocket) return;
+  removed.isInodeReserved = true;
+  created.times = withChanges(created.times, { inode });
 }
 
 /**

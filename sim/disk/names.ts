@@ -28,6 +28,8 @@ export type FileNode = {
   isLinked: boolean;
   /** The number of the file's names beyond the first. Absent unless a program has made a hard link. */
   extraLinks?: number;
+  /** True if no new file may get this file's inode number, although this file may be gone. */
+  isInodeReserved?: boolean;
   /** The file's timestamps. Absent unless a system call has set them (system-calls.ts). */
   times?: FileTimes;
 };
@@ -40,6 +42,8 @@ export type DirectoryNode = {
   pending: NameOperation[];
   /** For each name in the directory, the latest operation on it that is not yet durable. */
   readonly lastByName: Map<string, NameOperation>;
+  /** The file that last lost a name in this directory. The next new file may get its inode number. */
+  lastRemoved?: FileNode;
   times?: FileTimes;
 };
 

@@ -10,7 +10,7 @@ import { latencyLength } from "./attached-disk.ts";
 import type { DiskEffects } from "./effects.ts";
 import type { FileNames, FileSystem, OpenDirectory, OpenFile } from "./file-system.ts";
 import type { SyncScope } from "./flush.ts";
-import { descend, linkAt, type Stamp, type SymbolicLink, stamped, withChanges } from "./metadata.ts";
+import { descend, inheritInode, linkAt, type Stamp, type SymbolicLink, stamped, withChanges } from "./metadata.ts";
 import { type DirectoryNode, diskError, type NameTree, type Node } from "./names.ts";
 import type { Operation, OperationName } from "./service-queue.ts";
 
@@ -141,6 +141,8 @@ export type SystemFiles = {
   touch(of: string | OpenFile | OpenDirectory, times: Partial<FileTimes>): void;
   /** Updates a timestamp, if Linux would do so at this event. Does nothing if the path is missing. */
   stamp(of: string | OpenFile | OpenDirectory, event: Stamp, nowMs: number): void;
+  /** Gives a new file the inode number of the file that was last removed from its directory, if that number is free. */
+  reuseInode(path: string): void;
   /** Returns the first component of a path that is a symbolic link, or null. No other operation follows links. */
   firstLink(path: string): SymbolicLink | null;
 };
@@ -220,6 +222,11 @@ export function systemFiles(effects: DiskEffects, system: FileSystem, operation:
       const found = typeof of === "string" ? descendFrom(names, of) : { entry: of.node, path: of };
       const times = found?.path === of && stamped(found.entry, event, nowMs);
       if (times) found.entry.times = times;
+    },
+    reuseInode: (path) => {
+      const { directory, node } = names.place("stat", path)!; // The root is never new.
+      inheritInode(node!, directory.lastRemoved);
+      system.recorder?.record({ verb: "touch", path, node: node!, times: node!.times! });
     },
     firstLink: (path) => firstLinkIn(names, path),
   };

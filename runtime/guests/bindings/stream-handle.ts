@@ -49,7 +49,6 @@ export class StreamHandle extends Handle {
   readonly isStreamBase = false;
   bytesRead = 0;
   bytesWritten = 0;
-  readonly writeQueueSize = 0;
   onread: ((buffer: ArrayBuffer | undefined) => Uint8Array | undefined) | undefined;
   protected connection: Connection | null = null;
   readonly #state: StreamState;
@@ -70,6 +69,11 @@ export class StreamHandle extends Handle {
 
   override get isConnected(): boolean {
     return this.connection !== null;
+  }
+
+  /** The bytes that wait in this process for room in the kernel. A simulated TCP connection accepts them all. */
+  get writeQueueSize(): number {
+    return 0;
   }
 
   protected get isActive(): boolean {

@@ -68,3 +68,61 @@ test("a child can log to a file of its parent, and a negative pid ends its proce
   });
   expect((await play(file)).lines).toEqual([",first ends,second ends"]);
 });
+
+/** The distinct outputs of a script with eight seeds. */
+async function outputsOf(code) {
+  const file = project({ "main.js": `const cp = require("child_process"), fs = require("fs"); ${code}` });
+  const seen = new Set();
+  for (let seed = 1; seed <= 8; seed++) seen.add((await play(file, `${seed}`)).lines.join());
+  return [...seen].sort();
+}
+
+test.each([
+  [2000, "process.exit()", ["2780", "20000"].sort()],
+  [200, "process.exit()", ["2000"]],
+  [2000, "", ["20000"]],
+])("of %i short lines that a child prints before %j, these bytes arrive: %j", async (lines, end, expected) => {
+  const code = `let bytes = 0;
+    cp.spawn("node", ["-e", 'for (let i = 0; i < ${lines}; i++) console.log("123456789"); ${end}'])
+      .on("close", () => console.log(bytes)).stdout.on("data", (chunk) => (bytes += chunk.length));`;
+  expect(await outputsOf(code)).toEqual(expected);
+});
+
+test("send() returns false while messages wait for a child, and true again once it has read them", async () => {
+  const code = `const stdio = ["ignore", "ignore", "ignore", "ipc"];
+    const child = cp.spawn("node", ["-e", 'process.on("message", () => {})'], { stdio });
+    const results = Array.from({ length: 10 }, () => child.send("x".repeat(50_000)));
+    child.send("last", () => {
+      console.log(results[0], results[9], child.send("more"));
+      child.kill();
+    });`;
+  expect(await outputsOf(code)).toEqual(["true false true"]);
+});
+
+test.each([
+  ["is removed", 'fs.unlinkSync("a")', ["false", "true"]],
+  ["is replaced", 'fs.writeFileSync("c", ""); fs.renameSync("c", "a")', ["false", "true"]],
+  ["is still open", 'fs.openSync("a"); fs.unlinkSync("a")', ["false"]],
+  ["has another name", 'fs.linkSync("a", "c"); fs.unlinkSync("a")', ["false"]],
+])("a new file has the inode number of one that %s: %s", async (_name, steps, expected) => {
+  const code = `const create = (name) => (fs.writeFileSync(name, ""), fs.statSync(name).ino);
+    const old = create("a");
+    ${steps};
+    console.log(create("b") === old);
+    if (create("d") === old) console.log("twice");`;
+  expect(await outputsOf(code)).toEqual(expected);
+});
+
+test("a file's time can be a few milliseconds before an earlier Date.now()", async () => {
+  const code = `(async () => {
+    const lags = [];
+    for (let i = 0; i < 20; i++) {
+      await new Promise((resolve) => setTimeout(resolve, 1));
+      const before = Date.now();
+      fs.writeFileSync("a", "");
+      lags.push(before - fs.statSync("a").mtimeMs);
+    }
+    console.log(Math.max(...lags) > 0, Math.max(...lags) < 4);
+  })();`;
+  expect(await outputsOf(code)).toEqual(["true true"]);
+});

@@ -3,7 +3,7 @@
  * file's mode can forbid executing it, but never reading or writing it.
  */
 import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
-import type { DiskError } from "../../../sim/host.ts";
+import type { DiskError, Host } from "../../../sim/host.ts";
 import { constants } from "../platform/constants.ts";
 import { NULL_PATH, STDIN_PATH } from "./descriptors.ts";
 import { LinuxError } from "./linux-error.ts";
@@ -15,6 +15,16 @@ type Subject = Parameters<SystemFiles["touch"]>[0];
 /** The bits of a mode that `chmod` sets: the permissions, setuid, setgid and the sticky bit. */
 const MODE_BITS = 0o7777;
 const EXECUTE_BITS = 0o111;
+/** The period of the timer of most distributions' kernels. */
+const TICK_MS = 4;
+
+/**
+ * Returns the time that a file gets now, in milliseconds. Linux takes it from a clock that advances only at its timer's
+ * ticks, so it can be before an earlier `Date.now()`, and two writes can have the same time.
+ */
+export function fileTimeMs({ clock }: Host): number {
+  return Math.floor(clock.wallUs() / 1000 / TICK_MS) * TICK_MS;
+}
 
 /** Returns the bytes that a program reads from the null device or from standard input. Undefined for any other path. */
 export function deviceBytes({ stdin }: FilesOfBoot, path: string): Uint8Array | undefined {
@@ -66,7 +76,9 @@ export function created(
   const times = { accessedMs: now, modifiedMs: now, changedMs: now, bornMs: now };
   const inode = boot.newInode && { inode: boot.newInode() };
   files.touch(of, { ...times, ...inode, mode: mode & MODE_BITS & ~boot.umask(), ...more });
-  modified(files, boot, parentOf(typeof of === "string" ? of : of.path));
+  const path = typeof of === "string" ? of : of.path;
+  if (boot.reusesInodes) files.reuseInode(path);
+  modified(files, boot, parentOf(path));
 }
 
 /** Sets the times of a file or directory whose contents have changed. */

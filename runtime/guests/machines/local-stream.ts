@@ -7,6 +7,11 @@ import { currentProcess, type MachineProcess } from "./process.ts";
  * The bounds are Linux's defaults for a pipe and for a Unix socket.
  */
 const BUFFER_BYTES = { min: 64 * 1024, max: 208 * 1024 };
+/**
+ * The number of unread writes that fill a Unix socket, which is what Node's pipes are. Linux charges each at least 768
+ * of the socket's 212,992 bytes.
+ */
+const UNREAD_WRITES_MAX = 278;
 /** The size of the buffer with which Node reads. A longer message arrives in parts. */
 const READ_BYTES = 64 * 1024;
 
@@ -42,6 +47,8 @@ export class LocalEnd implements Connection {
   readonly remote: Address;
   /** True once the other end has closed, so that a write would fail with EPIPE. */
   isBroken = false;
+  /** The number of bytes that were written to this end, and wait for room in the kernel buffer. */
+  waitingBytes = 0;
   /** The process that reads from this end. */
   #owner: MachineProcess;
   /** The processes that have this end open. There are several once a child has inherited it. */
@@ -51,6 +58,7 @@ export class LocalEnd implements Connection {
   #input: Input[] = [];
   /** The bytes that this end has written and the other end has not read. */
   #unreadBytes = 0;
+  #unreadWrites = 0;
   readonly #bufferBytes: number;
   #backlog: Pending[] = [];
   #isWaitingForRoom = false;
@@ -88,7 +96,7 @@ export class LocalEnd implements Connection {
   release(process: MachineProcess): void {
     if (!this.#holders.delete(process)) return;
     process.ends.delete(this);
-    this.#backlog = this.#backlog.filter(({ writer }) => writer !== process);
+    this.#keepWaiting(({ writer }) => writer !== process);
     const [next = process] = this.#holders;
     if (this.#owner === process) this.#moveTo(next);
     if (this.#holders.size === 0) this.close();
@@ -122,6 +130,7 @@ export class LocalEnd implements Connection {
     const pending = { bytes, attachment, writer, onDone };
     if (!this.#hasBacklog(writer) && this.#sendPart(pending)) return true;
     this.#backlog.push(pending);
+    this.waitingBytes += pending.bytes.length;
     return false;
   }
 
@@ -139,7 +148,7 @@ export class LocalEnd implements Connection {
   /** Closes this end. As on Linux, the other end's read fails with ECONNRESET if this end leaves bytes unread. */
   close(): void {
     if (this.#isClosed) return;
-    this.#backlog = [];
+    this.#keepWaiting(() => false);
     this.#sendEnd(this.#input.some((each) => typeof each === "object") ? "reset" : "end");
     this.#hasEnded = true;
     this.#isClosed = true;
@@ -180,6 +189,11 @@ export class LocalEnd implements Connection {
     return running !== undefined && this.#holders.has(running) ? running : this.#owner;
   }
 
+  #keepWaiting(isKept: (pending: Pending) => boolean): void {
+    this.#backlog = this.#backlog.filter(isKept);
+    this.waitingBytes = this.#backlog.reduce((sum, { bytes }) => sum + bytes.length, 0);
+  }
+
   #hasBacklog(process: MachineProcess): boolean {
     return this.#backlog.some(({ writer }) => writer === process);
   }
@@ -189,6 +203,7 @@ export class LocalEnd implements Connection {
     const { bytes, attachment } = pending;
     const part = bytes.subarray(0, Math.max(0, this.#bufferBytes - this.#unreadBytes));
     if (part.length === 0) return false;
+    if (this.#unreadWrites >= UNREAD_WRITES_MAX && pending.writer.machine.hasSlowReaders) return false;
     this.#unreadBytes += part.length;
     this.#send({ bytes: part, attachment });
     Object.assign(pending, { bytes: bytes.subarray(part.length), attachment: undefined });
@@ -205,7 +220,7 @@ export class LocalEnd implements Connection {
           done.push(pending);
         }
         const finished = new Set(done);
-        this.#backlog = this.#backlog.filter((pending) => !finished.has(pending));
+        this.#keepWaiting((pending) => !finished.has(pending));
         if (this.#hasEnded && this.#backlog.length === 0) this.#sendEnd("end");
         for (const { onDone } of done) onDone(!this.isBroken);
       });
@@ -218,6 +233,7 @@ export class LocalEnd implements Connection {
 
   #send(input: Input): void {
     const peer = this.#peer;
+    if (typeof input === "object") this.#unreadWrites++;
     this.#writer.output(() => {
       if (!peer.#isClosed) peer.#input.push(input);
       peer.#wake();
@@ -275,6 +291,7 @@ export class LocalEnd implements Connection {
     for (let { bytes } = first; ; ) {
       parts.push(bytes.subarray(0, room));
       if (bytes.length > room) this.#input.unshift({ bytes: bytes.subarray(room), attachment: undefined });
+      else this.#peer.#unreadWrites--;
       room -= bytes.length;
       const [next] = this.#input;
       if (room <= 0 || typeof next !== "object" || next.attachment !== undefined) return Buffer.concat(parts);

@@ -67,6 +67,13 @@ export class SharedMachine {
    * Until then, file calls take effect at once.
    */
   timeline: Timeline | null = null;
+  /** Whether the file system gives a new file the inode number of a removed one, as ext4 does and btrfs does not. */
+  readonly reusesInodes: boolean;
+  /**
+   * Whether many short writes fill a pipe. On Linux they do unless its reader, on another processor, keeps up. A
+   * simulated reader never runs during its writer's callback.
+   */
+  readonly hasSlowReaders: boolean;
   readonly #hosts: Machine[] = [];
   readonly #preemptPerMillion: number;
   /**
@@ -97,6 +104,9 @@ export class SharedMachine {
     this.name = name;
     this.random = control.random(`machine/${name}`);
     this.#preemptPerMillion = this.random.pick(PREEMPTION_RATES);
+    const traits = control.random(`machine/${name}/traits`);
+    this.reusesInodes = traits.chance(500_000);
+    this.hasSlowReaders = traits.chance(500_000);
   }
 
   get nextPid(): number {

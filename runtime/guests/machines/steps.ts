@@ -42,7 +42,7 @@ export type Target = (step: Pick<Step, "verb" | "args" | "opened">) => unknown;
 const VERBS: readonly Verb[] = [
   ...(["open", "openDirectory", "close", "read", "list", "status", "sync", "syncDir"] as const),
   ...(["write", "truncate", "touch", "rename", "link", "unlink", "mkdir", "rmdir"] as const),
-  ...(["stamp", "firstLink"] as const),
+  ...(["stamp", "reuseInode", "firstLink"] as const),
 ];
 
 /** Thrown if a file call cannot be answered by an overlay of the disk. The call is then made on the disk itself. */
@@ -133,9 +133,9 @@ export function firstDifference(steps: readonly Step[], target: Target): Step | 
   });
 }
 
-/** Returns the file operations of a system call, except lookups of symbolic links and automatic timestamp updates. */
+/** Returns the file operations of a system call, except lookups of symbolic links and automatic changes of metadata. */
 export function mainSteps(steps: readonly Step[]): readonly Step[] {
-  return steps.filter(({ verb }) => verb !== "firstLink" && verb !== "stamp");
+  return steps.filter(({ verb }) => verb !== "firstLink" && verb !== "stamp" && verb !== "reuseInode");
 }
 
 /**

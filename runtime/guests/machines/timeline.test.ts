@@ -16,6 +16,7 @@ function randomCalls(host) {
     const exclusive = create && random.chance(300_000);
     const file = open.at(-1 - random.below(3));
     const bytes = new Uint8Array(length).fill(random.below(256));
+    const inode = random.uint32();
     const onPaths = [
       (files) => open.push(files.open(path, { create, exclusive })),
       ...["rename", "link"].map((verb) => (files) => files[verb](path, to)),
@@ -24,18 +25,25 @@ function randomCalls(host) {
       (files) => files.touch(path, { modifiedMs: offset, ...(exclusive && { linkTarget: to }) }),
       (files) => files.stamp(path, create ? "read" : "unlink", offset),
       (files) => files.firstLink(path),
+      (files) => {
+        const created = files.open(path, { create: true, exclusive: true });
+        files.touch(created, { inode });
+        files.reuseInode(path);
+        files.close(created);
+      },
     ];
     const onFiles = [
       (files) => files.write(file, offset, bytes),
       (files) => files.read(file, offset, 20),
       (files) => files.truncate(file, length),
       (files) => ({ ...files.status(file) }),
+      (files) => files.close(open.splice(open.indexOf(file), 1)[0]),
     ];
     return random.pick(file !== undefined && random.chance(500_000) ? onFiles : onPaths);
   };
   const save = () => {
-    const { length } = open;
-    return () => open.splice(length);
+    const saved = [...open];
+    return () => open.splice(0, Infinity, ...saved);
   };
   const burst = () => {
     for (let left = random.below(12); left > 0; left--)

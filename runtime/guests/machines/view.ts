@@ -4,7 +4,15 @@
  */
 import { readCache } from "../../../sim/disk/file-data.ts";
 import type { OpenDirectory, OpenFile } from "../../../sim/disk/file-system.ts";
-import { descend, linkAt, type Stamp, type SymbolicLink, stamped, withChanges } from "../../../sim/disk/metadata.ts";
+import {
+  descend,
+  inheritInode,
+  linkAt,
+  type Stamp,
+  type SymbolicLink,
+  stamped,
+  withChanges,
+} from "../../../sim/disk/metadata.ts";
 import { diskError, type FileNode, type Node } from "../../../sim/disk/names.ts";
 import { compareCodePoints, splitPath } from "../../../sim/disk/paths.ts";
 import type { FileStatus, FileTimes, SystemFiles } from "../../../sim/disk/system-calls.ts";
@@ -22,6 +30,10 @@ class Layer {
   readonly real: Node | null;
   readonly isDirectory: boolean;
   links: number;
+  openCount: number;
+  isInodeReserved: boolean;
+  /** The file that a pending call has last removed from this directory. */
+  lastRemoved: Layer | undefined;
   times: FileTimes | null;
   size: number;
   /** The number of leading bytes that still come from the disk's file, below `writes`. */
@@ -38,6 +50,17 @@ class Layer {
     this.times = real?.times ?? null;
     this.size = file?.data.size ?? 0;
     this.realBytes = this.size;
+    this.openCount = file?.openCount ?? 0;
+    this.isInodeReserved = file?.isInodeReserved ?? false;
+  }
+
+  get isLinked(): boolean {
+    return this.links > 0;
+  }
+
+  loseFile(file: Layer): void {
+    file.links -= 1;
+    this.lastRemoved = file;
   }
 }
 
@@ -58,6 +81,7 @@ export class View implements ViewFiles {
     if (place.node === null && !create) throw diskError("ENOENT", "open", path);
     const node = place.node ?? new Layer(null, false);
     if (place.node === null) place.directory.entries.set(place.name, node);
+    node.openCount += 1;
     return { path, node } as unknown as OpenFile; // Only this view looks at the handle's node.
   }
 
@@ -106,7 +130,7 @@ export class View implements ViewFiles {
     if (target.node !== null) {
       if (target.node.isDirectory !== moved.isDirectory)
         throw diskError(moved.isDirectory ? "ENOTDIR" : "EISDIR", "rename", to);
-      if (!moved.isDirectory) target.node.links -= 1;
+      if (!moved.isDirectory) target.directory.loseFile(target.node);
       else if (this.list(to).length > 0) throw diskError("ENOTEMPTY", "rename", to);
     }
     source.directory.entries.set(source.name, null);
@@ -126,7 +150,7 @@ export class View implements ViewFiles {
     const { directory, name, node } = this.#place(path);
     if (node === null) throw diskError("ENOENT", "unlink", path);
     if (node.isDirectory) throw diskError("EISDIR", "unlink", path);
-    node.links -= 1;
+    directory.loseFile(node);
     directory.entries.set(name, null);
   }
 
@@ -168,8 +192,19 @@ export class View implements ViewFiles {
     return linkAt(this.#descend(path));
   }
 
-  // These three calls change nothing that a running program can see.
-  close(): void {}
+  reuseInode(path: string): void {
+    const { directory, node } = this.#place(path);
+    if (node === null) throw diskError("ENOENT", "stat", path);
+    const onDisk = directory.real?.isDirectory ? directory.real.lastRemoved : undefined;
+    inheritInode(node, directory.lastRemoved ?? (onDisk && this.#layerOf(onDisk)));
+  }
+
+  /** `file` is undefined if a rerun closes a file that it has not opened, and is then discarded. */
+  close(file: OpenFile | undefined): void {
+    if (file !== undefined) this.#at(file).openCount -= 1;
+  }
+
+  // These two calls change nothing that a running program can see.
   sync(): void {}
   syncDir(): void {}
 
