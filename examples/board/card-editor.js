@@ -32,18 +32,27 @@ export function createEditor(board, { id, text, onSelect }) {
   };
   const view = new EditorView({
     doc: text,
-    // By default, CodeMirror counts "\r\n" as one position.
-    extensions: [peers, keymap.of(defaultKeymap), EditorState.lineSeparator.of("\n"), EditorView.lineWrapping],
+    extensions: [
+      peers,
+      keymap.of(defaultKeymap),
+      // By default, CodeMirror counts "\r\n" as one position.
+      EditorState.lineSeparator.of("\n"),
+      EditorView.lineWrapping,
+      EditorView.contentAttributes.of({ "aria-label": "Text of the card" }),
+    ],
     dispatchTransactions: (transactions) => {
       view.update(transactions);
       const own = transactions.filter((it) => !it.annotation(fromPatch) && (it.docChanged || it.selection));
       for (const { changes } of own) board.update((fields) => type(fields, changes), { origin: TYPING });
-      if (own.length > 0) onSelect(board.fields.cards.get(id).text.cursorAt(view.state.selection.main.head));
+      if (own.length > 0) onSelect();
     },
   });
 
   return {
     view,
+    cursor: () => board.fields.cards.get(id).text.cursorAt(view.state.selection.main.head),
+    /** Discards the changes of the DOM that CodeMirror has not read yet. */
+    redraw: () => view.setState(view.state),
     apply({ position, deleteCount, insert }, { movesCaret }) {
       const changes = { from: position, to: position + deleteCount, insert };
       const selection = movesCaret ? { anchor: position + insert.length } : undefined;

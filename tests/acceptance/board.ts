@@ -102,6 +102,91 @@ export async function boardKeepsAndErases(project: Project): Promise<void> {
   expect(problems).toEqual([]);
 }
 
+/** However the user asks for an undo, it takes back that user's step and none of the other tab's text. */
+export async function boardUndoesOwnSteps(project: Project): Promise<void> {
+  const { a, b, problems } = await openTabs(await copyBoard(project, "undoes"));
+  const device = await a.context().newCDPSession(a);
+  const pressWithControl = (key: string, code: string, more: object = {}) =>
+    device.send("Input.dispatchKeyEvent", { type: "rawKeyDown", modifiers: 2, key, code, ...more });
+  const haveText = (text: string) => Promise.all([a, b].map((tab) => hasTexts(tab, text)));
+  await addCard(b, "Pay 1500 EUR");
+  await haveText("Pay 1500 EUR");
+
+  const ways = [
+    () => pressWithControl("я", "KeyZ"),
+    () => pressWithControl("z", "KeyY"),
+    // A menu's command, which the page can cancel, and a script's, which it cannot.
+    () => pressWithControl("Unidentified", "", { commands: ["undo"] }),
+    () => a.evaluate("document.execCommand('undo')"),
+  ];
+  for (const [i, undo] of ways.entries()) {
+    // The button leaves a step in the browser's own history, whose position is then in the other tab's text.
+    await typeAt(a, 0, "Home", "TODO: ");
+    await a.getByRole("button", { name: "Undo" }).click();
+    await typeAt(a, 0, "End", "");
+    await undo();
+    await a.keyboard.insertText(` ${i}`);
+    await haveText(`Pay 1500 EUR ${i}`);
+    await undo();
+    await haveText("Pay 1500 EUR");
+  }
+  await pressWithControl("н", "KeyY");
+  await haveText("Pay 1500 EUR 3");
+  // On Dvorak, this key is at the position of Z.
+  await pressWithControl(";", "KeyZ", { windowsVirtualKeyCode: 186 });
+
+  // A composition is one step, despite a pause, a peer's edit and a peer's move of its card.
+  const compose = (text: string) =>
+    device.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length });
+  await compose("に");
+  await haveText("Pay 1500 EUR 3に");
+  await a.evaluate(() => new Promise((resolve) => setTimeout(resolve, 600)));
+  await typeAt(b, 0, "Home", "Do: ");
+  await addCard(b, "next");
+  await press(b, 0, "Down");
+  await hasTexts(a, "next", "Do: Pay 1500 EUR 3に");
+  await compose("にほん");
+  await a.keyboard.insertText("日本");
+  await hasTexts(b, "next", "Do: Pay 1500 EUR 3日本");
+  await a.keyboard.press("Control+z");
+  await hasTexts(b, "next", "Do: Pay 1500 EUR 3");
+  expect(problems).toEqual([]);
+}
+
+/** The keyboard's focus stays where the user put it, and the other tab sees the caret where it is. */
+export async function boardKeepsFocus(project: Project): Promise<void> {
+  const { a, b, problems } = await openTabs(await copyBoard(project, "focus"));
+  for (const text of ["one", "two", "three"]) await addCard(a, text);
+  expect(await a.getByRole("textbox", { name: "Text of the card" }).count()).toBe(3);
+  const pressEnterTwice = async (card: number, name: string): Promise<void> => {
+    await a.getByRole("listitem").nth(card).getByRole("button", { name }).focus();
+    for (let i = 0; i < 2; i++) await a.keyboard.press("Enter");
+  };
+  await pressEnterTwice(0, "Down");
+  await hasTexts(b, "two", "three", "one");
+  await pressEnterTwice(2, "Up");
+  await hasTexts(b, "one", "two", "three");
+  await pressEnterTwice(1, "Delete");
+  await hasTexts(b, "one", "three");
+  expect(await a.locator("li:focus").textContent()).toContain("three");
+
+  await typeAt(a, 1, "End", "!");
+  await a.keyboard.press("Home");
+  await shows(b, "one", "|three!");
+  await a.keyboard.press("Control+z");
+  await shows(b, "one", "three|");
+  await a.keyboard.press("Home");
+  await shows(b, "one", "|three");
+  await a.getByRole("button", { name: "Redo" }).click();
+  await shows(b, "one", "three!|");
+
+  // Text that the peer inserts at the caret does not move it, in either tab.
+  await typeAt(a, 0, "End", "");
+  await typeAt(b, 0, "End", " more");
+  await shows(b, "one| more", "three!");
+  expect(problems).toEqual([]);
+}
+
 /** Two tabs work offline, reload, and survive a killed server, a deploy that adds fields, and its rollback. */
 export async function boardSurvives(project: Project): Promise<void> {
   const folder = await copyBoard(project, "survives");
