@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { boardKeepsAndErases, boardKeepsFocus, boardSurvives, boardUndoesOwnSteps } from "./board.ts";
+import { boardKeepsAndErases, boardKeepsFocus, boardKeepsSteps, boardSurvives, boardUndoesOwnSteps } from "./board.ts";
 import { FEATURES } from "./features.ts";
 import { lazyProject } from "./project.ts";
 
@@ -15,6 +15,10 @@ test("an undo keeps the other tab's text, the usual keys work, and a deleted car
 
 test("the browser's own Undo, other keyboard layouts and input methods undo only the user's own step", async () => {
   await boardUndoesOwnSteps(await project());
+}, 600_000);
+
+test("a user's steps survive a peer's delete and its undo", async () => {
+  await boardKeepsSteps(await project());
 }, 600_000);
 
 test("the focus stays where the user put it, and the other tab sees the caret where it is", async () => {

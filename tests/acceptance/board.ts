@@ -140,7 +140,7 @@ export async function boardUndoesOwnSteps(project: Project): Promise<void> {
     device.send("Input.imeSetComposition", { text, selectionStart: text.length, selectionEnd: text.length });
   await compose("に");
   await haveText("Pay 1500 EUR 3に");
-  await a.evaluate(() => new Promise((resolve) => setTimeout(resolve, 600)));
+  await pauseTyping(a);
   await typeAt(b, 0, "Home", "Do: ");
   await addCard(b, "next");
   await press(b, 0, "Down");
@@ -150,6 +150,35 @@ export async function boardUndoesOwnSteps(project: Project): Promise<void> {
   await hasTexts(b, "next", "Do: Pay 1500 EUR 3日本");
   await a.keyboard.press("Control+z");
   await hasTexts(b, "next", "Do: Pay 1500 EUR 3");
+  expect(problems).toEqual([]);
+}
+
+/** A user's steps survive a peer's delete and its undo. */
+export async function boardKeepsSteps(project: Project): Promise<void> {
+  const { a, b, problems } = await openTabs(await copyBoard(project, "steps"));
+  const undo = (tab: Page) => tab.getByRole("button", { name: "Undo" }).click();
+  await addCard(b, "");
+  for (const word of ["one", " two", " three"]) {
+    await typeAt(a, 0, "End", word);
+    await pauseTyping(a);
+  }
+  await hasTexts(b, "one two three");
+  await press(b, 0, "Delete");
+  await hasTexts(a);
+  await a.keyboard.press("Control+z");
+  await undo(b);
+  await hasTexts(a, "one two three");
+
+  await typeAt(b, 0, "End", " four");
+  await hasTexts(a, "one two three four");
+  await typeAt(a, 0, "End", "");
+  for (let i = 0; i < 5; i++) await a.keyboard.press("Shift+ArrowLeft");
+  await a.keyboard.press("Backspace");
+  await hasTexts(b, "one two three");
+  await undo(a);
+  await hasTexts(b, "one two three four");
+  await undo(b);
+  await hasTexts(a, "one two three");
   expect(problems).toEqual([]);
 }
 
@@ -344,6 +373,11 @@ async function openTabs(folder: Project) {
 async function reload(page: Page): Promise<void> {
   await page.reload();
   await page.getByRole("button", { name: "Add a card" }).click({ trial: true });
+}
+
+/** Ends the tab's step. The page's timer of 500 ms was set earlier, so it fires first however busy the machine is. */
+function pauseTyping(page: Page): Promise<unknown> {
+  return page.evaluate(() => new Promise((resolve) => setTimeout(resolve, 600)));
 }
 
 async function addCard(page: Page, text: string): Promise<void> {
