@@ -80,9 +80,7 @@ function cannotRestart(control: Control, { name, crashes }: Machine): Stuck["ver
   const [status = ""] = crashes.cause.split("\n");
   // The error of a participant's function is in its exit reason, and any later output would only hide it.
   const lines = (crashes.thrownBy === undefined && crashes.lastOutput?.lines()) || [];
-  // Find the error's message, which is the last unindented line: its stack and fields follow as indented lines and a
-  // brace.
-  const at = lines.findLastIndex((line) => /^[^\s}\])]/.test(line));
+  const at = lastMessageIn(lines);
   const words = lines[at] ?? status;
   const start = Math.max(0, Math.min(at, lines.length - LINES_SHOWN));
   const shown = lines.length > 1 ? lines.slice(start, start + LINES_SHOWN) : [];
@@ -95,6 +93,29 @@ function cannotRestart(control: Control, { name, crashes }: Machine): Stuck["ver
     ...shown.map((line) => `  | ${line}`),
   ]);
   return withErrors(verdict, [kind]);
+}
+
+/**
+ * Returns the index of the last message in a program's output, or -1. It is the last unindented line: an error's stack
+ * and fields follow as indented lines and a brace.
+ */
+function lastMessageIn(lines: readonly string[]): number {
+  return lines.findLastIndex((line) => /^[^\s}\])]/.test(line));
+}
+
+/**
+ * Returns a note with the last message of each of these servers that has restarted and listens on no port. A program
+ * that catches the error of its start only prints it, and clients then see nothing but a closed port.
+ */
+export function failedStartNotes(servers: readonly Machine[]): string[] {
+  return servers.flatMap((machine) => {
+    const { name, crashes, incarnationNumber, isHeldDown, output } = machine;
+    if (crashes.guest !== "service" || incarnationNumber < 2 || isHeldDown || crashes.count > 1) return [];
+    if (machine.held("sockets").some((socket) => /^(listener|datagram socket) on /.test(socket))) return [];
+    const lines = output.lines();
+    const words = lines[lastMessageIn(lines)];
+    return words === undefined ? [] : `${name} listens on no port after its restart, and last printed: ${words}`;
+  });
 }
 
 function looping(control: Control, nodes: readonly string[]): Machine[] {

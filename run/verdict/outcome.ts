@@ -100,6 +100,7 @@ function decideRun(run: Run, { stuck, history, windows, findings }: Ending): Dec
     thrown: workload.thrown.list(),
     notes: [
       ...(workload.counts.ok === 0 && history.length > 0 ? unansweredNotes(control) : []),
+      ...run.stuck.startNotes(),
       ...findings.notes,
       ...halfOpenNotes(control),
     ],

@@ -23,6 +23,11 @@ test.each([
   expect(result.restarts?.["app"]).toBeLessThan(30);
 });
 
+test("a server that only prints the error of its start fails with that error", async () => {
+  const reason = reasonOf(await run(scenarioOf("swallows"), INPUT), "liveness");
+  expect(reason).toContain("app listens on no port after its restart, and last printed: Error: cannot open the store");
+});
+
 test("the back-off does not make a server late that can start just before the deadline", async () => {
   expect((await run(scenarioOf("locked"), INPUT)).verdict).toBe("held");
 });
