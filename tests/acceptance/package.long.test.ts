@@ -4,7 +4,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { collectParts } from "../../cli/report/collect-parts.ts";
-import { blocksOf, readPage } from "../docs/pages.ts";
+import { blocksOf, pageNames, readPage } from "../docs/pages.ts";
 import { plainEnv, repository } from "../package/pack.ts";
 import { FEATURES } from "./features.ts";
 import { lazyProject, Project, tarball } from "./project.ts";
@@ -228,7 +228,7 @@ test("the example of replacing nodes prints what membership.md shows", () => FEA
 test("the pages are in the package, so that links and messages lead somewhere", () => {
   const pages = [...readPage("README.md").matchAll(/\]\((?!https?:)([^)#\s]+\.md)/g)].map(([, page]) => page!);
   expect(pages.length).toBeGreaterThan(10);
-  expect(files).toEqual(expect.arrayContaining(pages));
+  expect([...pages, ...pageNames()].filter((page) => !files.includes(page))).toEqual([]);
 });
 
 test("an example in plain JavaScript runs too, and the one in TypeScript after it in the same processes", async () => {

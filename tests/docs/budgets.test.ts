@@ -23,8 +23,8 @@ const PARTS: [string, number, string[]][] = [
 ];
 
 const TOTALS: [string, number, string[]][] = [
-  ["docs/", 97_000, ["docs/**/*.md"]],
-  ["All Markdown", 165_000, ["**/*.md"]],
+  ["docs/", 82_000, ["docs/**/*.md"]],
+  ["All Markdown", 150_000, ["**/*.md"]],
 ];
 
 /** Leaves out the API reference, which is generated, and what builds and installations leave behind. */

@@ -11,16 +11,15 @@ export function stage(staged: string): void {
   fs.mkdirSync(staged);
   const words = ["--import", "./runtime/loader/strip.mjs", "cli/report/build.ts", path.join(staged, "dist")];
   execFileSync(process.execPath, words, { cwd: repository });
-  const atRoot = fs.readdirSync(repository).filter((name) => name.endsWith(".md"));
-  for (const name of ["package.json", "LICENSE", ...atRoot])
-    fs.copyFileSync(path.join(repository, name), path.join(staged, name));
+  for (const name of ["package.json", "LICENSE"]) fs.copyFileSync(path.join(repository, name), path.join(staged, name));
   fs.cpSync(path.join(repository, "cli", "bin.mjs"), path.join(staged, "cli", "bin.mjs"));
   // npm 10 runs this script even when it packs with --ignore-scripts.
   fs.cpSync(path.join(repository, "runtime", "prepare.mjs"), path.join(staged, "runtime", "prepare.mjs"));
   fs.cpSync(path.join(repository, "docs"), path.join(staged, "docs"), { recursive: true });
-  // This file is part of vitest's global setup, which cannot import the source modules that tests/docs/pages.ts needs.
-  const systemPages = globSync("systems/*/docs/*.md", { cwd: repository });
-  for (const name of ["examples", "go", "skills", ...systemPages])
+  const { files } = JSON.parse(fs.readFileSync(path.join(repository, "package.json"), "utf8")) as { files: string[] };
+  const shipped = globSync(files, { cwd: repository, ignore: ["**/node_modules/**", "dist/**"] });
+  const pages = shipped.filter((name) => name.endsWith(".md"));
+  for (const name of ["examples", "go", "skills", ...pages])
     fs.cpSync(path.join(repository, name), path.join(staged, name), { recursive: true });
   fs.cpSync(path.join(repository, "tla", "specs"), path.join(staged, "tla", "specs"), { recursive: true });
 }
