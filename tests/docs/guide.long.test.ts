@@ -23,7 +23,7 @@ async function run(line: string): Promise<string> {
   const [, command, exitCode = "0"] = /^(?:npx )?(.*?)(?:\s+# exit (\d+))?$/.exec(line)!;
   const { code, stdout, output } = await project.run(command.replace("IDS", ids) + flagsFor(command));
   expect(code, `${line}\n${output}`).toBe(Number(exitCode));
-  ids = /corpus fixed ([\da-f ]+)$/m.exec(stdout)?.[1] ?? ids;
+  ids = /^unknown: .* corpus fixed ([\da-f ]+)$/m.exec(stdout)?.[1] ?? ids;
   return stdout;
 }
 
@@ -46,7 +46,7 @@ test.each([...guidePages(), ...CONTINUING_PAGES, SKILL])(
       } else if (info === "text") {
         expect.soft(isShownAs(output, text), `${page}:${line} differs from the output:\n${output}`).toBe(true);
       } else if (language === "diff") applyDiff(name, lines);
-      else if (language === "yaml" && project.has(name)) expect(project.read(name)).toContain(text);
+      else if (language === "yaml" && name !== undefined) expect(project.read(name)).toContain(text);
       else if (name?.includes(".")) project.write({ [name]: text });
       else expect(["sh long", "yaml"]).toContain(info);
     }
