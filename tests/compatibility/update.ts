@@ -1,6 +1,6 @@
 /**
  * Records the documented exports and the command line in the snapshot. A change that breaks programs needs
- * `--breaking`, and an upgrade step in the changelog (docs/campaigns/library.md).
+ * `--breaking`, and an upgrade step in the changelog (docs/reference/entry-points.md).
  */
 import { parseArgs } from "node:util";
 import { breakingSnapshotChanges, committedSnapshot, currentSnapshot, writeSnapshot } from "./snapshot.ts";
