@@ -10,6 +10,8 @@ import { call, type Pair } from "./undo-model.ts";
 
 /** The changes that bring a peer up to date always pass the size check if they have at most this many bytes. */
 const SMALL_BYTES = 600;
+/** A message that names this many earlier deletions grows by twice as many bytes. Half of that growth is tolerated. */
+const DELETIONS = 80;
 
 /** Both users make several concurrent edits of one field. The next exchange must give them the same value. */
 export function diverge({ own, peer }: Pair, target: Target): void {
@@ -28,6 +30,70 @@ export function catchUp({ own, peer }: Pair, target: Target): void {
   const bytes = Math.max(...[changes, ...peer.unsent.slice(count)].map(({ length }) => length));
   const bytesMax = Math.max(SMALL_BYTES, saved.length >> 1);
   peer.expect("document-sync", "the size of a catch-up or its event", bytes, Math.min(bytes, bytesMax));
+}
+
+/**
+ * Checks that messages do not grow with earlier deletions. A user makes the same small change before and after many
+ * scattered deletions, while the peer edits too. Its events, its catch-up and the peer's event must keep their size.
+ */
+export function repeatChange({ own, peer, exchange }: Pair, { random }: Target): void {
+  const card = update(own, "cards.push()", null, ({ cards }) => cards.push());
+  const kind = random.pick(["text", "parts", "groups"]);
+  let serial = 0;
+  /** Returns edits that add two elements, and remove one of them again. */
+  const editsOf = (number: number): ((all: Untyped) => unknown)[] => {
+    const { text, parts } = (own.document.fields as Untyped).cards.get(card);
+    if (kind === "text") return [() => text.push("ab"), () => text.delete(text.length - 1)];
+    if (kind === "parts") return [() => [parts.push(), parts.push()], () => parts.erase(parts.idAt(parts.length - 1))];
+    return [
+      ({ groups }) => [number, -number].map((member) => groups.at("many").add(member)),
+      ({ groups }) => groups.at("many").delete(-number),
+    ];
+  };
+  const measure = (): number[] => {
+    exchange();
+    const counts = [own, peer].map(({ unsent }) => unsent.length);
+    update(peer, "score.add(1)", null, ({ score }) => score.add(1));
+    for (const edit of editsOf(++serial)) update(own, `a small edit of ${kind}`, null, edit);
+    const changes = own.document.changesSince(peer.document.version());
+    peer.receive("changesSince", changes);
+    return [own.unsent.slice(counts[0]), [changes], peer.unsent.slice(counts[1]! + 1)].map((all) =>
+      all.reduce((sum, { length }) => sum + length, 0),
+    );
+  };
+  const before = measure();
+  update(own, `${DELETIONS} scattered deletions in ${kind}`, null, (all) => {
+    for (let i = 0; i < DELETIONS; i++) for (const edit of editsOf(++serial)) edit(all);
+  });
+  const after = measure();
+  const allowed = after.map((bytes, i) => Math.min(bytes, before[i]! + DELETIONS));
+  own.expect("document-sync", "the size of [the events, the catch-up, the forwarded event]", after, allowed);
+  update(own, "erase the card and delete the group", null, (all) => [all.cards.erase(card), all.groups.delete("many")]);
+}
+
+/**
+ * Lets one user erase a key and fill it again, while the other edits the old value. The elements and writes of the new
+ * value reuse the ids of the old one.
+ */
+export function refillErased({ own, peer, exchange }: Pair, { random }: Target): void {
+  const refill = (text: string): unknown =>
+    update(own, `erase notes.a, and add it with "${text}"`, null, ({ notes }) => {
+      notes.erase("a");
+      const note = notes.add("a");
+      note.text.push(text);
+      note.tags.add(random.below(2));
+      note.isDone.set(true);
+    });
+  refill("old text");
+  exchange();
+  update(peer, "edit notes.a", null, ({ notes }) => {
+    const { text, tags, isDone } = notes.get("a");
+    text.insert(random.below(text.length), "new");
+    text.delete(random.below(text.length - 3), 3);
+    tags.delete(random.below(2));
+    isDone.set(false);
+  });
+  refill("other text");
 }
 
 /**

@@ -11,7 +11,15 @@ import { CheckedDocument, type Document } from "./checked-document.ts";
 import { type DocumentNode, documentScenario, type NodeOptions } from "./document-base.ts";
 import { relay } from "./document-relay.ts";
 import { recordOf } from "./editor-calls.ts";
-import { catchUp, diverge, editInListener, eraseSecret, removeSecret } from "./editor-scripts.ts";
+import {
+  catchUp,
+  diverge,
+  editInListener,
+  eraseSecret,
+  refillErased,
+  removeSecret,
+  repeatChange,
+} from "./editor-scripts.ts";
 import { call, USER, undoAlone, undoCreation, undoInDeleted, undoOwn, undoTogether } from "./undo-model.ts";
 
 const PORT = 7106;
@@ -28,7 +36,10 @@ const INCOMPATIBLE: readonly crdt.RecordFields[] = [
  */
 const FIELDS = [...Object.keys(recordOf(() => 0).fields), ..."title labels notes notes cards cards cards".split(" ")];
 /** Each operation runs one of these scripts, after those that it always runs. */
-const RARE_SCRIPTS = [catchUp, editInListener, eraseSecret, removeSecret, removeSecret, undoCreation, undoInDeleted];
+const RARE_SCRIPTS = [
+  ...[catchUp, editInListener, eraseSecret, refillErased, removeSecret, removeSecret, repeatChange],
+  ...[undoCreation, undoInDeleted],
+];
 
 export const crdtEditors: Scenario = documentScenario("crdt-editors", { start });
 

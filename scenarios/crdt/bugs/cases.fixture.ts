@@ -70,4 +70,6 @@ export const CASES: { readonly [id: string]: Case } = {
   "DOC-13": { witness: documents.witnessDoc13, breaks: ["erased"] },
   "DOC-14": { witness: documents.witnessDoc14, breaks: ["lost-update"] },
   "DOC-15": { witness: documents.witnessDoc15, breaks: ["undo"] },
+  "DOC-16": { witness: documents.witnessDoc16, breaks: ["patches"] },
+  "DOC-17": { witness: documents.witnessDoc17, breaks: ["size"] },
 };

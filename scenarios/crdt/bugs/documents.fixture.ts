@@ -135,3 +135,25 @@ export const witnessDoc15: Witness = witness("undo", ["x", "y", "z", "theirs"], 
   sync();
   return a.read().cards;
 });
+
+export const witnessDoc16: Witness = witness("patches", [], ({ a, b, sync }) => {
+  a.fields.notes.add("k").push("old");
+  sync();
+  b.fields.notes.get("k").delete(0, 2);
+  a.update(({ notes }) => [notes.erase("k"), notes.add("k").push("new")]);
+  const all = [];
+  a.observe(({ patches }) => all.push(...patches));
+  a.receive(b.save());
+  return all;
+});
+
+export const witnessDoc17: Witness = witness("size", true, ({ a, b, sync }) => {
+  const { title } = a.fields;
+  const sizes = Array.from({ length: 100 }, () => {
+    sync();
+    title.push("ab");
+    title.delete(title.length - 1);
+    return a.changesSince(b.version()).length;
+  });
+  return sizes[99] < sizes[0] + 20;
+});

@@ -531,4 +531,26 @@ export const BUGS: readonly Bug[] = [
     checks: EDITOR_CHECKS,
     difficulty: "easy",
   },
+  {
+    id: "DOC-16",
+    title: "Observers delete text of a key that was erased and added again",
+    source: "Seedbed: a bug in systems/crdt",
+    mechanism:
+      "The patches of a merge take the deletes of the key's erased value for deletes of its new value, which reuses the ids.",
+    invariant: "patches and snapshots agree with read()",
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
+    difficulty: "easy",
+  },
+  {
+    id: "DOC-17",
+    title: "Catch-ups and forwarded events grow with all earlier deletions",
+    source: "Seedbed: a bug in systems/crdt",
+    mechanism:
+      "A partial state names every dot that its collection has ever removed, not only those that the peer lacks.",
+    invariant: "a message carries only what its peer lacks",
+    scenario: "crdt-editors",
+    checks: EDITOR_CHECKS,
+    difficulty: "easy",
+  },
 ];

@@ -1,9 +1,8 @@
 /** Documents send a peer only what it lacks, however long it was away. */
 import { expect, test } from "vitest";
-import type { Random } from "../../../sim/random.ts";
 import { sweep } from "../../../tests/sweep.ts";
 import * as crdt from "../index.ts";
-import { canonical, drawHistory, FIELDS, follow, pair } from "./histories.fixture.ts";
+import { canonical, drawHistory, eraseRandomly, FIELDS, follow, pair } from "./histories.fixture.ts";
 import { internalsOf } from "./internals.ts";
 
 const { CrdtDocument, crdtMap, crdtRecord, fugueText, textCodec } = crdt;
@@ -66,12 +65,6 @@ test("partial states, in any order, give the state that the updates give", () =>
   expect(waited).toBeGreaterThan(20);
 }, 600_000);
 
-function eraseRandomly(fields, random: Random): void {
-  const editor = random.pick(Object.values({ ...fields }));
-  const keys = editor.ids?.() ?? ["__proto__", "constructor", ""];
-  if (keys.length > 0) editor.erase?.(random.pick(keys));
-}
-
 const LARGE = "x".repeat(20_000);
 const fillKeys = (set) => repeat(300, (i) => set(`key ${i}`));
 /** A type, its large first value, one small edit, and the bytes that the edit may cost. */
@@ -129,6 +122,18 @@ test("a catch-up is proportional to the absence, wherever the peer stopped", () 
   const versions = Array.from({ length: 3000 }, () => [writer.version(), writer.fields.text.push("y")][0]);
   for (let missing = 1; missing <= 3000; missing += 37)
     expect(writer.changesSince(versions[3000 - missing]).length).toBeLessThan(120 + 1.5 * missing);
+});
+
+test("the event of a partial state is intact after its inserts were joined with earlier ones", () => {
+  const [writer, relay] = pair({ text: fugueText }, ({ text }) => text.push("a"), { logBytesMax: 0 });
+  const reader = CrdtDocument.open(relay.save());
+  relay.subscribe(({ changes }) => reader.receive(changes));
+  repeat(60, (round) => {
+    relay.fields.text.push("concurrent");
+    repeat(round % 7, (i) => writer.fields.text.push("y".repeat(1 + ((11 * round + 17 * i) % 40) * (i % 2 ? 9 : 1))));
+    send(writer, relay);
+  });
+  expect(reader.version()).toEqual(relay.version());
 });
 
 test("a catch-up does not name the actors of the past", () => {

@@ -24,17 +24,18 @@ import {
   changeOf,
   completed,
   copyOf,
+  decodeChange,
   decodeChanges,
   decodeVersion,
   encodeChanges,
   encodeDelta,
   encodeVersion,
   FORMAT,
-  operationsOf,
 } from "./format.ts";
-import { History } from "./history.ts";
+import { History, marksOf, removedByAll } from "./history.ts";
 import { attachInternals, type Recorder } from "./internals.ts";
 import { type DocumentEvent, Listeners, type PatchEvent } from "./listeners.ts";
+import type { Marks } from "./marks.ts";
 import { type Patch, PatchWriter } from "./patch-list.ts";
 import { diff, watch } from "./patches.ts";
 import { Place } from "./place.ts";
@@ -96,6 +97,8 @@ type Call = {
   relayed: Uint8Array | null;
   /** The document's version before the call, if the call merged a snapshot. Otherwise null. */
   before: Clock | null;
+  /** The change index of the new updates in each merged snapshot. */
+  readonly news: Marks[];
   /** The fields that merged snapshots changed. Empty if there are no subscribers. */
   readonly merged: string[];
   /** The patches for the call's changes. Null if the document has no observers, so that none are computed. */
@@ -108,6 +111,11 @@ type Call = {
  * state delta would be smaller.
  */
 const FEW_BYTES = 256;
+/**
+ * If a peer lacks at most this many updates of the log, they are indexed again, so that its partial state repeats no
+ * earlier elements. For more updates, the few repeated elements matter less than the time.
+ */
+const FEW_UPDATES = 16;
 /**
  * A document whose updates are all its own, and total at most this many bytes, frees its draft (the working copy of its
  * state) after each update. Copying so small a state for the next update is cheaper than keeping two copies.
@@ -317,16 +325,20 @@ export class CrdtDocument<F extends RecordFields> {
     return this.#changesSince(decodeVersion(this.#schema, version));
   }
 
-  #changesSince(theirs: Clock): Uint8Array {
+  /** `news` is the change index of exactly the updates that the peer lacks, if the caller has it. */
+  #changesSince(theirs: Clock, news: Marks | null = null): Uint8Array {
     const { committed } = this.#states;
-    const missing = this.#log.between(theirs, committed.version);
     const schema = this.#schema;
+    const missing = this.#log.between(theirs, committed.version);
     const isOutdated = (update: Encoded): boolean =>
-      hasDeletedContent(schema.shape, committed.state, operationsOf(schema, update), missing!.length > 1);
+      hasDeletedContent(schema.shape, committed.state, decodeChange(schema, update).ops, missing!.length > 1);
     const canSend = missing !== null && !missing.some(isOutdated);
     const updates = canSend ? encodeChanges(schema, missing) : null;
     if (updates !== null && (updates.length <= FEW_BYTES || missing!.length === 1)) return updates;
-    const state = encodeDelta(schema, this.#history.since(schema.shape, committed, theirs));
+    const few =
+      missing !== null && missing.length <= FEW_UPDATES ? missing.map((it) => decodeChange(schema, it)) : null;
+    const exact = few === null ? news : marksOf(schema.shape, committed.state, few);
+    const state = encodeDelta(schema, this.#history.since(schema.shape, committed, theirs, exact));
     return updates !== null && updates.length <= state.length ? updates : state;
   }
 
@@ -426,6 +438,7 @@ export class CrdtDocument<F extends RecordFields> {
       footprint: null,
       relayed: null,
       before: null,
+      news: [],
       merged: [],
       patches,
       watchers,
@@ -441,8 +454,9 @@ export class CrdtDocument<F extends RecordFields> {
   #commit(change: Change, call: Call): void {
     const { shape } = this.#schema;
     const { committed } = this.#states;
+    const removed = removedByAll(shape, committed.state, change);
     this.#states.commit(change, call.watchers);
-    this.#history.record(shape, committed, change);
+    this.#history.record(shape, committed, change, removed);
     this.#log.add(change);
     call.applied.push(change);
   }
@@ -466,8 +480,8 @@ export class CrdtDocument<F extends RecordFields> {
           : !equalStates(this.#schema.named.fields[field]!, old[field], merged[field]);
         if (isChanged) call.merged.push(field);
       }
+      call.news.push(this.#history.merge(this.#schema.shape, [old, merged], theirs, before));
     });
-    this.#history.merge(this.#schema.shape, committed.state, theirs, before);
   }
 
   #notify(call: Call): void {
@@ -486,11 +500,12 @@ export class CrdtDocument<F extends RecordFields> {
    * Encodes the changes of one `update` or `receive` for subscribers. The result omits deleted content, because
    * subscribers forward it to peers.
    */
-  #changesOf({ isLocal, applied, before, footprint, relayed }: Call): Uint8Array {
+  #changesOf({ isLocal, applied, before, news, footprint, relayed }: Call): Uint8Array {
     const { committed, draft } = this.#states;
     const schema = this.#schema;
-    if (relayed !== null && applied.length === 0) return relayed;
-    if (before !== null) return this.#changesSince(before);
+    // A larger state is cut again, because its sender may have named removed dots that this document knew of.
+    if (relayed !== null && applied.length === 0 && relayed.length <= FEW_BYTES) return relayed;
+    if (before !== null) return this.#changesSince(before, applied.length === 0 && news.length === 1 ? news[0]! : null);
     const ops = applied.length === 1 ? applied[0]!.ops : applied.flatMap((change) => change.ops);
     const isClean = isLocal ? footprint === null : !hasDeletedContent(schema.shape, committed.state, ops);
     if (isClean) return encodeChanges(schema, applied);

@@ -1,10 +1,9 @@
 /**
  * Computes the footprint of a local update: the dots that it adds to and removes from sets, maps and registers. An
  * update that deletes a member or a key is sent as a partial state, so that it does not reveal what it deleted. The
- * footprint keeps that state as small as the update. Without it, the state would list every dot that was ever removed
- * from the collection.
+ * footprint keeps that state as small as the update. It also saves the search for the collection's live dots.
  */
-import { Clock } from "../causal/clock.ts";
+import { type Actor, Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
@@ -17,6 +16,7 @@ import { entryEditedBy } from "./container.ts";
 import type { Marks } from "./marks.ts";
 import type { AnyMap, Shape } from "./shape.ts";
 
+export type Visit = (actor: Actor, counter: number) => void;
 /** Maps the state of each set, map or register after an update to the dots that the update has added or removed. */
 export type Footprint = Map<unknown, DotContext>;
 
@@ -57,17 +57,19 @@ function addOperation(footprint: Footprint, shape: Shape, before: unknown, after
     if (entry !== undefined) addOperation(footprint, shape.inner, old?.value, entry.value, edit.op);
   } else if (shape.kind === "causal") {
     if (!footprint.has(after)) footprint.set(after, new DotContext());
-    addDots(footprint.get(after)!, shape.inner, (before as Causal<unknown> | undefined)?.store, op);
+    const dots = footprint.get(after)!;
+    const store = (before as Causal<unknown> | undefined)?.store;
+    forEachDotOf(shape.inner, store, op, (actor, counter) => dots.add(actor, counter));
   }
 }
 
-/** Adds the operation's own dot, and the dots that it removes from the earlier `store`. */
-function addDots(dots: DotContext, shape: Shape, store: unknown, op: unknown): void {
+/** Visits the operation's own dot first, and then the dots that it removes from the earlier `store`. */
+export function forEachDotOf(shape: Shape, store: unknown, op: unknown, visit: Visit): void {
   const edit = op as MapOp<unknown, unknown> | OrSetOp<unknown> | MvOp<unknown>;
   const addIfIn = (clock: Clock) => (actor: string, counter: number) =>
-    void (clock.has(actor, counter) && dots.add(actor, counter));
-  if ("dot" in edit) dots.add(edit.dot.actor, edit.dot.counter);
-  if ("erasure" in edit) dots.add(edit.erasure!.actor, edit.erasure!.counter);
+    void (clock.has(actor, counter) && visit(actor, counter));
+  if ("dot" in edit) visit(edit.dot.actor, edit.dot.counter);
+  if ("erasure" in edit) visit(edit.erasure!.actor, edit.erasure!.counter);
   if (!("kind" in edit)) {
     const add = addIfIn(edit.supersedes);
     if (!edit.supersedes.isEmpty)
@@ -77,7 +79,7 @@ function addDots(dots: DotContext, shape: Shape, store: unknown, op: unknown): v
     for (const member of edit.values) entries?.get(shape.codec.keyOf(member))?.adds.forEach(addIfIn(edit.clock));
   } else if (shape.kind === "map") {
     const entryOf = (key: unknown) => (store as AnyMap | undefined)?.entries.get(shape.codec.keyOf(key));
-    if (edit.kind === "update") addDots(dots, shape.inner, entryOf(edit.key)?.value, edit.op);
+    if (edit.kind === "update") forEachDotOf(shape.inner, entryOf(edit.key)?.value, edit.op, visit);
     if (!("keys" in edit)) return;
     for (const { updates, value } of edit.keys.flatMap((key) => entryOf(key) ?? [])) {
       updates.forEach(addIfIn(edit.clock));

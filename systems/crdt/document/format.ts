@@ -76,14 +76,14 @@ export function changeOf(schema: Schema, dot: Dot, needs: Clock, ops: readonly R
   return { actor: dot.actor, sequence: dot.counter, needs, ops, bytes: writer.finish() };
 }
 
-/** Decodes the operations of an update that the document has applied. */
-export function operationsOf(schema: Schema, { bytes }: Encoded): readonly RecordOp[] {
-  return readChange(schema, bytes, () => true).ops!;
+/** Decodes an update whose author's record the document knows. */
+export function decodeChange(schema: Schema, { bytes }: Encoded): Change {
+  return readChange(schema, bytes, () => true) as Change;
 }
 
 /** Returns a received update with its operations decoded, if they were not decoded on arrival. */
 export function completed(schema: Schema, update: Received): Change {
-  return update.ops === null ? { ...update, ops: operationsOf(schema, update) } : (update as Change);
+  return update.ops === null ? decodeChange(schema, update) : (update as Change);
 }
 
 export function encodeVersion(schema: Schema, version: Clock): Uint8Array {

@@ -33,9 +33,9 @@ export const FIELDS = {
   order: movableList(crdt.enableWinsFlag),
 };
 
-/** Makes one edit somewhere in the editor of this type. */
-export function editRandomly(type, editor, random: Random): void {
-  const key = random.pick(KEYS);
+/** Makes one edit somewhere in the editor of this type. `keys` are the keys or members for its outermost level. */
+export function editRandomly(type, editor, random: Random, keys: readonly string[] = KEYS): void {
+  const key = random.pick(keys);
   if (type.fields !== undefined) {
     const field = random.pick(Object.keys(type.fields));
     editRandomly(type.fields[field], editor[field], random);

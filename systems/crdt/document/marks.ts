@@ -10,14 +10,17 @@ import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MvOp } from "../types/mv-store.ts";
+import type { DotRange } from "../lists/origin-run.ts";
 import { erasureOf, type MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import { sortedKeys } from "../types/sorted-keys.ts";
-import { isStillErased } from "../types/table.ts";
+import { generationOf, isStillErased } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
 import { RecentKeys } from "./recent-keys.ts";
+import { Removals } from "./removals.ts";
+import { removedByMerge, trackedDotsOf } from "./removed-dots.ts";
 import type { ListOp, Shape } from "./shape.ts";
 
 /**
@@ -25,8 +28,8 @@ import type { ListOp, Shape } from "./shape.ts";
  * number that an inserted element has, and `bytes` estimates the size of the elements.
  */
 type Span = { sequence: number; counter: number; bytes: number };
-/** The update that an operation belongs to, and the approximate size of the operation's content. */
-export type Cause = { readonly dot: Dot; readonly bytes: number };
+/** The update that an operation belongs to, the approximate size of its content, and the dots that it may remove. */
+export type Cause = { readonly dot: Dot; readonly bytes: number; readonly removed: readonly DotRange[] | null };
 type Entries = ReadonlyMap<ValueKey, { readonly value: unknown }>;
 
 /**
@@ -46,6 +49,8 @@ const BYTES_MAX = 1e12;
  * more keys, it gets a `RecentKeys` index.
  */
 const SCANNED_MAX = 16;
+/** A value with at most this many dots gets no `Removals`, because it costs little to send all that were removed. */
+const FEW_DOTS = 4;
 
 /**
  * A node of the change index, a tree that mirrors a document's state. Each node records which updates changed one
@@ -57,6 +62,8 @@ export class Marks {
   /** Each actor's inserts, or its erasures in a map, in ascending order of `sequence`. */
   spans: Map<Actor, Span[]> | null = null;
   children: Map<ValueKey, Marks> | null = null;
+  /** The dots that updates have removed from this list, set or map. Null if they are not known. Never encoded. */
+  removals: Removals | null = null;
   /** This node's keys in the order of their changes. Null for a record, and for a collection that is cheap to scan. */
   #recent: RecentKeys | null = null;
 
@@ -74,6 +81,9 @@ export class Marks {
 
   /** Records an operation that has been applied to `state`, the value of this node. */
   record(shape: Shape, state: unknown, op: unknown, cause: Cause): void {
+    const isInItem = shape.kind === "movable" && (op as MovableOp<unknown>).kind === "update";
+    if (cause.removed !== null && !isInItem)
+      this.#removalsOf(shape, state)?.add(cause.dot.actor, cause.dot.counter, cause.removed);
     switch (shape.kind) {
       case "record": {
         const { field, op: inner } = op as RecordOp;
@@ -103,6 +113,53 @@ export class Marks {
         return;
     }
     this.changed.raiseTo(cause.dot);
+  }
+
+  /** Returns this node's record of removals, and begins one if the value `state` has come to need it. */
+  #removalsOf(shape: Shape, state: unknown): Removals | null {
+    const dots = trackedDotsOf(shape, state);
+    if (dots === null) return null;
+    if (this.removals === null && dots.count() > FEW_DOTS) this.removals = new Removals(this.#removers(shape));
+    return this.removals;
+  }
+
+  /** Returns the recorded updates that can have removed dots from this node's list, set or map. */
+  #removers(shape: Shape): Clock {
+    const updates = this.changed.copy();
+    if (shape.kind === "causal") this.addUpdatesTo(updates);
+    return updates;
+  }
+
+  /**
+   * Records the dots that a merge of `theirs` removes from `before`. `news` is the change index of the updates that the
+   * merge brings. Call this before `absorb`. `before` is undefined if the merge replaces the value.
+   */
+  recordMerge(shape: Shape, before: unknown, theirs: unknown, news: Marks): void {
+    if (before === undefined) this.removals = null;
+    else if (trackedDotsOf(shape, theirs) !== null) {
+      const updates = news.#removers(shape);
+      const removals = updates.isEmpty ? null : this.#removalsOf(shape, before);
+      const ranges = removals === null ? [] : removedByMerge(shape, before, theirs);
+      if (ranges.length > 0) for (const { actor, counter } of updates.entries) removals!.add(actor, counter, ranges);
+    }
+    if (shape.kind === "causal") return;
+    for (const [id, child] of news.children ?? []) {
+      const [own, part] = [this.children?.get(id), partOf(shape, theirs, id)];
+      if (own === undefined || part === null) continue;
+      const isSame =
+        before !== undefined &&
+        (shape.kind === "record" || generationOf(tableOf(before).get(id)) >= generationOf(tableOf(theirs).get(id)));
+      own.recordMerge(part.shape, isSame ? partOf(shape, before, id)?.state : undefined, part.state, child);
+    }
+  }
+
+  /**
+   * Takes the inserts from `exact`, an index of only the updates that this result of `since` is for. Its spans do not
+   * reach back to earlier inserts.
+   */
+  narrow(exact: Marks): void {
+    if (this.spans !== null) this.spans = exact.spans ?? this.spans;
+    for (const [id, child] of exact.children ?? []) this.children?.get(id)?.narrow(child);
   }
 
   #recordKeyed(shape: Shape, entries: Entries, op: unknown, cause: Cause): void {
@@ -186,12 +243,14 @@ export class Marks {
       const later = spans.filter(({ sequence }) => sequence > have).map((span) => ({ ...span }));
       ((news ??= new Marks()).spans ??= new Map()).set(actor, later);
     }
-    if (this.children === null) return news;
-    if (isRepeated && this.#recent?.reaches(version) === false) this.#sortChildren();
-    for (const id of this.#recent?.reaches(version) ? this.#recent.after(version) : this.children.keys()) {
-      const below = this.children.get(id)?.since(version, isRepeated) ?? null;
-      if (below !== null) ((news ??= new Marks()).children ??= new Map()).set(id, below);
+    if (this.children !== null) {
+      if (isRepeated && this.#recent?.reaches(version) === false) this.#sortChildren();
+      for (const id of this.#recent?.reaches(version) ? this.#recent.after(version) : this.children.keys()) {
+        const below = this.children.get(id)?.since(version, isRepeated) ?? null;
+        if (below !== null) ((news ??= new Marks()).children ??= new Map()).set(id, below);
+      }
     }
+    if (news !== null && this.removals !== null) news.removals = this.removals.since(version);
     return news;
   }
 
@@ -201,8 +260,11 @@ export class Marks {
    */
   absorb(shape: Shape, state: unknown, news: Marks): void {
     this.changed.merge(news.changed);
-    for (const [actor, spans] of news.spans ?? [])
-      (this.spans ??= new Map()).set(actor, thinned([...(this.spans.get(actor) ?? []), ...spans]));
+    for (const [actor, spans] of news.spans ?? []) {
+      // Join copies, because `news` is used again for the event of the merge.
+      const copies = spans.map((span) => ({ ...span }));
+      (this.spans ??= new Map()).set(actor, thinned([...(this.spans.get(actor) ?? []), ...copies]));
+    }
     for (const [id, child] of news.children ?? []) {
       const part = partOf(shape, state, id);
       if (part !== null) this.#child(id).absorb(part.shape, part.state, child);

@@ -6,7 +6,7 @@
 import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
-import { contextOf, isWorthIndexing, liveDotsOf } from "../causal/live-index.ts";
+import { contextOf } from "../causal/live-index.ts";
 import { IdentifierList } from "../lists/identifier-list.ts";
 import { MovableList } from "../lists/movable-state.ts";
 import type { OriginList } from "../lists/origin-list.ts";
@@ -19,6 +19,7 @@ import { type AnyTable, tableOf } from "./container.ts";
 import { isErasureActor } from "./erasure.ts";
 import { cutToFootprint, type Footprint } from "./footprint.ts";
 import { Marks } from "./marks.ts";
+import { forEachLive, liveDotsIn } from "./removed-dots.ts";
 import type { AnyMap, MovableShape, Shape, TableShape } from "./shape.ts";
 
 const NO_MARKS = new Marks();
@@ -54,8 +55,8 @@ export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Foot
       if (footprint !== undefined) return cutToFootprint(footprint, shape.inner, state, marks);
       const { seen, store } = state as Causal<unknown>;
       const part = cutStore(shape.inner, store, marks, new Clock());
-      // The delta's causal context has all removed dots, and only those live dots that the delta contains.
-      let dots = seen.without(liveDotsIn(shape.inner, store));
+      // The delta's causal context has the removed dots, and only those live dots that the delta contains.
+      let dots = (marks.removals?.among(seen) ?? seen).without(liveDotsIn(shape.inner, store));
       dots.merge(contextOf((visit) => forEachLive(shape.inner, part, visit)));
       if (marks.spans === null) {
         const erasures = new DotContext();
@@ -91,11 +92,12 @@ function cutTable(
 }
 
 /**
- * Returns a delta of a Fugue or RGA list, with the inserts in the change index `marks`. A list does not record when an
- * element was deleted, so if the index has any delete, the delta has all deleted dots.
+ * Returns a delta of a Fugue or RGA list, with the inserts and deletes in the change index `marks`. If the index does not
+ * know which elements its deletes have removed, the delta has all deleted dots.
  */
 function cutOrigins<C>(list: OriginList<C>, marks: Marks): OriginList<C> {
-  return list.since((actor) => marks.firstCounter(actor), !marks.changed.isEmpty);
+  const deletes = marks.changed.isEmpty ? null : (marks.removals?.among(list.deleted) ?? list.deleted);
+  return list.since((actor) => marks.firstCounter(actor), deletes);
 }
 
 function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): IdentifierList<unknown> {
@@ -115,7 +117,12 @@ function cutIdentifiers(list: IdentifierList<unknown>, marks: Marks): Identifier
   const gaps = new DotContext();
   omitted.sort((a, b) => a.counter - b.counter);
   for (const { actor, counter, length } of omitted) gaps.addRange(actor, counter, counter + length - 1);
-  part.seen.merge(list.seen.without(gaps));
+  const seen = marks.changed.isEmpty ? new DotContext() : (marks.removals?.among(list.seen) ?? list.seen.copy());
+  list.seen.forEachRange((actor, low, high) => {
+    const first = Math.max(low, marks.firstCounter(actor));
+    if (first <= high) seen.addRange(actor, first, high);
+  });
+  part.seen.merge(seen.without(gaps));
   return part;
 }
 
@@ -144,17 +151,4 @@ function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock): unkn
     else part.set(id, { ...entry, value: cutStore(shape.inner, entry.value, child ?? NO_MARKS, dots) });
   }
   return { entries: part, deferred };
-}
-
-function liveDotsIn(shape: Shape, store: unknown): DotContext {
-  if (shape.kind === "set" || shape.kind === "map") {
-    const { entries } = store as OrSetStore<unknown> | AnyMap;
-    if (isWorthIndexing(entries, 0)) return liveDotsOf(entries, shape.type.store.nested);
-  }
-  return contextOf((visit) => forEachLive(shape, store, visit));
-}
-
-function forEachLive(shape: Shape, store: unknown, visit: (actor: Actor, counter: number) => void): void {
-  if (shape.kind === "set" || shape.kind === "map") shape.type.store.forEachLive(store as never, visit);
-  else for (const { dot } of (store as MvStore<unknown>).entries) visit(dot.actor, dot.counter);
 }

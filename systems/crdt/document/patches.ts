@@ -122,7 +122,8 @@ function diffTables(shape: TableShape, before: AnyTable, after: AnyTable, out: P
     if (type.get(before, key) !== undefined && type.get(after, key) === undefined) out.at(id).remove();
   for (const [id, { key, value: part }] of theirs) {
     const [old, value] = [type.get(before, key), type.get(after, key)];
-    if (value === undefined) continue;
+    // The merge has ignored an incoming value that belongs to an erased generation of the key.
+    if (value === undefined || generationOf(theirs.get(id)) < generationOf(before.get(id))) continue;
     const wasErased = generationOf(before.get(id)) !== generationOf(after.get(id));
     if (old === undefined || wasErased) out.at(id).set(plainOf(inner, value));
     else diff(inner, old, value, out.at(id), part);

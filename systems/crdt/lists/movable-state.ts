@@ -170,8 +170,8 @@ export class MovableList<S> {
   isErased(id: string): boolean {
     const { deleted } = this.slots;
     if (deleted.isEmpty || typeof id !== "string") return false;
-    const at = id.indexOf("@");
-    return deleted.has(id.slice(at + 1), Number(id.slice(0, at)));
+    const { actor, counter } = firstSlotOf(id);
+    return deleted.has(actor, counter);
   }
 
   /** Deletes an item's slots and its entry, unless the item is already erased. */
@@ -248,6 +248,12 @@ export class MovableList<S> {
         all.push(itemOf(slot, { actor: actors[actor]!, counter: counter + offset }));
     return all;
   }
+}
+
+/** Returns the dot of the slot with which an item was inserted. */
+export function firstSlotOf(id: string): Dot {
+  const at = id.indexOf("@");
+  return { actor: id.slice(at + 1), counter: Number(id.slice(0, at)) };
 }
 
 /** Adds a slot to the index, but not to the visible order. Returns true if it becomes its item's current slot. */

@@ -296,12 +296,12 @@ export class OriginList<C> {
 
   /**
    * Returns a delta with each actor's elements from the counter `firstOf(actor)` on. It has the deletes of those
-   * elements, and with `hasAllDeletes` also all others.
+   * elements, and those in `deletes`.
    */
-  since(firstOf: (actor: Actor) => number, hasAllDeletes: boolean): OriginList<C> {
+  since(firstOf: (actor: Actor) => number, deletes: DotContext | null): OriginList<C> {
     const delta = new OriginList(this.rule, this.kind);
     for (const actor of this.#actors) delta.#number(actor);
-    if (hasAllDeletes) delta.#deleted.merge(this.#deleted);
+    if (deletes !== null) delta.#deleted.merge(deletes);
     for (const [number, actor] of this.#actors.entries()) {
       const first = firstOf(actor);
       for (const run of this.#index.overlapping(number, first, Infinity)) {

@@ -3,6 +3,7 @@
  * they were inserted.
  */
 import type { Actor, Dot } from "../causal/clock.ts";
+import type { DotContext } from "../causal/dot-context.ts";
 import type { TreeNode } from "./run-tree.ts";
 
 /**
@@ -34,6 +35,13 @@ export type OriginRun<C> = {
 };
 
 export type DotRange = { readonly actor: Actor; readonly counter: number; readonly length: number };
+
+/** Returns the intervals of a context as ranges of list elements. */
+export function rangesOf(dots: DotContext): DotRange[] {
+  const ranges: DotRange[] = [];
+  dots.forEachRange((actor, low, high) => ranges.push({ actor, counter: low, length: high - low + 1 }));
+  return ranges;
+}
 
 export type ListInsert<C> = {
   readonly kind: "insert";

@@ -79,6 +79,21 @@ test("undoing a restore hides the other user's earlier text again, and the histo
   expect(canRestore()).toBe(false);
 });
 
+test.each([true, false])(
+  "a key disappears after a redo has joined another user's creation (in turn: %s)",
+  (isInTurn) => {
+    const [a, b] = pair({ notes: crdtTable(textCodec, fugueText) });
+    const [mine, theirs] = [a, b].map((document) => new UndoHistory(document));
+    const notes = () => [sync(a, b), a.read().notes][1];
+    a.fields.notes.add("k").push("1");
+    expect([mine.undo(), notes()]).toEqual([true, {}]);
+    b.fields.notes.add("k").push("2");
+    expect([notes(), mine.redo(), notes().k.length, theirs.undo()]).toEqual([{ k: "2" }, true, 2, true]);
+    if (isInTurn) expect(notes()).toEqual({ k: "1" });
+    expect([mine.undo(), notes()]).toEqual([true, {}]);
+  },
+);
+
 test("the claims of a key stop growing, however many sessions edit it", () => {
   const record = crdtRecord({ notes: crdtTable(textCodec, crdt.mvRegister(crdt.integerCodec)) });
   let document = new CrdtDocument(record);

@@ -6,7 +6,7 @@ import { DotContext } from "../causal/dot-context.ts";
 import type { Place } from "../document/place.ts";
 import type { Content, ListShape } from "../document/shape.ts";
 import type { OriginList } from "../lists/origin-list.ts";
-import type { DotRange } from "../lists/origin-run.ts";
+import { rangesOf } from "../lists/origin-run.ts";
 import { type Cell, cellOf, isDelete } from "./cell.ts";
 import { type CellEntry, type Entry, type ListEntry, liveParts, partOf, type Step } from "./step.ts";
 
@@ -97,7 +97,9 @@ function hasOwnWrite({ own }: CellEntry, cell: Cell): boolean {
 function wasAlsoMadeByPeer({ aspect, own, value, written }: CellEntry, cell: Cell, place: Place): boolean {
   const keepsNoTrace = aspect === "register" ? own.has("") || !cell.replaceOwn : aspect === "member" && own.has("");
   const isPeers = cell.writes.every((name) => name !== "" && !name.endsWith(`@${place.actor}`));
-  if (!keepsNoTrace || !isPeers || cell.isEqual(value, written)) return false;
+  // In a map's register, an ordinary write is a new edit and not the undo of a removal.
+  const isNewEdit = cell.entries.some(({ fallback }) => fallback === undefined);
+  if (!keepsNoTrace || !isPeers || isNewEdit || cell.isEqual(value, written)) return false;
   return cell.isEqual(cell.value, value) || cell.isEqual(cell.value, written);
 }
 
@@ -122,11 +124,4 @@ export function insertedNow({ inserted, retracted }: ListEntry, place: Place): R
     }
   const visible = all.without(deleted);
   return { visible, gone: all.without(visible).without(copied) };
-}
-
-/** Returns the intervals of a context as ranges of list elements. */
-export function rangesOf(dots: DotContext): DotRange[] {
-  const ranges: DotRange[] = [];
-  dots.forEachRange((actor, low, high) => ranges.push({ actor, counter: low, length: high - low + 1 }));
-  return ranges;
 }

@@ -1,0 +1,117 @@
+/**
+ * Finds the dots that an operation or a merge may remove from a list, a set or a map (removals.ts). The results for
+ * sets and maps also have the new dots, because a peer must learn of a dot that is added and removed before it catches
+ * up.
+ */
+import type { Actor } from "../causal/clock.ts";
+import type { DotContext } from "../causal/dot-context.ts";
+import type { Causal } from "../causal/dot-store.ts";
+import { contextOf, isWorthIndexing, liveDotsOf } from "../causal/live-index.ts";
+import type { IdentifierList } from "../lists/identifier-list.ts";
+import type { MovableOp } from "../lists/movable-list.ts";
+import { firstSlotOf, type MovableList } from "../lists/movable-state.ts";
+import type { OriginList } from "../lists/origin-list.ts";
+import { type DotRange, rangesOf } from "../lists/origin-run.ts";
+import type { MvStore } from "../types/mv-store.ts";
+import type { MapOp } from "../types/or-map.ts";
+import type { OrSetOp, OrSetStore } from "../types/or-set.ts";
+import type { RecordOp, RecordState } from "../types/record.ts";
+import { isErasure } from "../types/table.ts";
+import { entryEditedBy } from "./container.ts";
+import { forEachDotOf, type Visit } from "./footprint.ts";
+import type { AnyMap, ListOp, Shape } from "./shape.ts";
+
+type Keyed = OrSetStore<unknown> | AnyMap;
+
+/**
+ * Returns the dots that a value keeps track of, among which a partial state names the removed ones. Returns null for a
+ * value in which removals leave no growing trace, such as a register.
+ */
+export function trackedDotsOf(shape: Shape, state: unknown): DotContext | null {
+  if (shape.kind === "movable") return (state as MovableList<unknown>).slots.deleted;
+  if (shape.kind === "causal") return isKeyed(shape.inner) ? (state as Causal<unknown>).seen : null;
+  if (shape.kind !== "list" || shape.family === "opaque") return null;
+  return shape.family === "origin" ? (state as OriginList<unknown>).deleted : (state as IdentifierList<unknown>).seen;
+}
+
+/**
+ * Returns the dots that `op` may remove from the innermost list, set or map that it edits, or null if there are none.
+ * `before` is the state before the operation's update, and undefined if the value is new.
+ */
+export function removedBy(shape: Shape, before: unknown, op: unknown): readonly DotRange[] | null {
+  if (shape.kind === "record") {
+    const { field, op: inner } = op as RecordOp;
+    return removedBy(shape.fields.get(field)!, (before as RecordState | undefined)?.[field], inner);
+  }
+  if (shape.kind === "list")
+    return shape.family !== "opaque" && (op as ListOp).kind === "delete" ? (op as { ranges: DotRange[] }).ranges : null;
+  if (shape.kind === "table" || shape.kind === "movable") {
+    const edit = op as MovableOp<unknown>;
+    if (edit.kind === "update")
+      return removedBy(shape.inner, before === undefined ? before : entryEditedBy(shape, before, edit)?.value, edit.op);
+    // The tombstone of an item's first slot is enough, because a receiver then deletes the item's other slots itself.
+    return shape.kind === "movable" && isErasure(edit) ? [{ ...firstSlotOf(edit.key), length: 1 }] : null;
+  }
+  if (shape.kind !== "causal" || !isKeyed(shape.inner)) return null;
+  const ranges: DotRange[] = [];
+  const visit: Visit = (actor, counter) => void ranges.push({ actor, counter, length: 1 });
+  const store = (before as Causal<Keyed> | undefined)?.store;
+  forEachDotOf(shape.inner, store, op, visit);
+  if (ranges.length > 0) forEachReplaced(shape.inner, store, op, ranges[0]!.actor, visit);
+  return ranges;
+}
+
+/** Visits the actor's dots in the clocks of the keys and the member that `op` edits, because a new dot replaces them. */
+function forEachReplaced(shape: Shape, store: Keyed | undefined, op: unknown, actor: Actor, visit: Visit): void {
+  const edit = op as MapOp<unknown, unknown> | OrSetOp<unknown>;
+  if (!isKeyed(shape) || edit.kind === "remove") return;
+  const entry = store?.entries.get(shape.codec.keyOf("key" in edit ? edit.key : edit.value));
+  if (entry === undefined) return;
+  const counter = ("adds" in entry ? entry.adds : entry.updates).get(actor);
+  if (counter > 0) visit(actor, counter);
+  if (shape.kind === "map" && edit.kind === "update")
+    forEachReplaced(shape.inner, entry.value as Keyed, edit.op, actor, visit);
+}
+
+/** Returns the dots that merging `theirs` may remove from `before`, whose `trackedDotsOf` must not be null. */
+export function removedByMerge(shape: Shape, before: unknown, theirs: unknown): DotRange[] {
+  const [known, incoming] = [trackedDotsOf(shape, before)!, trackedDotsOf(shape, theirs)!];
+  const dots = incoming.without(known);
+  if (shape.kind === "causal") {
+    const [store, part] = [(before as Causal<Keyed>).store, (theirs as Causal<Keyed>).store];
+    dots.merge(incoming.without(incoming.without(liveDotsIn(shape.inner, store))));
+    dots.merge(contextOf((visit) => forEachShared(shape.inner, store, part, visit)));
+  } else if (shape.kind === "list" && shape.family === "identifier") {
+    for (const range of rangesOf(incoming))
+      for (const { actor, counter, length } of (before as IdentifierList<unknown>).spansOf(range))
+        dots.addRange(actor, counter, counter + length - 1);
+  }
+  return rangesOf(dots);
+}
+
+/** Visits the clocks of the keys and members of `store` that `theirs` has too, because a later dot may replace one. */
+function forEachShared(shape: Shape, store: Keyed, theirs: Keyed, visit: Visit): void {
+  if (!isKeyed(shape)) return;
+  for (const [id, { value }] of theirs.entries) {
+    const entry = store.entries.get(id);
+    if (entry === undefined) continue;
+    ("adds" in entry ? entry.adds : entry.updates).forEach(visit);
+    if (shape.kind === "map") forEachShared(shape.inner, entry.value as Keyed, value as Keyed, visit);
+  }
+}
+
+/** Returns the live dots of a dot store, at any depth. The result is read-only, and valid until the store changes. */
+export function liveDotsIn(shape: Shape, store: unknown): DotContext {
+  if (isKeyed(shape) && isWorthIndexing((store as Keyed).entries, 0))
+    return liveDotsOf((store as Keyed).entries, shape.type.store.nested);
+  return contextOf((visit) => forEachLive(shape, store, visit));
+}
+
+export function forEachLive(shape: Shape, store: unknown, visit: Visit): void {
+  if (isKeyed(shape)) shape.type.store.forEachLive(store as never, visit);
+  else for (const { dot } of (store as MvStore<unknown>).entries) visit(dot.actor, dot.counter);
+}
+
+function isKeyed(shape: Shape): shape is Extract<Shape, { kind: "set" | "map" }> {
+  return shape.kind === "set" || shape.kind === "map";
+}
