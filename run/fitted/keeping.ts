@@ -27,6 +27,7 @@ export async function withCrashes(policy: FaultPolicy, profiled: Profiled, resta
     ...new Set(hostsOfRoles(roles, context).flatMap((host) => files.flatMap((each) => each.writtenBy(host)))),
   ];
   const killed = new Set<string>();
+  const stateless: string[] = [];
   const findings: TrialFinding[] = [];
   for (const trial of openTrials(policy)) {
     const seen = await restart(trial.hosts, { wipes: false });
@@ -37,6 +38,9 @@ export async function withCrashes(policy: FaultPolicy, profiled: Profiled, resta
     const wiped = seen.data === "unseen" && written.length > 0 ? await restart(trial.hosts, { wipes: true }) : null;
     const data = wiped?.failure === undefined ? seen.data : "kept";
     if (written.length > 0 && (data === "kept" || data === "stuck")) for (const role of trial.hosts) killed.add(role);
+    // Assume that participants only pass calls on to their servers, unless the trial shows otherwise.
+    const isIntact = data === "kept" || (trial.hosts[0] === CLIENTS && data !== "lost" && data !== "stuck");
+    if (written.length === 0 && isIntact) stateless.push(...trial.hosts);
     if (written.length === 0 || data !== "kept") findings.push(...findingOf(trial, seen, written));
   }
   const isLearned = (role: string, kind: FaultKind): boolean => policy.addedKinds?.[role]?.[kind] === "learned";
@@ -59,7 +63,12 @@ export async function withCrashes(policy: FaultPolicy, profiled: Profiled, resta
     const added = [...(killed.has(role) ? ["kill"] : []), ...(syncing.includes(role) ? ["power-loss"] : [])];
     return [role, added.length === 0 ? host : { ...host, needs: [...(host.needs ?? []), ...added] }];
   });
-  return { ...profile, hosts: Object.fromEntries(hosts), ...(findings.length > 0 && { trials: findings }) };
+  return {
+    ...profile,
+    hosts: Object.fromEntries(hosts),
+    ...(findings.length > 0 && { trials: findings }),
+    ...(stateless.length > 0 && { stateless }),
+  };
 }
 
 function findingOf({ hosts, isAdvisory }: RestartTrial, seen: Restarted, written: readonly string[]): TrialFinding[] {

@@ -65,11 +65,15 @@ function supervisedHostsOf({ scenario, context, watch }: Run): string[] {
   const { kinds, clientKinds = [], spared } = withAddedKinds(policy, context.nodes);
   const mayBeKilled = (host: string, allowed: readonly string[]): boolean =>
     CRASHES.some((kind) => allowed.includes(kind) && !isSpared(spared, kind, host));
-  // Participants that only pass calls on to servers get no kills by default, but have no data to lose either.
-  const isStateless = policy.addedKinds?.[CLIENTS]?.kill === "learned";
-  const ofClients = isStateless ? CRASHES : [...clientKinds, ...(policy.killsClients === true ? kinds : [])];
+  // A program that only passes calls on to others gets no kills by default, but has no data to lose either. Without a
+  // profile, assume that only of the participants of a workload with servers.
+  const isStateless = (role: string): boolean =>
+    policy.profile === undefined
+      ? role === CLIENTS && policy.addedKinds?.[role]?.kill === "learned"
+      : policy.profile.stateless?.includes(role) === true;
+  const ofClients = [...clientKinds, ...(policy.killsClients === true ? kinds : [])];
   return [
-    ...context.nodes.filter((host) => mayBeKilled(host, kinds)),
-    ...clientHostsOf(context).filter((host) => mayBeKilled(host, ofClients)),
+    ...context.nodes.filter((host) => isStateless(host) || mayBeKilled(host, kinds)),
+    ...clientHostsOf(context).filter((host) => isStateless(CLIENTS) || mayBeKilled(host, ofClients)),
   ];
 }

@@ -9,7 +9,7 @@ import { failingOf } from "../../campaign/shrink/failing.ts";
 import { detailsOf, localBatchRunner } from "../../campaign/shrink/local-batch-runner.fixture.ts";
 import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
-import { rpc } from "../../index.ts";
+import { learnTiming, rpc } from "../../index.ts";
 import { set } from "../../workloads/index.ts";
 import { callLogOf } from "../calls/call-log.ts";
 import { echo, never, outcomeOf, QUICK, SECOND, throwing } from "../calls/calls.fixture.ts";
@@ -168,4 +168,18 @@ test("shrinking ends a run at its uncaught error only if that error is the failu
   };
   expect(await shrunk(kindsOf(details))).toEqual([["set-full", "no-uncaught-error"], ["n1"]]);
   expect(await shrunk(kindsOf(details).toReversed())).toEqual([["no-uncaught-error"], []]);
+});
+
+test("a server restarts if a trial shows that it keeps its data elsewhere, and not if it loses it", async () => {
+  const api = rpc(7000, ["add", "read"]);
+  const store = (host, _, items = []) => api.serve(host, { add: (item) => void items.push(item), read: () => items });
+  const front = (host) => {
+    if (host.boot.incarnation === 1) host.timers.after(3 * SECOND, throwing(new Error("reset")));
+    api.serve(host, api.client(host, "store"));
+  };
+  const participant = (host) => api.client(host, "front");
+  const subject = set({ ...QUICK, servers: { front, store }, participant, participants: 1 });
+  const outcome = await outcomeOf(await learnTiming(subject));
+  expect([propertiesOf(outcome), outcome.input.supervisedHosts]).toEqual([["no-uncaught-error"], ["front", "c1"]]);
+  expect(outcome.properties).toContainEqual(expect.objectContaining({ name: "set-full", verdict: "valid" }));
 });

@@ -71,6 +71,8 @@ export type Profile = {
    */
   readonly busyHosts?: { readonly [name: string]: HostProfile };
   readonly trials?: readonly TrialFinding[];
+  /** The nodes, or `CLIENTS`, that wrote no file, and yet lost no data when a trial restarted them. */
+  readonly stateless?: readonly string[];
   /** The highest affordable value of a scenario setting that is marked `isLoad`. */
   readonly loadMax?: number;
   /**
