@@ -4,13 +4,17 @@
  * - EIO on a read is retried at once, because a bus can fail while the data is intact. A block gets `READ_ATTEMPTS_MAX`
  *   attempts.
  * - ENOSPC is retried until there is space. Waiting loses nothing, whereas a restart would lose the state in memory and
- *   find the same full disk.
+ *   find the same full disk. Work that can be postponed, such as a snapshot, uses `withoutWaiting` instead, because
+ *   it would keep the space that other writes need.
  * - Any other error rejects with DiskError. After a failed sync, the pages may be lost even if the next sync succeeds
  *   ("fsyncgate"), so the caller must exit or write the whole file again.
  */
 import { type Disk, DiskError, type File, type Host } from "../../sim/host.ts";
 
-export type DiskHost = Pick<Host, "disk" | "timers" | "mark">;
+export type DiskHost = Pick<Host, "disk" | "timers" | "mark"> & {
+  /** Called when a write begins to wait for free space. `write` settles when that wait ends. */
+  readonly onWait?: (write: Promise<unknown>) => void;
+};
 
 const READ_ATTEMPTS_MAX = 5;
 const FULL_RETRY_US = 100_000;
@@ -31,12 +35,54 @@ export function hasRoom(disk: Disk, bytes: number): boolean {
  * attempt has left.
  */
 export function waitForRoom<T>(host: DiskHost, work: () => Promise<T>): Promise<T> {
-  return work().then(undefined, async (error: unknown) => {
-    if (!(error instanceof DiskError) || error.code !== "ENOSPC") throw error;
+  return work().then(undefined, (error: unknown) => {
+    if (!isDiskFull(error)) throw error;
+    const write = retryWhileFull(host, work);
+    host.onWait?.(write);
+    return write;
+  });
+}
+
+async function retryWhileFull<T>(host: DiskHost, work: () => Promise<T>): Promise<T> {
+  for (;;) {
     host.mark("files.disk-full");
     await host.timers.sleep(FULL_RETRY_US);
-    return await waitForRoom(host, work);
+    try {
+      return await work();
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+    }
+  }
+}
+
+export function isDiskFull(error: unknown): boolean {
+  return error instanceof DiskError && error.code === "ENOSPC";
+}
+
+/** Returns a host whose writes call `onFull` whenever they find the disk full. If that throws, the write rejects. */
+export function whenFull(host: DiskHost, onFull: () => void): DiskHost {
+  const sleep = (delayUs: number): Promise<void> => {
+    onFull();
+    return host.timers.sleep(delayUs);
+  };
+  return {
+    disk: host.disk,
+    mark: (name) => host.mark(name),
+    timers: { after: (...given) => host.timers.after(...given), sleep },
+    onWait: (write) => host.onWait?.(write),
+  };
+}
+
+/** Returns a host whose writes reject with ENOSPC instead of waiting, either always or once `isGivenUp` is true. */
+export function withoutWaiting(host: DiskHost, isGivenUp: () => boolean = () => true): DiskHost {
+  return whenFull(host, () => {
+    if (isGivenUp()) throw new DiskError("ENOSPC", "the disk is full");
   });
+}
+
+/** Runs `work`, and resolves with false if it has failed because the disk is full. */
+export async function fits(work: () => Promise<unknown>): Promise<boolean> {
+  return (await orNull(["ENOSPC"], () => work().then(() => true))) ?? false;
 }
 
 /** Reads a whole file. Returns null if the file does not exist. */
@@ -104,17 +150,42 @@ export function writeDurably(host: DiskHost, file: File, offset: number, bytes: 
 
 export type Place = { readonly folder: string; readonly name: string };
 
+/** The bytes of a file, whole or in blocks. */
+type Contents = Uint8Array | Iterable<Uint8Array>;
+
 /**
  * Replaces a file durably and atomically. After a crash, `name` has either the old or the new contents, never a
  * mixture.
  */
-export async function replaceFile(
-  host: DiskHost,
-  { folder, name }: Place,
-  bytes: Uint8Array | Iterable<Uint8Array>,
-): Promise<void> {
-  const temporary = `${folder}/${name}.tmp`;
-  const file = await waitForRoom(host, () => host.disk.open(temporary, { create: true }));
+export async function replaceFile(host: DiskHost, place: Place, bytes: Contents): Promise<void> {
+  await writeTemporary(host, place, bytes);
+  await commitTemporary(host, place);
+}
+
+/**
+ * The first half of `replaceFile`, for contents that can be postponed. If they do not fit on the disk, it removes the
+ * temporary file and resolves with false. Otherwise, call `commitTemporary` next.
+ */
+export async function writeTemporaryIfRoom(host: DiskHost, place: Place, bytes: Contents): Promise<boolean> {
+  const mayFit = !(bytes instanceof Uint8Array) || hasRoom(host.disk, bytes.length);
+  if (mayFit && (await fits(() => writeTemporary(withoutWaiting(host), place, bytes)))) return true;
+  await removeFile(host.disk, temporaryOf(place));
+  return false;
+}
+
+/** The second half of `replaceFile`, which durably gives the temporary file its name. */
+export async function commitTemporary(host: DiskHost, place: Place): Promise<void> {
+  await host.disk.rename(temporaryOf(place), `${place.folder}/${place.name}`);
+  await host.disk.syncDir(place.folder);
+}
+
+function temporaryOf({ folder, name }: Place): string {
+  return `${folder}/${name}.tmp`;
+}
+
+/** The first half of `replaceFile`, which writes and syncs the temporary file. */
+async function writeTemporary(host: DiskHost, place: Place, bytes: Contents): Promise<void> {
+  const file = await waitForRoom(host, () => host.disk.open(temporaryOf(place), { create: true }));
   await closing(file, async () => {
     await file.truncate(0);
     let offset = 0;
@@ -124,8 +195,6 @@ export async function replaceFile(
     }
     await file.sync();
   });
-  await host.disk.rename(temporary, `${folder}/${name}`);
-  await host.disk.syncDir(folder);
 }
 
 /**

@@ -43,6 +43,13 @@ export class DataLossError extends Error {
   }
 }
 
+export type Loaded = {
+  /** The number of records that were loaded. */
+  readonly count: number;
+  /** The stored files, if both exist, are sealed and have lost no record, so that a boot may append to them. */
+  readonly intact: StoredPair | null;
+};
+
 type Inspection = { readonly pair: StoredPair | null; readonly damaged: readonly JournalFile[] };
 
 /** Checks a journal as a boot does, without changing it. Rejects with DataLossError if the boot would be refused. */
@@ -51,7 +58,7 @@ export async function verifyJournal(host: DiskHost, folder: string, protection: 
 }
 
 /**
- * Passes the intact records of a journal to `absorb`, and returns their number. If part of a file cannot be loaded, the
+ * Passes the intact records of a journal to `absorb`. If part of a file cannot be loaded, the
  * file is copied to `NAME.damaged`, unless that part is only an unfinished write. Rejects with DataLossError if
  * `protection` does not allow the loss.
  */
@@ -60,20 +67,21 @@ export async function loadProtected(
   names: readonly string[],
   journal: { readonly folder: string; readonly name: string; absorb(record: Uint8Array): boolean },
   protection: Protection,
-): Promise<number> {
+): Promise<Loaded> {
   const { folder } = journal;
   const warn = (problem: string, rest = ""): void =>
     host.log(`${problem}, so records may be lost.${rest}`, undefined, "warn");
   const { pair, damaged } = await inspect(host, folder, names, protection);
   if (pair === null) {
     if (host.disk.markers?.has(folder)) warn(vanished(folder));
-    return 0;
+    return { count: 0, intact: null };
   }
   if (pair.isTorn || damaged.length > 0) host.mark(`${journal.name}.torn-file`);
   // A broken end of the journal is logged below only if it is longer than a seal (sync marker). The last seal is not
   // synced itself, so a power loss often tears it, which loses no record.
   const sealBytes = sealOf(numbersOf(names).at(-1)!).length;
   let count = 0;
+  let isIntact = pair.isSealed && pair.journal.bytes !== null;
   for (const file of [pair.snapshot, pair.journal]) {
     const isDamaged = damaged.includes(file);
     // After a journal's last sync marker, load records only up to the first broken one, which may be a torn write.
@@ -85,6 +93,7 @@ export async function loadProtected(
     // Format 1 has no sync markers, so a broken end of its journal may be either a torn write or disk damage.
     const isInDoubt = file === pair.journal && pair.isTorn && !pair.isSealed;
     if (isDamaged || isInDoubt || skipped > 0) {
+      isIntact = false;
       const copy =
         file.bytes === null ? "" : ` A copy is kept as ${await setAside(host, folder, file.name, file.bytes)}.`;
       warn(isDamaged || isInDoubt ? describe(folder, file) : `${folder}/${file.name} depends on missing records`, copy);
@@ -96,7 +105,7 @@ export async function loadProtected(
     const bytes = await readFile(host, `${folder}/${name}`);
     if (bytes !== null && bytes.length > 0) await setAside(host, folder, name, bytes);
   }
-  return count;
+  return { count, intact: isIntact ? pair : null };
 }
 
 async function inspect(

@@ -30,6 +30,8 @@ class Counter {
   /** How far the last boot has read, null until then, and how far any boot was told to be durable. */
   loaded: number | null = null;
   acknowledged = 0;
+  /** The bytes that each appended record has after its numbers. */
+  padding: readonly number[] = [];
 
   readonly program = async (host: Host): Promise<void> => {
     let count = 0;
@@ -49,7 +51,7 @@ class Counter {
       const burst = Array.from({ length: host.random.between(1, 4) }, () => {
         count += 1;
         const number = count;
-        return journal.append(Uint8Array.of(number, number)).then(() => {
+        return journal.append(Uint8Array.of(number, number, ...this.padding)).then(() => {
           this.acknowledged = Math.max(this.acknowledged, number);
         });
       });
@@ -80,6 +82,7 @@ describe("a journal", () => {
 
   it("waits while the disk is full, and goes on in the same boot", async () => {
     const counter = new Counter();
+    counter.padding = Array(30).fill(0);
     await simulate(counter.program, async (control) => {
       await control.run(20 * MS);
       const fault = { index: 0, kind: "disk-full", effects: 0 };
@@ -95,6 +98,78 @@ describe("a journal", () => {
       expect(counter.loaded).toBe(0);
       expect(counter.acknowledged).toBeGreaterThanOrEqual(COUNT);
     });
+  });
+});
+
+describe("a journal on a disk without room for its snapshot", () => {
+  /** Appends numbered records of 1 kB, all of which stay in the state. */
+  function growing(until: { count: number }) {
+    const seen = { loaded: [] as number[], acknowledged: 0, opens: 0 };
+    const program = async (host: Host): Promise<void> => {
+      const numbers: number[] = [];
+      const recordOf = (number: number): Uint8Array => new Uint8Array(1_000).fill(number, 1);
+      const journal = await Journal.open(host, {
+        ...{ folder: "/numbers", name: "numbers", bytesMax: 100_000 },
+        protection: { hasPeers: false, skipsDamage: false },
+        absorb: (record) => numbers.push(record[1]!) > 0,
+        snapshot: () => numbers.map(recordOf),
+      });
+      Object.assign(seen, { loaded: [...numbers], opens: seen.opens + 1 });
+      while (numbers.length < until.count) {
+        await journal.append(recordOf(numbers.push(numbers.length + 1)));
+        seen.acknowledged = numbers.length;
+      }
+    };
+    return { seen, program };
+  }
+  const limit = (control: Control, freeBytes: number): (() => void) => {
+    const fault = { index: 0, kind: "disk-full", effects: 0 };
+    return control.host("n1").disk.setFault({ kind: "disk-full", freeBytes, shrinkBytesPerSecond: 0, fault });
+  };
+  const filesOf = (control: Control): string[] =>
+    control
+      .host("n1")
+      .disk.fileSizes()
+      .map(({ path }) => path.slice("/numbers/".length))
+      .sort();
+
+  it("appends, and boots again after kills and power losses, until there is room to compact", async () => {
+    const until = { count: 120 };
+    const { seen, program } = growing(until);
+    await simulate(program, async (control) => {
+      const heal = limit(control, 190_000);
+      await control.run(2_000 * MS);
+      expect([seen.acknowledged, filesOf(control)]).toEqual([120, ["journal-1", "snapshot-1"]]);
+      until.count = 170;
+      for (let i = 0; i < 30; i++) {
+        const { acknowledged, opens } = seen;
+        if (i % 2 === 0) control.powerLoss("n1");
+        else control.kill("n1");
+        control.boot("n1");
+        for (let ms = 0; ms < 1_000 && seen.opens === opens; ms++) await control.run(control.nowUs + MS);
+        expect(seen.opens).toBe(opens + 1);
+        expect(seen.loaded.length).toBeGreaterThanOrEqual(acknowledged);
+        expect(seen.loaded).toEqual(seen.loaded.map((_, index) => index + 1));
+        await control.run(control.nowUs + 137 * i);
+      }
+      heal();
+      until.count = 250;
+      await control.run(control.nowUs + 2_000 * MS);
+      control.restart("n1");
+      await control.run(control.nowUs + 2_000 * MS);
+      expect([seen.acknowledged, filesOf(control).includes("journal-1")]).toEqual([250, false]);
+    });
+  });
+
+  it("goes on wherever the disk ends", async () => {
+    for (let freeBytes = 196_608; freeBytes < 230_000; freeBytes += 4_096) {
+      const { seen, program } = growing({ count: 130 });
+      await simulate(program, async (control) => {
+        limit(control, freeBytes);
+        await control.run(3_000 * MS);
+        expect(seen.acknowledged, `${freeBytes}`).toBe(130);
+      });
+    }
   });
 });
 

@@ -9,13 +9,36 @@
  * EIO and ENOSPC are handled as in files.ts: reads are retried, and records queue up while the disk is full. Any other
  * disk error exits the process, because the file's contents are unknown after a failed sync. The next boot loads what
  * is on the disk.
+ *
+ * A snapshot that does not fit is removed and postponed, and the journal file grows meanwhile. A boot that has no room
+ * for its snapshot continues the stored pair instead, provided that the pair is sealed and undamaged.
  */
 import type { File, Host } from "../../sim/host.ts";
 import { concatenate } from "./bytes.ts";
-import { orExit, makeFolder, removeFile, replaceFile, waitForRoom, writeAt } from "./files.ts";
+import {
+  commitTemporary,
+  type DiskHost,
+  makeFolder,
+  orExit,
+  removeFile,
+  replaceFile,
+  waitForRoom,
+  whenFull,
+  writeAt,
+  writeTemporaryIfRoom,
+} from "./files.ts";
 import { frame } from "./frame.ts";
-import { loadProtected, type Protection } from "./journal-damage.ts";
-import { FORMAT, hasJournal, namesOf, numbersOf, readPair, recordsBefore, sealOf } from "./journal-files.ts";
+import { type Loaded, loadProtected, type Protection } from "./journal-damage.ts";
+import {
+  FORMAT,
+  hasJournal,
+  namesOf,
+  numbersOf,
+  readPair,
+  recordsBefore,
+  type StoredPair,
+  sealOf,
+} from "./journal-files.ts";
 
 export type JournalOptions = {
   /** The folder of the journal's files. It must be directly below the root. */
@@ -38,7 +61,7 @@ export type JournalOptions = {
   snapshot(): Iterable<Uint8Array>;
   /**
    * Called before each snapshot. If it returns false, the journal is not compacted this time. The snapshot at boot is
-   * written regardless.
+   * attempted regardless.
    */
   beforeSnapshot?(): boolean | Promise<boolean>;
   /**
@@ -47,6 +70,12 @@ export type JournalOptions = {
    */
   readonly protection?: Protection;
 };
+
+/**
+ * After a snapshot did not fit, the next attempt is made when the journal has grown by this share of the snapshot's size,
+ * or of the free space if that is less. That bounds the wasted work, and notices in time that the state has shrunk.
+ */
+const RETRY_SHARE = 1 / 8;
 
 type Waiting = { readonly bytes: Uint8Array; readonly done: () => void };
 
@@ -82,7 +111,7 @@ export class Journal {
       await makeFolder(host, folder);
       const names = await host.disk.list(folder);
       const numbers = numbersOf(names);
-      const count = await (protection === undefined
+      const { count, intact } = await (protection === undefined
         ? loadPrefix(host, names, options)
         : loadProtected(host, names, options, protection));
       options.onLoaded?.();
@@ -97,8 +126,18 @@ export class Journal {
       }
       const isReady = options.beforeSnapshot?.();
       if (typeof isReady === "object") await isReady;
-      const pair = await beginPair(host, options, (numbers.at(-1) ?? 0) + 1);
-      await removePairs(host, folder, numbers);
+      const last = numbers.at(-1) ?? 0;
+      const bytes = encodeSnapshot(options, last + 1);
+      if (intact === null) await replaceFile(host, { folder, name: namesOf(last + 1)[0] }, bytes);
+      const pair =
+        intact === null || (await storeIfRoom(host, folder, last + 1, bytes))
+          ? await beginPair(host, options, last + 1, bytes.length)
+          : await resumePair(host, folder, last, intact);
+      await removePairs(
+        host,
+        folder,
+        numbers.filter((number) => number < pair.number),
+      );
       const journal = new Journal(host, options, pair);
       if (count > 0) journal.#setMarker();
       return journal;
@@ -120,16 +159,16 @@ export class Journal {
     if (this.#isWriting) return;
     this.#isWriting = true;
     while (this.#waiting.length > 0) {
-      const { bytes, snapshotBytes } = this.#pair;
-      const isLarge = bytes > Math.max(this.#options.bytesMax, snapshotBytes);
+      const { bytes, snapshotBytes, retryBytes = 0 } = this.#pair;
+      const isLarge = bytes > Math.max(this.#options.bytesMax, snapshotBytes, retryBytes);
       const answer = isLarge && (this.#options.beforeSnapshot?.() ?? true);
       const isDue = typeof answer === "object" ? await answer : answer;
       this.#setMarker();
       const batch = this.#waiting;
       this.#waiting = [];
       // A snapshot includes the waiting records, so they need not be written to the journal too.
-      if (isDue) await this.#compact();
-      else await this.#write(concatenate(batch.map((waiting) => waiting.bytes)));
+      const isCompacted = isDue && (await this.#compact());
+      if (!isCompacted) await this.#write(concatenate(batch.map((waiting) => waiting.bytes)));
       for (const { done } of batch) done();
     }
     this.#isWriting = false;
@@ -143,12 +182,22 @@ export class Journal {
     this.#pair.bytes += bytes.length + seal.length;
   }
 
-  async #compact(): Promise<void> {
+  /** Replaces the pair of files. Resolves with false, and keeps the pair, if the snapshot does not fit on the disk. */
+  async #compact(): Promise<boolean> {
+    const { folder, name } = this.#options;
     const { file, number } = this.#pair;
-    this.#pair = await beginPair(this.#host, this.#options, number + 1);
+    const bytes = encodeSnapshot(this.#options, number + 1);
+    if (!(await storeIfRoom(this.#host, folder, number + 1, bytes))) {
+      const freeBytes = this.#host.disk.freeBytes?.() ?? Infinity;
+      this.#pair.retryBytes = this.#pair.bytes + RETRY_SHARE * Math.min(bytes.length, freeBytes);
+      this.#host.mark(`${name}.snapshot-postponed`);
+      return false;
+    }
+    this.#pair = await beginPair(this.#host, this.#options, number + 1, bytes.length);
     await file.close();
-    await removePairs(this.#host, this.#options.folder, [number]);
-    this.#host.mark(`${this.#options.name}.journal-replaced`);
+    await removePairs(this.#host, folder, [number]);
+    this.#host.mark(`${name}.journal-replaced`);
+    return true;
   }
 }
 
@@ -161,32 +210,69 @@ type Pair = {
   readonly seal: Uint8Array;
   /** The size of the journal file. Between writes, all of it except the last seal is synced. */
   bytes: number;
+  /** The size of the journal file up to which no snapshot is attempted, because the last one did not fit. */
+  retryBytes?: number;
 };
 
-async function loadPrefix(host: Host, names: readonly string[], options: JournalOptions): Promise<number> {
+async function loadPrefix(host: Host, names: readonly string[], options: JournalOptions): Promise<Loaded> {
   const pair = await readPair(host, options.folder, names);
-  if (pair === null) return 0;
+  if (pair === null) return { count: 0, intact: null };
   if (pair.isTorn) host.mark(`${options.name}.torn-file`);
   const records = [pair.snapshot, pair.journal].flatMap((file) => recordsBefore(file, file.intactBytes));
   for (const record of records) options.absorb(record);
-  return records.length;
+  return { count: records.length, intact: null };
 }
 
-async function beginPair(host: Host, { folder, snapshot, protection }: JournalOptions, number: number): Promise<Pair> {
-  const seal = protection === undefined ? new Uint8Array(0) : sealOf(number);
-  const format = protection === undefined ? [] : [frame(new TextEncoder().encode(FORMAT))];
-  const bytes = concatenate([...format, ...Array.from(snapshot(), frame), seal]);
-  await replaceFile(host, { folder, name: namesOf(number)[0] }, bytes);
-  const file = await createJournal(host, folder, number);
+function sealFor({ protection }: JournalOptions, number: number): Uint8Array {
+  return protection === undefined ? new Uint8Array(0) : sealOf(number);
+}
+
+function encodeSnapshot(options: JournalOptions, number: number): Uint8Array {
+  const format = options.protection === undefined ? [] : [frame(new TextEncoder().encode(FORMAT))];
+  return concatenate([...format, ...Array.from(options.snapshot(), frame), sealFor(options, number)]);
+}
+
+/** Stores the snapshot of a new pair durably. Resolves with false, and leaves no file, if it does not fit. */
+async function storeIfRoom(host: Host, folder: string, number: number, bytes: Uint8Array): Promise<boolean> {
+  const place = { folder, name: namesOf(number)[0] };
+  if (!(await writeTemporaryIfRoom(host, place, bytes))) return false;
+  await commitTemporary(host, place);
+  return true;
+}
+
+/** Creates the journal file of a pair whose snapshot is durable. */
+async function beginPair(host: Host, options: JournalOptions, number: number, snapshotBytes: number): Promise<Pair> {
+  const { folder, protection } = options;
+  const seal = sealFor(options, number);
+  // If the snapshot has taken the last free space, remove its predecessor first. The earlier journal file must stay until
+  // the new one is durable.
+  const earlier = `${folder}/${namesOf(number - 1)[0]}`;
+  const makingRoom = whenFull(host, () => void removeFile(host.disk, earlier).catch(() => undefined));
+  const file = await createJournal(makingRoom, folder, number);
   await host.disk.syncDir(folder);
   // Begin the journal with a seal (sync marker), which identifies format 2 even if the snapshot file is later truncated
   // to nothing. A boot would otherwise accept that file, because an empty snapshot is valid in format 1.
   const beginsWithSeal = protection !== undefined && protection.isJson !== true;
-  if (beginsWithSeal) await writeAt(host, file, 0, seal);
-  return { number, file, seal, snapshotBytes: bytes.length, bytes: beginsWithSeal ? seal.length : 0 };
+  if (beginsWithSeal) await writeAt(makingRoom, file, 0, seal);
+  return { number, file, seal, snapshotBytes, bytes: beginsWithSeal ? seal.length : 0 };
 }
 
-function createJournal(host: Host, folder: string, number: number): Promise<File> {
+/**
+ * Continues the pair of an earlier boot. It cuts off a torn write, and writes the bytes from the last seal on again,
+ * because a read may have returned them from dirty pages whose sync has failed.
+ */
+async function resumePair(host: Host, folder: string, number: number, stored: StoredPair): Promise<Pair> {
+  const { bytes, sealedBytes, intactBytes } = stored.journal;
+  const seal = sealOf(number);
+  const start = Math.max(0, sealedBytes - seal.length);
+  const file = await host.disk.open(`${folder}/${namesOf(number)[1]}`);
+  await file.truncate(intactBytes);
+  if (intactBytes > start) await writeAt(host, file, start, bytes!.subarray(start, intactBytes));
+  await file.sync();
+  return { number, file, seal, snapshotBytes: stored.snapshot.intactBytes, bytes: intactBytes };
+}
+
+function createJournal(host: DiskHost, folder: string, number: number): Promise<File> {
   return waitForRoom(host, () => host.disk.open(`${folder}/${namesOf(number)[1]}`, { create: true, exclusive: true }));
 }
 
