@@ -27,5 +27,6 @@ export function diskWaitingForSpace(host: DiskHost): Disk {
     rmdir: (path) => disk.rmdir(path),
     list: (path) => disk.list(path),
     syncDir: (path) => disk.syncDir(path),
+    ...(disk.freeBytes && { freeBytes: disk.freeBytes }),
   };
 }

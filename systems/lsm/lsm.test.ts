@@ -1,5 +1,6 @@
 /** The interface of the LSM tree. Concurrency and disk faults are in scenarios/lsm, and the real disk in tests/engines. */
 import { describe, expect, test } from "vitest";
+import { DiskError } from "../../sim/host.ts";
 import { openLsm } from "./lsm.ts";
 import { append, entriesOf, MemoryDisk, settle, textOf } from "./memory-disk.fixture.ts";
 import { KEY_BYTES_MAX, type LsmOptions, RANGE_DELETES_MAX, VALUE_BYTES_MAX } from "./options.ts";
@@ -173,3 +174,31 @@ test("a long scan reads ahead, and leaves only its first block in the cache", as
   expect(reads).toBeLessThan(12);
   expect(keys.filter((key) => lsm.getCached(key) !== null)).toEqual(["100"]);
 });
+
+test.each(["is refused", "would take the reserve"])(
+  "a compaction that %s is postponed, and writes go on",
+  async (kind) => {
+    const disk = new MemoryDisk();
+    const options = { memtableBytes: 2_000, blockBytes: 64, sliceBytes: 500, level0Tables: 2 };
+    const tablesOf = (): string[] => [...disk.files.keys()].filter((path) => path.endsWith(".table"));
+    // No table may be much larger than a memtable, so only flushes fit.
+    if (kind === "is refused")
+      disk.before = (operation, path) => {
+        if (operation === "write" && path.endsWith(".table") && disk.files.get(path)!.bytes.length > 2_500)
+          throw new DiskError("ENOSPC", "full");
+      };
+    else disk.freeBytes = () => 100_000;
+    const lsm = await open(options, disk);
+    for (let i = 0; i < 300; i++) await lsm.put(`${(i * 37) % 300}`, LARGE);
+    await expect(lsm.compact()).rejects.toMatchObject({ code: "IO_ERROR" });
+    await settle();
+    const { hasStopped, levels } = lsm.statistics();
+    expect([hasStopped, levels[0]!.tables > 6, levels[1]!.tables]).toEqual([false, true, 0]);
+    expect(tablesOf()).toHaveLength(levels[0]!.tables);
+    Object.assign(disk, { before: () => {}, freeBytes: undefined });
+    for (let i = 0; i < 40; i++) await lsm.put(`${i}`, LARGE);
+    await settle();
+    expect(lsm.statistics().levels[0]!.tables).toBeLessThan(6);
+    expect(await entriesOf(lsm.iterator())).toHaveLength(300);
+  },
+);

@@ -1,4 +1,5 @@
 /** Schedules background work: one flush and one compaction at a time, which take turns on the event loop. */
+import { fits, isDiskFull } from "../../kit/files.ts";
 import type { Logs } from "../log/logs.ts";
 import type { Tree } from "../tree.ts";
 import { Mutex } from "../waiting.ts";
@@ -20,6 +21,10 @@ export class Background {
   readonly #compactions = new Mutex();
   #isFlushing = false;
   #isCompacting = false;
+  /** True if the last compaction did not fit on the disk. Writes then do not wait for compactions. */
+  #isPostponed = false;
+  /** False from such a compaction until the next flush, before which it is not attempted again. */
+  #mayCompact = true;
 
   constructor(tree: Tree, logs: Logs) {
     this.#tree = tree;
@@ -34,7 +39,7 @@ export class Background {
     const { view, context, snapshots, isClosed } = this.#tree;
     const { version, memtables } = view;
     if (memtables.length >= MEMTABLES_MAX) return true;
-    if (isClosed) return false;
+    if (isClosed || this.#isPostponed) return false;
     if (version.levels[0]!.length >= STALL_FACTOR * context.settings.level0Tables) return true;
     return (
       version.rangeDeletes.all.length >= STALL_FACTOR * context.settings.rangeDeletes &&
@@ -52,13 +57,14 @@ export class Background {
         await flush(tree, tree.view.memtables.at(-1)!);
         await this.#logs.removeBefore(tree.manifest.logNumber);
         this.#isFlushing = false;
+        this.#mayCompact = true;
         this.wake();
       });
     }
-    if (!this.#isCompacting && this.#pick() !== null) {
+    if (!this.#isCompacting && this.#mayCompact && this.#pick() !== null) {
       this.#isCompacting = true;
       tree.start(async () => {
-        await this.#compactions.run(() => this.#compact(this.#pick()));
+        await this.#compactions.run(() => fits(() => this.#compact(this.#pick())));
         this.#isCompacting = false;
         this.wake();
       });
@@ -83,6 +89,13 @@ export class Background {
     });
   }
 
+  #postpone(): void {
+    this.#isPostponed = true;
+    this.#mayCompact = false;
+    this.#tree.context.host.mark("lsm.compaction-postponed");
+    this.#tree.changes.notify();
+  }
+
   #pick(): Compaction | null {
     const { view, context, snapshots, isClosed } = this.#tree;
     return isClosed ? null : pickCompaction(view.version, context.settings, snapshots.oldestSequence());
@@ -95,8 +108,12 @@ export class Background {
     this.isFiltering = compaction.action === "rewrite" && tree.families.hasFilters;
     try {
       await compact(tree, compaction);
+      this.#isPostponed = false;
+      this.#mayCompact = true;
     } catch (error) {
-      tree.fail(error);
+      // A failed write of the manifest has already stopped the tree.
+      if (isDiskFull(error)) this.#postpone();
+      else tree.fail(error);
       throw error;
     } finally {
       this.isFiltering = false;

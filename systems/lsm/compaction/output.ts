@@ -13,6 +13,8 @@ export class Output {
   readonly #sweptSequence: number;
   readonly #buffer = new GrowableBuffer();
   readonly #tables: Table[] = [];
+  /** The numbers of all files that this output has created. */
+  readonly #created: number[] = [];
   #current: { readonly number: number; readonly file: File } | null = null;
 
   constructor(tree: Tree, sweptSequence: number) {
@@ -55,11 +57,19 @@ export class Output {
     this.#current = null;
   }
 
+  /** Closes and removes all tables of this output, which must not be installed. */
+  async discard(): Promise<void> {
+    const { host, directory } = this.#tree.context;
+    await this.close();
+    for (const number of this.#created.splice(0)) await host.disk.unlink(numberedPath(directory, number, "table"));
+  }
+
   async #open(): Promise<{ readonly number: number; readonly file: File }> {
     if (this.#current !== null) return this.#current;
     const { host, directory } = this.#tree.context;
     const number = this.#tree.newNumber();
     const file = await host.disk.open(numberedPath(directory, number, "table"), { create: true, exclusive: true });
+    this.#created.push(number);
     return (this.#current = { number, file });
   }
 }

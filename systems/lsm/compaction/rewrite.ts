@@ -1,4 +1,6 @@
 /** Flushes and compactions: both merge sources, reduce their entries, write tables and install them. */
+import { DiskError } from "../../../sim/host.ts";
+import { hasRoom, isDiskFull, RESERVE_BYTES } from "../../kit/files.ts";
 import { compareKeys, type GrowableBuffer } from "../bytes.ts";
 import type { Memtable } from "../memtable.ts";
 import { MemtableSource } from "../read/memtable-source.ts";
@@ -22,6 +24,8 @@ type Job = Pick<Rules, "rangeDeletes" | "appliesFilters" | "hasOlder"> & {
   readonly level: number;
   /** Every range delete up to this sequence number is either in `rangeDeletes`, or hides nothing in the sources. */
   readonly knownSequence: number;
+  /** The job fails with ENOSPC if less than this is free, on a disk that reports its free space. */
+  readonly reserveBytes: number;
 };
 
 /** Replaces the oldest memtable with a table in level 0. */
@@ -31,13 +35,17 @@ export async function flush(tree: Tree, memtable: Memtable): Promise<void> {
     level: 0,
     rangeDeletes: memtable.rangeDeletes,
     knownSequence: memtable.lastSequence,
+    reserveBytes: 0,
     appliesFilters: false,
     hasOlder: () => true,
   });
   await tree.install({ removed: [], added, level: 0, flushed: memtable });
 }
 
-/** Runs one compaction, and installs its result. Only one may run at a time, so that its input stays in the tree. */
+/**
+ * Runs one compaction, and installs its result. Only one may run at a time, so that its input stays in the tree. If its
+ * tables do not fit on the disk, it removes them and rejects with ENOSPC, and the tree is unchanged.
+ */
 export async function compact(tree: Tree, { action, runs, level }: Compaction): Promise<void> {
   const { host } = tree.context;
   const { version } = tree.view;
@@ -54,6 +62,8 @@ export async function compact(tree: Tree, { action, runs, level }: Compaction): 
       level,
       rangeDeletes: version.rangeDeletes,
       knownSequence: tree.manifest.flushedSequence,
+      // Leave space for the log and for flushes, whose failure stops all writes.
+      reserveBytes: RESERVE_BYTES / 2,
       appliesFilters: tree.families.hasFilters,
       hasOlder: (key) => level === 0 || mayHold(deeper, key),
     });
@@ -83,6 +93,7 @@ async function rewrite(tree: Tree, job: Job): Promise<Table[]> {
     while (merger.top !== null) {
       const wait = reduceSome(merger, reducer, output, slice);
       if (wait !== null) await wait;
+      else if (!hasRoom(host.disk, job.reserveBytes)) throw new DiskError("ENOSPC", "the disk has no room to compact");
       else if (output.builder.bytes >= tableBytes) await output.endTable();
       else if (merger.top !== null) {
         await output.write();
@@ -99,6 +110,9 @@ async function rewrite(tree: Tree, job: Job): Promise<Table[]> {
     host.sometimes(counts.merged > 0, "lsm: merge operands are folded into a value");
     if (appliesFilters) host.sometimes(counts.filtered > 0, "lsm: a compaction filter deletes a value");
     return await output.finish();
+  } catch (error) {
+    if (isDiskFull(error)) await output.discard();
+    throw error;
   } finally {
     await output.close();
   }
