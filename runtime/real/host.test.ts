@@ -298,6 +298,23 @@ it.runIf(fs.existsSync("/dev/full"))("warns once about a full disk", async () =>
   ]);
 });
 
+it("starts on a full disk, counts that boot, and reports the free space", async () => {
+  const directory = await used({ incarnation: 9 });
+  const { openSync } = fs;
+  const spy = vi.spyOn(fs, "openSync").mockImplementation((path, ...rest) => {
+    if (String(path).endsWith(".tmp")) throw Object.assign(new Error("no space"), { code: "ENOSPC" });
+    return openSync(path, ...rest);
+  });
+  cleanUps.push(() => spy.mockRestore());
+  for (const incarnation of [10, 11]) {
+    const { host, close } = await open({ directory });
+    expect([host.boot.incarnation, host.disk.freeBytes!() > 0]).toEqual([incarnation, true]);
+    await close();
+  }
+  spy.mockRestore();
+  expect((await open({ directory })).host.boot.incarnation).toBe(12);
+});
+
 it("refuses unknown options, logs levels, and is not misled by text", async () => {
   const lines: string[] = [];
   const { host } = await open({ onLog: (it) => lines.push(`${it.level} ${it.message}`) });

@@ -139,7 +139,7 @@ export async function assemble(options: AnyHostOptions, isEmbedded: boolean): Pr
     disk: {
       ...disk,
       ...(directory !== null && { markers: markersOf(dirname(directory.root)) }),
-      ...(directory !== null && options.hasFreeBytes === true && { freeBytes: freeBytesOf(directory.root) }),
+      ...(directory !== null && options.hasFreeBytes !== false && { freeBytes: freeBytesOf(directory.root) }),
     },
     lifetime,
     hasAddress: (peer) => names.find(peer) !== undefined,

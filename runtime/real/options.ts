@@ -92,8 +92,8 @@ export type HostOptions = {
    */
   readonly driftPpmMax?: number;
   /**
-   * Whether `host.disk` has `freeBytes`, which Raft and the range store use to keep free space in reserve
-   * (docs/systems/serve.md#a-full-disk). Default: false.
+   * Whether `host.disk` has `freeBytes`, with which the libraries postpone a snapshot or a compaction before it
+   * fills the disk. Default: true.
    */
   readonly hasFreeBytes?: boolean;
   /** Receives the records of `host.log` and of the host itself. */

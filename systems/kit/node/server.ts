@@ -50,7 +50,7 @@ export type System = {
    * `onSinglePort`.
    */
   readonly hasOwnPort?: boolean;
-  /** True if the system cannot serve writes on a full disk. Its host then reports the free disk space. */
+  /** True if the system cannot serve writes on a full disk. */
   readonly needsRoom?: boolean;
   /** The maximum offset between the nodes' wall clocks that the system tolerates. */
   readonly offsetUsMax?: number;
@@ -118,7 +118,6 @@ export async function runServer(system: System, options: ServerOptions): Promise
     // the data directory is lost.
     incarnation: Date.now(),
     isClusterFirst: false,
-    hasFreeBytes: system.needsRoom === true,
     ...(system.offsetUsMax === undefined ? {} : { offsetUsMax: system.offsetUsMax }),
   });
   try {
