@@ -8,7 +8,7 @@ import { linkOf } from "../../run/environment.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
 import { orExit } from "../../systems/kit/files.ts";
-import { createKvAdmin, type KvOptions, kvServer } from "../../systems/kv/index.ts";
+import { createKvAdmin, type KvOptions } from "../../systems/kv/index.ts";
 import { settingsOf } from "../../systems/kv/options.ts";
 import { startServer } from "../../systems/kv/server.ts";
 import type { ReplicaStatus } from "../../systems/raft/index.ts";
@@ -20,6 +20,7 @@ import { bootUsOf } from "../untidy.ts";
 import { storeClient } from "./clients.ts";
 import { foundersOf, type KV_FEATURES, type KvFeatures, specificationOf, watchFeatures } from "./features.ts";
 import { FOLDER, formatOldFolder } from "./folders.ts";
+import { revealFreeSpace, withFullDiskChecks } from "./full-disk.ts";
 import { GroupOperator, groupOperatorOf } from "./group-operator.ts";
 import { ALMOST_QUORUM, kvLastingChains, withLongCuts } from "./long-cuts.ts";
 import { lostLeaderChain } from "./lost-leader.ts";
@@ -197,6 +198,8 @@ export function kvScenario(variant: KvVariant): Scenario {
     watch: (control, context, watchOptions) => {
       const isReplica = has(context.settings, "isReplica");
       if (variant.countsWork) countRaftWork(control);
+      // In the other runs, a server learns of a full disk only from its writes, as it does under a quota.
+      if (context.settings.transferDraw % 3 === 0) revealFreeSpace(control, context);
       const features = featuresOf(context.settings);
       const changes = features.hasMembershipChanges === true && !isReplica;
       const operator = changes ? new GroupOperator(control, context, variant.proxy === undefined) : null;
@@ -277,14 +280,14 @@ function storeOf({ nodes, settings }: KvContext, features: KvFeatures): KvOption
 
 function storeNode(context: KvContext, store: KvOptions, { proxy }: KvVariant): Program {
   const firstPosition = firstPositionOf(context.settings);
-  const server = kvServer(store);
+  const settings = settingsOf(store);
   return async (given) => {
     if (firstPosition !== undefined && given.boot.isClusterFirst)
       await orExit(given, () => formatOldFolder(given, context.nodes, firstPosition));
     const host = (await groupOperatorOf(context)?.prepareServer(given)) ?? given;
     restoreDrillOf(context)?.servers.operate(given);
-    if (proxy === undefined) await server(host);
-    else proxy.onServing(host, await startServer(host, settingsOf(store)));
+    const server = await withFullDiskChecks(host, context, (checked) => startServer(checked, settings));
+    proxy?.onServing(host, server);
   };
 }
 

@@ -293,3 +293,28 @@ test("the lead is handed over when a client asks for it, and nothing is lost by 
     expect(await run([get("n")])).toEqual([{ type: "ok", value: "10" }]);
   });
 });
+
+test("a server's messages name only steps that its operator can take, and those steps work", async () => {
+  await onBench(3, { raft: {} }, async ({ control, run, onClient }) => {
+    await run(count(0, 3));
+    const texts: string[] = [];
+    const keep = (error: Error): void => void texts.push(error.message);
+    await onClient((admin) => admin.removeMember("n3"));
+    await control.run(control.nowUs + 5 * SECOND_US);
+    await onClient(async (admin) => {
+      texts.push((await admin.status("n3"))!.problem!);
+      await admin.addMember("n3").catch(keep);
+    });
+    control.kill("n3");
+    await onClient((admin) => admin.addMember("n3").catch(keep));
+    const remedy = expect.stringContaining("Stop it, move its folder away, start it, and call replaceMember.");
+    expect(texts).toEqual([remedy, remedy, expect.stringContaining("n3 did not respond. Start its server.")]);
+    control.wipe("n3");
+    control.boot("n3");
+    await onClient(async (admin) => {
+      await admin.addMember("n3");
+      texts.push((await admin.status("n3"))!.role);
+    });
+    expect(texts[3]).toMatch(/follower|learner/);
+  });
+});

@@ -5,6 +5,7 @@ import { backUpWith } from "../raft/replica/offline-backup.ts";
 import { type MachineDefinition, type Settings, settingsOf as replicaSettingsOf } from "../raft/replica/options.ts";
 import { startMember } from "../raft/replica.ts";
 import { AdminService } from "./admin-service.ts";
+import { adviceOf } from "./advice.ts";
 import { COMMANDS, type Write } from "./command.ts";
 import { EARLIER_LOG } from "./earlier-log.ts";
 import { demandMember, type KvOptions, type KvSettings, settingsOf } from "./options.ts";
@@ -80,6 +81,7 @@ function memberSettingsOf(host: Host, settings: KvSettings): Settings {
     // Use all servers as contacts, so that an initial member that has lost its disk can rejoin even if all other
     // initial members have left.
     contacts: members,
+    advice: adviceOf(canChange),
     ...(settings.founders !== undefined && { earlierHosts: members }),
   };
 }

@@ -290,7 +290,13 @@ export class RaftNode {
       postpone: () => this.#postponeSnapshot(),
     });
     const sender = new SnapshotSender({ ...common, options: this.#options, onUnreadable: this.#onUnreadable });
-    return { taker, sender, receiver: new SnapshotReceiver(common) };
+    const receiver = new SnapshotReceiver(common);
+    // The log has precedence over the files of snapshots.
+    this.#storage.onLogFull = () => {
+      taker.giveWay();
+      receiver.dropBefore(this.#core.term);
+    };
+    return { taker, sender, receiver };
   }
 
   /**
@@ -872,10 +878,12 @@ export class RaftNode {
     const durable = this.#durable;
     const { index } = snapshot;
     this.#host.mark("raft.snapshot-taken");
-    this.#step("take-snapshot", index, snapshot.term);
+    const begin = (): void => this.#step("take-snapshot", index, snapshot.term);
+    if (durable !== null) begin();
     const compactTo = this.#compactionPoint(index);
     // Yield first, because this code may still run in a handler declared as `sync`, which must not queue microtasks.
     if (draft !== undefined) await this.#host.timers.sleep(0);
+    const before = [this.#takenIndex, this.#snapshotBytes] as const;
     this.#takenIndex = index;
     this.#snapshotBytes = appliedBytes;
     if (durable !== null) await this.#save(durable, snapshot, compactTo);
@@ -883,7 +891,11 @@ export class RaftNode {
     // needs the flag to discard the log entries that an installed snapshot has replaced.
     const latest = this.#core.snapshot;
     const stored = latest?.index === index ? { ...latest, ...snapshot } : snapshot;
-    await this.#storage.saveSnapshot(stored, draft);
+    if (draft === undefined) await this.#storage.saveSnapshot(stored);
+    else if (!(await this.#storage.saveSnapshotIfRoom(stored, draft, begin))) {
+      [this.#takenIndex, this.#snapshotBytes] = before;
+      return this.#inMemory!.taker.postponeForSpace();
+    }
     this.#snapshotIndex = index;
     this.#step("snapshot-taken", index);
     if (durable !== null) durable.sender.isStoring = false;

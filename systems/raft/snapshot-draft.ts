@@ -4,7 +4,7 @@
  * of up to one block stays in memory, and needs no such file.
  */
 import type { File } from "../../sim/host.ts";
-import { closing, type DiskHost, removeFile, waitForRoom, writeAt } from "../kit/files.ts";
+import { closing, type DiskHost, isDiskFull, removeFile, waitForRoom, withoutWaiting, writeAt } from "../kit/files.ts";
 import { Chunks } from "./chunks.ts";
 import type { Snapshot } from "./message.ts";
 import { FiledData, type SnapshotData } from "./snapshot-data.ts";
@@ -19,6 +19,8 @@ type Write = { readonly offset: number; readonly bytes: Uint8Array };
 export const BACKLOG_BLOCKS_MAX: number = 16;
 
 export class SnapshotDraft {
+  /** True once `finish` has been called. */
+  isFinished: boolean = false;
   readonly #folder: SnapshotFolder;
   readonly #path: string;
   readonly #data: FiledData;
@@ -34,7 +36,8 @@ export class SnapshotDraft {
 
   /** No other draft of the folder may have the same `name` until this one is committed or discarded. */
   constructor(folder: SnapshotFolder, name: string) {
-    this.#folder = folder;
+    // A discarded draft stops waiting for space, because its file may be what fills the disk.
+    this.#folder = { ...folder, host: withoutWaiting(folder.host, () => this.#discarded !== null) };
     this.#path = `${folder.directory}/${name}.tmp`;
     this.#data = new FiledData(folder.blockBytes);
   }
@@ -63,6 +66,7 @@ export class SnapshotDraft {
 
   /** Ends the data, and returns it. */
   finish(): SnapshotData {
+    this.isFinished = true;
     if (this.#data.length === 0) return this.#rest;
     this.#cutBlock();
     return this.#data;
@@ -78,7 +82,11 @@ export class SnapshotDraft {
 
   /** Writes and syncs the complete blocks. If the disk fails, this call and all later calls reject with DiskError. */
   flush(): Promise<void> {
-    this.#work = this.#work.then(() => this.#write());
+    this.#work = this.#work.then(() =>
+      this.#write().catch((error: unknown) => {
+        if (this.#discarded === null || !isDiskFull(error)) throw error;
+      }),
+    );
     return this.#work;
   }
 
@@ -104,13 +112,17 @@ export class SnapshotDraft {
     for (const { bytes } of writes) this.#syncedBytes += bytes.length;
   }
 
-  /** Durably renames the temporary file to the file of `snapshot`, whose data must be the result of `finish`. */
-  async commit(snapshot: Snapshot): Promise<void> {
-    const { host, directory } = this.#folder;
+  /** Completes the temporary file with the header of `snapshot`, whose data must be the result of `finish`. */
+  async seal(snapshot: Snapshot): Promise<void> {
     if (snapshot.data !== this.#data || this.#discarded !== null)
       throw new Error(`${this.#path} is not the draft of snapshot ${snapshot.index}.`);
     this.#writes.push({ offset: 0, bytes: encodeHeader(snapshot) });
     await this.flush();
+  }
+
+  /** Durably renames the sealed file to the file of `snapshot`. */
+  async commit(snapshot: Snapshot): Promise<void> {
+    const { host, directory } = this.#folder;
     await host.disk.rename(this.#path, `${directory}/${snapshotName(snapshot.index)}`);
     this.#hasFile = false;
     await host.disk.syncDir(directory);

@@ -16,8 +16,8 @@ export type SnapshotReceiverInit = {
 
 export class SnapshotReceiver {
   readonly #init: SnapshotReceiverInit;
-  /** The draft of the latest transfer, and the index of its snapshot. */
-  #current: { readonly draft: SnapshotDraft; readonly index: number } | null = null;
+  /** The draft of the latest transfer, the index of its snapshot, and the term of its sender. */
+  #current: { readonly draft: SnapshotDraft; readonly index: number; readonly term: number } | null = null;
   /** The drafts of earlier transfers whose files may still exist. */
   readonly #abandoned: Set<SnapshotDraft> = new Set();
   #count = 0;
@@ -27,9 +27,9 @@ export class SnapshotReceiver {
   }
 
   /** Abandons any earlier transfer, and returns the draft for the transfer that begins with this chunk. */
-  begin({ snapshotIndex: index }: SnapshotPart): SnapshotDraft {
+  begin({ snapshotIndex: index, term }: SnapshotPart): SnapshotDraft {
     this.#abandon();
-    this.#current = { draft: new SnapshotDraft(this.#init.folder, `incoming-${this.#count++}`), index };
+    this.#current = { draft: new SnapshotDraft(this.#init.folder, `incoming-${this.#count++}`), index, term };
     return this.#current.draft;
   }
 
@@ -44,6 +44,13 @@ export class SnapshotReceiver {
     if (!isHeld) send(message);
     if (draft === undefined || !(isHeld || draft.hasBlocks)) return;
     host.timers.after(0, () => draft.flush().then(() => (isHeld ? send(message) : undefined), onFailed));
+  }
+
+  /**
+   * Abandons an incomplete transfer of an earlier term. No leader can continue it, so this only frees its space sooner.
+   */
+  dropBefore(term: number): void {
+    if (this.#current !== null && this.#current.term < term && !this.#current.draft.isFinished) this.#abandon();
   }
 
   /** Abandons the transfer if the commit index has reached the snapshot's index. Call it after each Raft input. */

@@ -1,9 +1,11 @@
 /**
  * Takes the snapshots of an in-memory state machine. It encodes the state into a temporary file (`SnapshotDraft`), in
  * slices, and lets the node handle other events in between. The node's write loop then commits that file.
+ *
+ * A snapshot never waits for disk space, which it would keep from the log. It is discarded and postponed instead.
  */
 import type { Host } from "../../sim/host.ts";
-import { hasRoom, RESERVE_BYTES } from "../kit/files.ts";
+import { hasRoom, isDiskFull, RESERVE_BYTES, withoutWaiting } from "../kit/files.ts";
 import type { Applier } from "./applier.ts";
 import type { RaftCore } from "./core.ts";
 import type { Snapshot } from "./message.ts";
@@ -21,7 +23,7 @@ export type SnapshotTakerInit = {
   readonly isWanted: () => boolean;
   /** Called when entries may be applied again, and when an attempt has ended. */
   readonly resume: () => void;
-  /** Called if the snapshot does not fit on the disk, or the state cannot be encoded. */
+  /** Called if the snapshot does not fit on the disk, or the state cannot be encoded. It must delay the next attempt. */
   readonly postpone: () => void;
   /** Called with the error of a failed write. */
   readonly onFailed: (error: unknown) => void;
@@ -73,19 +75,44 @@ export class SnapshotTaker {
     this.finish();
   }
 
+  /**
+   * Discards and postpones a snapshot that awaits the write loop. Call it if that loop waits for space for the log, since
+   * neither could continue otherwise.
+   */
+  giveWay(): void {
+    const { draft } = this.taken ?? {};
+    if (draft === undefined) return;
+    this.taken = null;
+    this.postponeForSpace();
+    this.#attempt = draft.discard().then(() => this.finish(), this.#init.onFailed);
+  }
+
+  /** Reports that the snapshot does not fit on the disk, and delays the next attempt. */
+  postponeForSpace(): void {
+    this.#postpone("raft.snapshot-postponed", "the disk has room for it.");
+  }
+
+  /** Every member has the same state, so throwing the error would crash all members at every boot. */
+  #postponeForState({ message }: UnstorableStateError): void {
+    this.#postpone("raft.state-unstorable", `the state can be stored. ${message}`);
+  }
+
+  #postpone(mark: string, until: string): void {
+    const { host, postpone } = this.#init;
+    host.mark(mark);
+    host.log(`The snapshot is postponed, and the log grows until ${until}`, undefined, "warn");
+    postpone();
+  }
+
   async #take(): Promise<void> {
-    const { host, folder, applier, isWanted, resume, postpone } = this.#init;
-    const draft = new SnapshotDraft(folder, "taken");
+    const { folder, applier, isWanted, resume } = this.#init;
+    const draft = new SnapshotDraft({ ...folder, host: withoutWaiting(folder.host) }, "taken");
     try {
       if (isWanted()) this.taken = await this.#fill(draft);
     } catch (error) {
-      // If the state cannot be encoded, log that and postpone the snapshot. Every member has the same state, so
-      // throwing would crash all members at every boot.
-      if (!(error instanceof UnstorableStateError)) throw error;
-      host.mark("raft.state-unstorable");
-      const message = `The snapshot is postponed, and the log grows until the state can be stored. ${error.message}`;
-      host.log(message, undefined, "warn");
-      postpone();
+      if (isDiskFull(error)) this.postponeForSpace();
+      else if (error instanceof UnstorableStateError) this.#postponeForState(error);
+      else throw error;
     }
     if (this.taken === null) {
       applier.endCapture();
@@ -138,9 +165,9 @@ export class SnapshotTaker {
 
   /** Returns false if the snapshot is no longer wanted, or is postponed to leave disk space for the log. */
   #mayContinue(draft: SnapshotDraft): boolean {
-    const { host, isWanted, postpone } = this.#init;
+    const { host, isWanted } = this.#init;
     if (hasRoom(host.disk, draft.unsyncedBytes + RESERVE_BYTES / 4)) return isWanted();
-    postpone();
+    this.postponeForSpace();
     return false;
   }
 }

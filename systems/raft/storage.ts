@@ -16,13 +16,18 @@ import { ByteWriter } from "../kit/bytes.ts";
 import { openChecksum, sealChecksum } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import {
+  commitTemporary,
   type DiskHost,
+  fits,
   listFolder,
+  type Place,
   readFile,
   removeFile,
   replaceFile,
   waitForRoom,
+  whenFull,
   writeDurably,
+  writeTemporaryIfRoom,
 } from "../kit/files.ts";
 import { ReusedBuffer } from "../kit/reused-buffer.ts";
 import { BACKLOG_PREFIX } from "./backlog.ts";
@@ -217,9 +222,12 @@ async function writeCheckpoint({ host, directory }: StorageInit, recovered: Reco
   return bytes.length;
 }
 
-function writeSnapshot({ host, directory }: StorageInit, snapshot: Snapshot): Promise<void> {
-  const blocks = encodeSnapshot(snapshot).blocks(PIECE_BYTES);
-  return replaceFile(host, { folder: directory, name: snapshotName(snapshot.index) }, blocks);
+function writeSnapshot(init: StorageInit, snapshot: Snapshot): Promise<void> {
+  return replaceFile(init.host, placeOf(init, snapshot), encodeSnapshot(snapshot).blocks(PIECE_BYTES));
+}
+
+function placeOf({ directory }: StorageInit, { index }: Snapshot): Place {
+  return { folder: directory, name: snapshotName(index) };
 }
 
 /**
@@ -254,7 +262,11 @@ function ownerOf(bytes: Uint8Array): NodeId {
 }
 
 export class Storage {
+  /** Called whenever a write of the log finds the disk full, before it waits. */
+  onLogFull: () => void = () => {};
   readonly #init: StorageInit;
+  /** The host through which the log is written. */
+  readonly #logHost: DiskHost;
   /** The segments of the log, oldest first. New batches are appended to the last. */
   readonly #segments: Segment[];
   /** A reusable buffer for encoding a batch. Most batches fit in one block, and only one is written at a time. */
@@ -275,6 +287,7 @@ export class Storage {
 
   private constructor(init: StorageInit, state: StorageState) {
     this.#init = init;
+    this.#logHost = whenFull(init.host, () => this.onLogFull());
     this.#segments = [...state.segments];
     this.#file = state.file;
     this.#extentFile = state.extentFile;
@@ -353,7 +366,7 @@ export class Storage {
     const bytes = encodeBatch(this.#batchOf(unsaved), this.#zerosOf);
     const offset = this.#offset;
     this.#offset += bytes.length;
-    return writeDurably(this.#init.host, this.#file, offset, bytes);
+    return writeDurably(this.#logHost, this.#file, offset, bytes);
   }
 
   #batchOf(unsaved: UnsavedState): Batch {
@@ -384,7 +397,7 @@ export class Storage {
     const { host, directory } = this.#init;
     const number = this.#current.number + 1;
     const path = `${directory}/${segmentName(number)}`;
-    const file = await waitForRoom(host, () => host.disk.open(path, { create: true }));
+    const file = await waitForRoom(this.#logHost, () => host.disk.open(path, { create: true }));
     await this.#file.close();
     host.mark("raft.segment-changed");
     this.#segments.push({ number, lastIndexBefore: this.#lastIndex });
@@ -402,7 +415,7 @@ export class Storage {
   confirm(): Promise<void> {
     this.#slot = 1 - this.#slot;
     const slot = encodeSlot({ segment: this.#current.number, bytes: this.#offset }, this.#slotBytes);
-    return writeDurably(this.#init.host, this.#extentFile, this.#slot * SLOT_STRIDE, slot);
+    return writeDurably(this.#logHost, this.#extentFile, this.#slot * SLOT_STRIDE, slot);
   }
 
   /**
@@ -410,9 +423,33 @@ export class Storage {
    * that is not in memory must be in `draft`. Rejects with DiskError.
    */
   async saveSnapshot(snapshot: Snapshot, draft?: SnapshotDraft): Promise<void> {
+    if (snapshot.data instanceof FiledData) await draft!.seal(snapshot).then(() => draft!.commit(snapshot));
+    else await writeSnapshot(this.#init, snapshot);
+    await this.#replaceSnapshot(snapshot);
+  }
+
+  /**
+   * Like `saveSnapshot`, but if the disk is too full, it removes what it has written and resolves with false. `draft`
+   * must not wait for space. `onWritten` is called when the file is complete, and before it takes effect.
+   */
+  async saveSnapshotIfRoom(snapshot: Snapshot, draft: SnapshotDraft, onWritten: () => void): Promise<boolean> {
+    const { host } = this.#init;
+    const place = placeOf(this.#init, snapshot);
+    const isFiled = snapshot.data instanceof FiledData;
+    const isWritten = await (isFiled
+      ? fits(() => draft.seal(snapshot))
+      : writeTemporaryIfRoom(host, place, encodeSnapshot(snapshot).blocks(PIECE_BYTES)));
+    if (!isWritten) return await draft.discard().then(() => false);
+    onWritten();
+    await (isFiled ? draft.commit(snapshot) : commitTemporary(host, place));
+    await this.#replaceSnapshot(snapshot);
+    return true;
+  }
+
+  /** Removes the files that a durable snapshot has made obsolete. */
+  async #replaceSnapshot(snapshot: Snapshot): Promise<void> {
     const { host, directory } = this.#init;
     const olderIndex = this.#base.index;
-    await (snapshot.data instanceof FiledData ? draft!.commit(snapshot) : writeSnapshot(this.#init, snapshot));
     this.#base = { index: snapshot.index, term: snapshot.term };
     if (olderIndex > 0 && olderIndex !== snapshot.index) {
       await removeFile(host.disk, `${directory}/${snapshotName(olderIndex)}`);

@@ -19,6 +19,7 @@ import { witnessRaft6, witnessRaft7 } from "./raft-transfers.fixture.ts";
 import { witnessRaft8 } from "./raft-8.fixture.ts";
 import { witnessRaft9 } from "./raft-9.fixture.ts";
 import { witnessRaft15 } from "./raft-15.fixture.ts";
+import { witnessRaft29 } from "./raft-29.fixture.ts";
 import { witnessRaft18 } from "./raft-18.fixture.ts";
 import { witnessRaft16, witnessRaft17 } from "./raft-catch-up.fixture.ts";
 import {
@@ -85,4 +86,5 @@ export const CASES: { readonly [id: string]: Case } = {
   "RAFT-26": { witness: witnessRaft26, breaks: ["foreign-member"] },
   "RAFT-27": { witness: witnessRaft27, breaks: ["own-first-state"] },
   "RAFT-28": { witness: witnessRaft28, breaks: ["silent-divergence"] },
+  "RAFT-29": { witness: witnessRaft29, breaks: ["stalled-by-snapshot"] },
 };

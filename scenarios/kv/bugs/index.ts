@@ -463,4 +463,15 @@ export const BUGS: readonly Bug[] = [
     checks: ["replica-reports-divergence"],
     difficulty: "medium",
   },
+  {
+    id: "RAFT-29",
+    title: "A snapshot that does not fit keeps the disk full",
+    source: "Seedbed: a bug in seedbed/kv 0.12.0",
+    mechanism:
+      "The draft of a snapshot takes the last free byte, and waits for more. The log, which would have fitted, can no longer grow, so the member stops for good.",
+    invariant: "a member goes on writing while its log fits",
+    scenario: "kv",
+    checks: ["snapshot-leaves-room-for-log"],
+    difficulty: "medium",
+  },
 ];

@@ -23,10 +23,6 @@ export type Affiliate = {
   readonly log: LimitedLog;
 };
 
-const REMEDY =
-  "Keep the folder if its data is needed: backUpFolder reads it. To join the other group, move the folder away, " +
-  "start with the option join, and call addMember or replaceMember.";
-
 export class Affiliation {
   /**
    * The identity of the group that this replica's disk belongs to. It is null for a disk of release 0.10.0, for an
@@ -178,7 +174,7 @@ export class Affiliation {
     const mayBeOwn = (id: NodeId): boolean => !this.#strangers.has(group.nameOf(id) ?? "");
     if (led === undefined || (node !== null && (node.leader !== 0 || isQuorum(node.configuration, mayBeOwn))))
       return null;
-    return `Its disk belongs to another group (${nameOf(this.group)}) than ${led.name} (${nameOf(led.group)}). ${REMEDY}`;
+    return `Its disk belongs to another group (${nameOf(this.group)}) than ${led.name} (${nameOf(led.group)}). ${this.#settings.advice.foreignGroup}`;
   }
 }
 

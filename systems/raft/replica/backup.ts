@@ -41,7 +41,7 @@ export function decodeBackup(bytes: Uint8Array): Restore {
   demand(ArrayBuffer.isView(bytes) && bytes.BYTES_PER_ELEMENT === 1, "options.restore", "a Uint8Array", bytes);
   const end = bytes.length - CHECKSUM_BYTES;
   if (end <= MAGIC.length || MAGIC.some((byte, i) => bytes[i] !== byte))
-    throw new RangeError("options.restore is not a backup. Pass the bytes that backup or backUpFolder has returned.");
+    throw new RangeError("options.restore is not a backup. Pass the bytes of a backup unchanged.");
   const checksum = crc32(bytes.subarray(0, end));
   if (new ByteReader(bytes.subarray(end)).u32() !== checksum)
     throw new RangeError("options.restore is damaged or incomplete: the backup does not match its checksum.");

@@ -4,6 +4,7 @@
  */
 import { type Configuration, configurationOf, isJoint, isQuorum } from "../configuration.ts";
 import type { NodeId } from "../message.ts";
+import type { Advice } from "./advice.ts";
 import type { Sighting } from "./group-record.ts";
 import { MEMBERS_MAX } from "./options.ts";
 import type { Report } from "./port.ts";
@@ -35,6 +36,7 @@ export type Situation = {
   readonly isSurveyOver: boolean;
   /** The roster's `nextId` at the time when the call first saw its change in progress, or 0 before that. */
   readonly begunAt: NodeId;
+  readonly advice: Advice;
 };
 
 export type Decision =
@@ -72,7 +74,7 @@ function decideRemoval({ name }: Request, situation: Situation, seats: readonly 
 }
 
 function decideAdmission({ kind, name }: Request, situation: Situation, seats: readonly Seat[]): Decision {
-  const { roster, configuration, reports, begunAt } = situation;
+  const { roster, configuration, reports, begunAt, advice } = situation;
   const seat = seats.find((each) => each.name === name && !each.isLeaving);
   const isVoting = seat !== undefined && configuration.voters.includes(seat.id);
   const underWay: Decision = { kind: "under-way", reason: `${name} has not caught up yet.` };
@@ -81,23 +83,23 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
   if (kind === "add" && isVoting) return refuse(`${name} is a member already. If it lost its disk, use replaceMember.`);
   if (kind === "replace" && seat === undefined) return refuse(`${name} is not a member. Use addMember.`);
   const report = reports.get(name);
-  const howToJoin = "Start it with an empty folder and the option join.";
   if (report === "foreign")
-    return refuse(`${name} has the disk of another group, which no call erases. Move that folder away. ${howToJoin}`);
+    return refuse(`${name} has the disk of another group, which no call erases. ${advice.wrongFolder}`);
   // Wait if there is no report yet, or if it has an id that is newer than this member's roster, which may be about to
   // catch up.
   const silence =
-    `${name} did not respond. ${howToJoin} If it is running, check that it can reach every member by name, ` +
+    `${name} did not respond. ${advice.silentHost} If it is running, check that it can reach every member by name, ` +
     "and that its release of Seedbed is not older than the group's.";
   if (report === undefined || (report.id >= roster.nextId && !situation.isSurveyOver))
     return seat === undefined || isVoting ? wait(silence) : underWay;
   if (seat !== undefined && (report.id === 0 ? report.ticket === seat.ticket : report.id === seat.id))
     return isVoting ? refuse(`${name} votes with its present disk, so there is nothing to replace.`) : underWay;
-  if (report.id !== 0) return refuse(`${name} has the disk of a removed member, or of another group. ${howToJoin}`);
+  if (report.id !== 0)
+    return refuse(`${name} has the disk of a removed member, or of another group. ${advice.wrongFolder}`);
   if (!seats.some((each) => report.contacts.includes(each.name)))
     return refuse(
       `${name} waits for a group with ${report.contacts.join(" or ")}, but this has ${namesOf(seats)}. ` +
-        "Start it with one of these in the option join.",
+        advice.wrongContacts,
     );
   const { version, versions } = situation;
   const declared = versions.get(name);
@@ -116,13 +118,14 @@ function decideAdmission({ kind, name }: Request, situation: Situation, seats: r
  * PreVote or CheckQuorum. Every member must reply, except the host that the call names and initial members that a
  * leader has already seen running with `canChange`. Returns null if the change may proceed.
  */
-function checkChangeable({ name }: Request, { roster, founders, reports, isSurveyOver }: Situation): Decision | null {
-  const rule = "Before the first change, every member must run with canChange";
+function checkChangeable({ name }: Request, situation: Situation): Decision | null {
+  const { roster, founders, reports, isSurveyOver, advice } = situation;
+  const rule = `Before the first change, every member must run with ${advice.changeOptions}`;
   const unfit = roster.seats.filter((seat) => {
     const report = reports.get(seat.name);
     return report !== "foreign" && report?.canChange === false && seat.name !== name;
   });
-  if (unfit.length > 0) return refuse(`${rule}. Add it, and restart ${namesOf(unfit)}.`);
+  if (unfit.length > 0) return refuse(`${rule}. Set that, and restart ${namesOf(unfit)}.`);
   // In a group of two, both members are needed to commit, so the named member must be up and must report.
   const mayBeDown = isSurveyOver && roster.seats.length > 2;
   const isExcused = (seat: Seat): boolean =>

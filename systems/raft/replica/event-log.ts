@@ -16,9 +16,9 @@ import type { Settings } from "./options.ts";
 const OUTAGE_TIMEOUTS = 2;
 /** Time without a quorum after which the outage is logged again, with the remedy for lost disks. */
 const LONG_OUTAGE_US = 60_000_000;
-const RESTORE_ADVICE =
+const restoreAdvice = ({ advice }: Settings): string =>
   "If the disks of half the voters are lost, the group cannot recover. Found a new one from a backup, with " +
-  "backUpFolder and the option restore (docs/libraries/backups.md).";
+  `${advice.folderBackup} and the option restore (docs/libraries/backups.md).`;
 
 export class EventLog {
   readonly #host: Host;
@@ -152,7 +152,7 @@ export class EventLog {
       const contact = names === "" ? "" : ` No contact with ${names}.`;
       const message = `This member has had no leader with a quorum for ${duration}.${contact}`;
       if (++this.#outageLines === 1) log.write("quorum", "warn", `${message}${this.#addressProblems(silent)}`);
-      else log.write("quorum", "error", `${message} ${RESTORE_ADVICE}`);
+      else log.write("quorum", "error", `${message} ${restoreAdvice(this.#settings)}`);
     }
   }
 

@@ -75,7 +75,7 @@ const FOUNDERS = withVersion(
   2,
   struct<FoundersFile>({ founders: listOf(TEXT), group: nullable(GROUP_ID), ballot: nullable(BALLOT) }),
 );
-const REMEDY = "Restore that list and keep the disk. To change the group, use canChange and addMember or removeMember.";
+const REMEDY = "Restore that list and keep the disk. To change the group, use addMember or removeMember.";
 
 /**
  * Returns the member id and the list of founders for a folder, and records that list if necessary. Rejects with

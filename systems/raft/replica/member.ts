@@ -4,7 +4,7 @@
  */
 import { DiskError, type Host } from "../../../sim/host.ts";
 import { demand, releaseFolder } from "../../kit/demands.ts";
-import { type DiskHost, orExit } from "../../kit/files.ts";
+import { type DiskHost, orExit, whenFull } from "../../kit/files.ts";
 import { LimitedLog } from "../../kit/limited-log.ts";
 import { AbandonedError } from "../boot.ts";
 import { isVoter } from "../configuration.ts";
@@ -30,6 +30,7 @@ import {
   recordFounders,
 } from "./founders.ts";
 import { Founding } from "./founding.ts";
+import { DISK_FULL, FullDisk } from "./full-disk.ts";
 import { Group, type GroupMember, NO_SURVEY } from "./group.ts";
 import { handOver } from "./handover.ts";
 import type { Facts } from "./hello.ts";
@@ -44,8 +45,6 @@ import { MemberState } from "./state.ts";
 
 const STOPPED = "This replica has been stopped.";
 export const HOST_ENDED = "The host of this replica has ended.";
-const REMOVED = "This member has been removed. To add it again, start it with an empty folder and the option join.";
-const HOW_TO_JOIN = "Start it with the option join, and call addMember or replaceMember on a member with canChange.";
 
 export class Member<State, Command> implements GroupMember, Requester {
   readonly calls: Calls;
@@ -64,6 +63,7 @@ export class Member<State, Command> implements GroupMember, Requester {
   readonly #host: Host;
   readonly #settings: Settings;
   readonly #storageHost: DiskHost;
+  readonly #fullDisk: FullDisk;
   readonly #state = new MemberState();
   /**
    * The background work on the folder that continues after `start`, such as joining a group. Its steps run one after
@@ -106,12 +106,12 @@ export class Member<State, Command> implements GroupMember, Requester {
     this.group = new Group(host, settings, this);
     this.requests = new Requests(host, settings, this);
     this.notices = new Notices(host, () => this.status());
-    // Writes wait while the disk is full. This `sleep` rejects once the replica is closed, so that `stop` does not wait
-    // forever.
-    const sleep = (delayUs: number): Promise<void> =>
-      this.#isClosed ? Promise.reject(new AbandonedError("ENOSPC", "the disk is full")) : host.timers.sleep(delayUs);
-    const timers: DiskHost["timers"] = { after: (...given) => host.timers.after(...given), sleep };
-    this.#storageHost = { disk: host.disk, mark: (name) => host.mark(name), timers };
+    this.#fullDisk = new FullDisk(host, () => this.notices.update());
+    // Writes wait while the disk is full. They give up once the replica is closed, so that `stop` does not wait forever.
+    const giveUpIfClosed = (): void => {
+      if (this.#isClosed) throw new AbandonedError("ENOSPC", "the disk is full");
+    };
+    this.#storageHost = { ...whenFull(host, giveUpIfClosed), onWait: (write) => this.#fullDisk.watch(write) };
   }
 
   get problem(): string | null {
@@ -165,7 +165,8 @@ export class Member<State, Command> implements GroupMember, Requester {
       leader,
       term: node?.term ?? 0,
       applied: node?.applied ?? 0,
-      problem: this.problem,
+      // A full disk is no reason to refuse calls: reads go on, and a quorum of other members can store writes.
+      problem: this.problem ?? (this.#fullDisk.isStalled ? DISK_FULL : null),
       version: this.machine.versions.current,
       divergence: this.divergence.message,
       group: this.#groupText(),
@@ -191,8 +192,9 @@ export class Member<State, Command> implements GroupMember, Requester {
     const state = this.#state;
     if (this.node !== null && this.#closed === null && !this.machine.isHalted) this.#follow(this.node);
     state.objection = this.affiliation.refusal ?? this.divergence.objection;
-    if (this.group.isRemoved) state.enter("removed", REMOVED);
-    const reason = state.objection ?? (this.group.isRemoved ? REMOVED : null);
+    const removal = this.group.isRemoved ? `This member has been removed. ${this.#settings.advice.afterRemoval}` : null;
+    if (removal !== null) state.enter("removed", removal);
+    const reason = state.objection ?? removal;
     if (reason !== null) this.calls.abandonAll(reason);
     this.#events?.update();
     this.notices.update();
@@ -274,7 +276,7 @@ export class Member<State, Command> implements GroupMember, Requester {
     const reason = `${OLDER_COPY} ${evidence}`;
     this.node!.stop();
     this.#host.mark("raft.older-copy");
-    this.#stayOut(`${reason} ${HOW_TO_JOIN}`);
+    this.#stayOut(this.#withRemedy(reason));
     this.#host.log(this.problem!, undefined, "error");
     this.calls.abandonAll(this.problem!);
     this.notices.update();
@@ -319,7 +321,18 @@ export class Member<State, Command> implements GroupMember, Requester {
     return recordFounders(this.#storageHost, this.#settings.folder, { founders: this.#founders, group, ballot: null });
   }
 
+  /**
+   * Opens the folder, and starts the Raft node. If that has to wait for disk space, it continues in the background, and
+   * the member reports the problem meanwhile.
+   */
   async start(): Promise<void> {
+    const opened = orExit(this.#host, () => this.#open().catch((error: unknown) => this.#ignoreIfClosed(error)));
+    if (await this.#fullDisk.endsBeforeStall(opened)) return;
+    this.#state.enter("starting", DISK_FULL);
+    this.#background = this.#background.then(() => opened).then(() => this.notices.update());
+  }
+
+  async #open(): Promise<void> {
     const host = this.#host;
     const { members, folder, canChange, restore, earlierHosts } = this.#settings;
     const isRequested = host.boot.isClusterFirst && (host.boot.isAssumed !== true || members?.length === 1);
@@ -328,16 +341,14 @@ export class Member<State, Command> implements GroupMember, Requester {
     const onFounding = (): void => this.#checkRestore();
     let identity: Identity;
     try {
-      identity = await orExit(host, () =>
-        identify(host, { name: host.name, folder, members, isFirst, canChange, earlierHosts, origin, onFounding }),
-      );
+      const start = { name: host.name, folder, members, isFirst, canChange, earlierHosts, origin, onFounding };
+      identity = await identify(this.#storageHost, start);
     } catch (error) {
       if (error instanceof UntrustedDiskError && canChange) {
-        const group = await orExit(host, () => readGroup(host, folder));
-        return this.#wait(error.message, group);
+        return this.#wait(error.message, await readGroup(host, folder));
       }
       if (!(error instanceof UntrustedDiskError || error instanceof MismatchError)) throw error;
-      const reason = error instanceof MismatchError ? error.message : `${error.message} ${HOW_TO_JOIN}`;
+      const reason = error instanceof MismatchError ? error.message : this.#withRemedy(error.message);
       reportRefusal(host, reason);
       return this.#stayOut(reason);
     }
@@ -400,7 +411,7 @@ export class Member<State, Command> implements GroupMember, Requester {
       transport: (onMessage) => this.group.port.open(onMessage),
       onSettled: this.onChange,
       onRefused: (reason) =>
-        canChange ? this.#wait(reason, ballot === null ? group : undefined) : this.#stayOut(`${reason} ${HOW_TO_JOIN}`),
+        canChange ? this.#wait(reason, ballot === null ? group : undefined) : this.#stayOut(this.#withRemedy(reason)),
     });
     if (this.machine.isHalted) return await this.#closeNode();
     const { node } = this;
@@ -413,6 +424,11 @@ export class Member<State, Command> implements GroupMember, Requester {
     // have prevented that snapshot, so request it again.
     if (group?.origin === FROM_UPGRADE) node.compactFirstEntry();
     this.onChange();
+  }
+
+  /** Appends the remedy to the reason why this member cannot trust its folder. */
+  #withRemedy(reason: string): string {
+    return `${reason} ${this.#settings.advice.untrustedFolder}`;
   }
 
   #stayOut(reason: string): void {
@@ -484,12 +500,12 @@ export class Member<State, Command> implements GroupMember, Requester {
    */
   async #withdraw(): Promise<void> {
     const reason = "Its disk is new, although isClusterFirst is set and the group has known an earlier one.";
-    this.#stayOut(`${reason} ${HOW_TO_JOIN}`);
+    this.#stayOut(this.#withRemedy(reason));
     this.calls.abandonAll(this.problem!);
     await this.#dropNode();
     await discardStorage(this.#storageHost, this.#settings.folder);
     if (this.#settings.canChange) this.#wait(reason, undefined);
-    else reportRefusal(this.#host, `${reason} ${HOW_TO_JOIN}`);
+    else reportRefusal(this.#host, this.#withRemedy(reason));
     this.onChange();
   }
 

@@ -22,7 +22,10 @@ export type ReplicaStatus = {
   readonly term: number;
   /** The index of the last log entry that this member has applied. Some entries are not commands. */
   readonly applied: number;
-  /** The reason why this member serves no calls, with the remedy, or null if it is serving. */
+  /**
+   * The reason why this member serves no calls, with the remedy, or null if it is serving. It also reports a full disk,
+   * with which a running member keeps its role, and serves the calls that need no write of its own.
+   */
   readonly problem: string | null;
   /** The version of the group's state machine, as far as this member knows. It is 0 until the group has moved to one. */
   readonly version: number;

@@ -12,6 +12,7 @@ import {
 } from "../options.ts";
 import type { PieceCodec, StateCodec } from "../pieces.ts";
 import { jsonState } from "../replica-json.ts";
+import { type Advice, REPLICA_ADVICE } from "./advice.ts";
 import { type ApplyContext, VERSION_MAX } from "./versions.ts";
 import type { CommandFormat } from "./command-format.ts";
 import { decodeBackup, type Restore } from "./backup.ts";
@@ -202,6 +203,7 @@ export type Settings = {
   readonly raft: RaftOptions;
   /** The contents of `options.restore`, or null without that option. */
   readonly restore: Restore | null;
+  readonly advice: Advice;
   /**
    * All hosts of a KV store whose membership may have changed under release 0.11.0. That release stored no host names:
    * the member `id` ran on `earlierHosts[(id - 1) % earlierHosts.length]`.
@@ -253,7 +255,17 @@ export function settingsOf<State, Command, Result>(
     demandChangeable(raft);
   }
   const restore = options.restore === undefined ? null : decodeBackup(options.restore);
-  return { members: isJoining ? null : contacts, contacts, canChange, port, folder, timeoutUs, raft, restore };
+  return {
+    members: isJoining ? null : contacts,
+    contacts,
+    canChange,
+    port,
+    folder,
+    timeoutUs,
+    raft,
+    restore,
+    advice: REPLICA_ADVICE,
+  };
 }
 
 function checkVersion({

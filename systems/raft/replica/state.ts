@@ -2,7 +2,7 @@
 import type { ReplicaStatus } from "./notices.ts";
 
 export type Phase =
-  /** The replica reads its folder. */
+  /** The replica reads its folder, or waits for the disk space that it needs to start. */
   | "starting"
   /** The founders agree on the identity of a new group. Calls wait for that. */
   | "founding"
@@ -19,7 +19,7 @@ export type Phase =
 type ActivePhase = "founding" | "serving";
 
 const NEXT: { readonly [phase in Phase]: readonly Phase[] } = {
-  starting: ["founding", "serving", "waiting", "refused", "halted", "stopped"],
+  starting: ["starting", "founding", "serving", "waiting", "refused", "halted", "stopped"],
   founding: ["serving", "refused", "halted", "stopped"],
   serving: ["refused", "halted", "removed", "stopped"],
   waiting: ["serving", "waiting", "halted", "stopped"],
