@@ -105,6 +105,14 @@ test.each([
   for (const { added, kept, swarm } of plans) expect([added, kept.length]).toEqual([[], swarm]);
 });
 
+test("fullDisk is outlasted by a full disk within the chaos phase", () => {
+  const added = drawn({ fullDisk: { forUs: 1_000_000, marks: ["slice"] } }).flatMap((plan) => plan.added);
+  expect(added.length).toBeGreaterThan(5);
+  expect(new Set(added.map(({ when }) => when?.name))).toEqual(new Set(["slice", undefined]));
+  for (const { kind, when, atUs = when.afterUs, forUs } of added)
+    expect([kind, forUs >= 1_000_000, atUs + forUs <= OPTIONS.endUs]).toEqual(["disk-full", true, true]);
+});
+
 test("damage hits one node, which restarts at once", () => {
   const plans = drawn({ damage: ["disk-rot"] }).filter(({ added }) => added.length > 0);
   expect(plans.length).toBeGreaterThan(5);

@@ -33,6 +33,11 @@ export type FaultChains = {
    */
   readonly stalledUs?: number;
   /**
+   * Fills a node's disk for longer than `forUs`, mostly when it reaches one of the `marks`, such as the start of a
+   * snapshot. This fault is drawn in addition to a chain.
+   */
+  readonly fullDisk?: { readonly forUs: number; readonly marks: readonly string[] };
+  /**
    * The time that the system needs to fail over from an unresponsive node. Enables chains of faults around failovers,
    * which need no names of messages or roles. The chaos phase must be about eight times this long.
    */

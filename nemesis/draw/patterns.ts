@@ -42,6 +42,7 @@ import { lateRequests, lostReplies, noise } from "./storms/silences.ts";
 import { drawLayer, isReplacedByStorm, isStorageTested, THEMES, type Theme } from "./storms/storm.ts";
 import { unreliableNetwork } from "./storms/unreliable-network.ts";
 import { STRANDED_BULK } from "./stranded-bulk.ts";
+import { FULL_DISKS } from "./full-disks.ts";
 import { drawSwarm } from "./swarm.ts";
 import { interruptedWork, longOutage } from "./timing.ts";
 
@@ -112,6 +113,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "late-copies", needs: (it) => !it.isCalm, draw: drawLateCopies, isKept: true, stream: "episode/late-copies" },
   { name: "failed-handover", needs: (it) => !it.isCalm, draw: drawFailedHandover, isKept: true },
   { name: "last-wipe", needs: (it) => !it.isCalm, draw: drawLastWipe, isKept: true },
+  FULL_DISKS,
 
   // Faults on clients (`faults.clientKinds`). With a learned profile, the pattern "fitted" already draws them.
   { name: "client-swarm", needs: (it) => !it.isLearned, draw: onClients(drawSwarm), stream: "clients" },

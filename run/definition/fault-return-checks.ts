@@ -17,6 +17,7 @@ const episodesSchema = z.strictObject({
   transfers: names.optional(),
   deposedUs: durationUs.optional(),
   stalledUs: durationUs.optional(),
+  fullDisk: z.strictObject({ forUs: durationUs, marks: names }).optional(),
   failoverUs: durationUs.optional(),
   lateCopiesUs: durationUs.optional(),
   damage: z.array(z.enum(["disk-rot", "wipe"])).optional(),

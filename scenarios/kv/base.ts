@@ -74,6 +74,8 @@ const POINTS = {
  */
 const LATE_COPIES_US = 1_000_000;
 const SMALL_CHUNK_BYTES = 100;
+/** A disk fills while a snapshot is encoded, and stays full long enough for a stall to be reported. */
+const FULL_DISK = { forUs: 800_000, marks: ["raft.snapshot-slice"] };
 
 type KvScenario = Scenario<typeof KV_SETTINGS>;
 
@@ -86,6 +88,7 @@ export type KvVariant = {
   readonly intensityPerMille?: number;
   readonly storms?: boolean;
   readonly hasLastingChains?: boolean;
+  readonly fillsDisks?: boolean;
   readonly covers?: Scenario["covers"];
   /**
    * If true, the run counts Raft's work in marks, which are compared with a baseline. This needs a record of each input
@@ -188,6 +191,8 @@ export function kvScenario(variant: KvVariant): Scenario {
         ...lastLoss(settings),
         damage: damageOf(featuresOf(settings)),
         lateCopiesUs: LATE_COPIES_US,
+        // Only with small chunks does a snapshot have a draft, which competes with the log for space.
+        ...(variant.fillsDisks && settings.chunkBytes <= SMALL_CHUNK_BYTES && { fullDisk: FULL_DISK }),
       }),
     },
     network: ({ settings }) => ({
@@ -199,7 +204,7 @@ export function kvScenario(variant: KvVariant): Scenario {
       const isReplica = has(context.settings, "isReplica");
       if (variant.countsWork) countRaftWork(control);
       // In the other runs, a server learns of a full disk only from its writes, as it does under a quota.
-      if (context.settings.transferDraw % 3 === 0) revealFreeSpace(control, context);
+      if (context.settings.transferDraw % 5 === 0) revealFreeSpace(control, context);
       const features = featuresOf(context.settings);
       const changes = features.hasMembershipChanges === true && !isReplica;
       const operator = changes ? new GroupOperator(control, context, variant.proxy === undefined) : null;

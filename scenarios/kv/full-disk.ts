@@ -16,6 +16,9 @@ const DRAFT = "/taken.tmp";
 const DRAFT_REFUSALS_MAX = 2;
 const SILENT_REFUSALS_MAX = 6;
 
+/** Stands for the offset of a write, if the disk refuses to create the file. */
+const CREATION = -1;
+
 const controls = new WeakMap<KvContext, Control>();
 
 /** Lets the servers of a run see their free space, as the production host does by default. */
@@ -53,7 +56,7 @@ export async function withFullDiskChecks<T extends Server>(
   const files = controls.get(context)?.host(host.name).disk.fileSystem;
   const disk: Disk = {
     ...host.disk,
-    open: (path, options) => host.disk.open(path, options).then(watchedFile),
+    open: (path, options) => watched(path, CREATION, host.disk.open(path, options)).then(watchedFile),
     // The writes of a later file with the same name are new ones.
     unlink: (path) => {
       for (const write of refusals.keys()) if (write.startsWith(`${path} `)) refusals.delete(write);
@@ -61,6 +64,6 @@ export async function withFullDiskChecks<T extends Server>(
     },
     ...(files && { freeBytes: () => files.freePages * files.space.pageBytes }),
   };
-  server = await start({ ...host, disk });
+  server = await start(Object.create(host, { disk: { value: disk } }));
   return server;
 }

@@ -40,6 +40,7 @@ const underAllFaults = kvScenario({
   ],
   intensityPerMille: 1700,
   hasLastingChains: true,
+  fillsDisks: true,
   countsWork: true,
 });
 
@@ -67,6 +68,7 @@ export const kvCrashes: Scenario = kvScenario({
 export const kvDisk: Scenario = kvScenario({
   ...listed("kv-disk"),
   kinds: [...kindsOfFamily("disk"), "power-loss", "kill"],
+  fillsDisks: true,
   intensityPerMille: 1800,
 });
 

@@ -17,6 +17,7 @@ import {
   type VersionOptions,
 } from "../../../systems/raft/index.ts";
 import type { Ledger } from "./ledger.ts";
+import { isServing } from "./serving.ts";
 
 /** The fields that the releases add to the store's state. */
 type Additions = {
@@ -151,7 +152,7 @@ export class Releases {
     if (status === undefined || this.#starts.get(drill.host) !== drill.start) return status?.role === "stopped";
     if (!drill.hasThrown) return status.applied < drill.index;
     const details = (): string => `a command threw only on ${drill.host}, but that member keeps serving`;
-    host.always(status.problem !== null || ++drill.turns < HALT_TURNS_MAX, "replica-reports-divergence", details);
+    host.always(!isServing(status) || ++drill.turns < HALT_TURNS_MAX, "replica-reports-divergence", details);
     return true;
   }
 

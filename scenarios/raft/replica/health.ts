@@ -13,6 +13,7 @@ import { firstRoster, type Seat } from "../../../systems/raft/replica/roster.ts"
 import { HEADER_BYTES, snapshotName } from "../../../systems/raft/snapshot-file.ts";
 import { expectEqual } from "./history.ts";
 import type { Ledger, RosterRecords } from "./ledger.ts";
+import { isServing, SERVING_ROLES } from "./serving.ts";
 
 /** The simulator's knowledge of the Raft node that a host has started last. */
 type Known = {
@@ -35,7 +36,6 @@ type Known = {
  * sender.
  */
 const ONE_WAY_KINDS: readonly string[] = ["vote", "pre-vote", "forward"];
-const SERVING_ROLES: readonly string[] = ["leader", "follower", "learner"];
 
 const checks: WeakMap<Ledger, HealthCheck> = new WeakMap();
 
@@ -52,7 +52,7 @@ export function checkHealth(
   const { role, problem, applied, term, leader } = replica.status();
   checkProblem(host, replica.status());
   const { members, ...figures } = replica.health();
-  if (problem !== null) return void expectEqual(host, "replica-health", "health().members", members, []);
+  if (!isServing({ role, problem })) return void expectEqual(host, "replica-health", "health().members", members, []);
   const check = checks.get(ledger)!;
   const expected = { ...figures, members, applied, ...check.expected(host, members) };
   expectEqual(host, "replica-health", "health()", { ...figures, members }, expected);
@@ -62,8 +62,9 @@ export function checkHealth(
   expectEqual(host, "replica-health", "status()", view, check.expectedStatus(host.name, leader));
 }
 
-/** Asserts that the status has a `problem` if and only if the member's role is one that serves no calls. */
+/** Asserts that the status has a `problem` if the member's role serves no calls, and otherwise at most a full disk. */
 export function checkProblem(host: Host, { role, problem }: ReplicaStatus): void {
+  if (problem !== null && isServing({ role, problem })) return;
   const expected = SERVING_ROLES.includes(role) ? null : problem || "the reason and the remedy";
   expectEqual(host, "replica-health", "status()", { role, problem }, { role, problem: expected });
 }

@@ -14,6 +14,7 @@ import { type Outcome, resultOf } from "../../../systems/raft/replica/outcome.ts
 import type { Definition } from "./deploys.ts";
 import { type Call, expectEqual, type Position, positionOf } from "./history.ts";
 import type { Ledger } from "./ledger.ts";
+import { isServing } from "./serving.ts";
 
 /** The options of a replica that set its time limits. */
 export type Timing = { readonly raft: raft.RaftOptions; readonly timeoutUs: number };
@@ -107,7 +108,7 @@ export class CheckedReplica<State, Command, Result> {
 
   readLocal<T>(query: (state: State) => T): T {
     const call = this.#ledger.history.begin();
-    const expected = { code: this.status().problem === null ? null : "unavailable" };
+    const expected = { code: isServing(this.status()) ? null : "unavailable" };
     const outcome = outcomeOf(() => this.unchecked.readLocal((state) => this.#recorded(call, () => query(state))));
     this.#end(call, () => "readLocal()", outcome);
     this.#expect("replica-errors", call, { code: call.code }, expected);
@@ -345,12 +346,12 @@ export class CheckedReplica<State, Command, Result> {
    */
   #state(): State | null {
     let found: State | null = null;
-    if (this.status().problem === null) this.unchecked.readLocal((state) => void (found = state));
+    if (isServing(this.status())) this.unchecked.readLocal((state) => void (found = state));
     return found;
   }
 
   #position(): Position | null {
-    return this.status().problem === null ? this.unchecked.readLocal(positionOf) : null;
+    return isServing(this.status()) ? this.unchecked.readLocal(positionOf) : null;
   }
 
   #step({ name }: Call, text: () => string): void {
