@@ -8,7 +8,7 @@ import type { Eventually, PlannedOperation, Scenario } from "../run/scenario.ts"
 import { isRefusal } from "../run/clients/workload.ts";
 import type { Control } from "../sim/control.ts";
 import { assemble, chaosFor } from "./assemble.ts";
-import { type Awaitable, type Definition, hasServers, TIMEOUT_US, WITHIN_US } from "./definition.ts";
+import { type Awaitable, type Definition, hasServers, namedKinds, TIMEOUT_US, WITHIN_US } from "./definition.ts";
 import { loadOf, sized } from "./load.ts";
 import { faultTimes } from "./holder-watch.ts";
 import type { Answer, Participant } from "./participant.ts";
@@ -45,6 +45,8 @@ const CALLS = 300;
 /** Maximum difference between two wall clocks without faults (docs/simulation/clocks.md). */
 const OFFSET_US = 100_000;
 const DRIFT_PPM = 400;
+/** The share of runs with steady calls instead of bursts, if the limiter must keep its count across a restart. */
+const STEADY_PER_MILLION = 500_000;
 const ADMIT = { f: "admit", value: null };
 
 const WORDS = { asks: null, admitted: "is admitted", rejected: "is rejected", unknown: "gets an error from admit()" };
@@ -105,7 +107,11 @@ export function rateLimit(definition: RateLimitDefinition): Scenario {
       title: `at most ${limit} calls are admitted in ${ms(windowUs)}`,
       settings: chaosFor(windowUs || 0),
       limits: { livenessUsMax: withinUs + timeoutUs * (2 * limit + 1) },
-      operations: bursts(limit, windowUs),
+      operations: (random, context) =>
+        (mustKeepCount(definition) && random.chance(STEADY_PER_MILLION) ? steady : bursts)(limit, windowUs)(
+          random,
+          context,
+        ),
       // After healing, make more calls than any algorithm admits, to exhaust a counter that wrongly never expires.
       livenessOperations: (process, { clients }) =>
         Array.from({ length: Math.ceil((2 * limit + 1) / clients.length) }, () => ({ process, afterUs: 0, ...ADMIT })),
@@ -145,6 +151,26 @@ function bursts(limit: number, windowUs: number): Scenario["operations"] {
       pauseUs = random.below(windowUs) + (random.chance(700_000) ? quietUs : 0);
     }
     return operations;
+  };
+}
+
+/** Returns true if the test says that a host which holds the limiter's count may crash. */
+function mustKeepCount(definition: RateLimitDefinition): boolean {
+  const named = namedKinds(definition.faults ?? {}, hasServers(definition) ? "servers" : "participants");
+  return Boolean(definition.durable) || named.includes("kill") || named.includes("power-loss");
+}
+
+/**
+ * Plans calls at twice the limit's rate. A restart then finds the limit used up, and more calls follow in the same
+ * window. Between two bursts, a limiter could forget its count unnoticed.
+ */
+function steady(limit: number, windowUs: number): Scenario["operations"] {
+  return (random, { clients, settings }) => {
+    const gapUs = Math.ceil(windowUs / (2 * limit));
+    const count = Math.min(Math.ceil(settings.chaosUs / gapUs), Math.max(CALLS, 6 * limit));
+    return Array.from({ length: count }, () => {
+      return { process: random.below(clients.length), afterUs: random.below(2 * gapUs), isShared: true, ...ADMIT };
+    });
   };
 }
 
