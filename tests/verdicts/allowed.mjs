@@ -1,4 +1,5 @@
 // The breakages that a workload's guarantee allows. These cells must hold.
+import { DEFECTS } from "./defects.mjs";
 
 const ALLOWED = [
   {
@@ -56,4 +57,45 @@ const ALLOWED = [
 export function reasonToAllow(workload, name, breakage, form) {
   const ofForm = ALLOWED.filter((it) => it.form === undefined || it.form === form);
   return ofForm.find((it) => it.breakages.includes(breakage) && it.functions[workload]?.includes(name))?.reason;
+}
+
+const WITH_DEFAULTS = ["defaults", "in a participant"];
+
+/**
+ * The gross defects (defects.mjs) that a guarantee allows, in the given `forms` of a test or else in all. With
+ * `mayFail`, the defect also has rare effects that the guarantee forbids.
+ */
+const ALLOWED_DEFECTS = [
+  {
+    reason: "The guarantee is about the views after healing, which the members rebuild with their next heartbeats.",
+    defects: [DEFECTS.losesAll, DEFECTS.losesLast],
+    workloads: ["membership"],
+  },
+  {
+    reason: "The limiter stores nothing, and admits no call in the first window after a restart.",
+    defects: [DEFECTS.losesLast],
+    workloads: ["rateLimit"],
+  },
+  {
+    reason: 'The default guarantee, "best-effort", allows messages to be lost.',
+    defects: [DEFECTS.losesAll, DEFECTS.losesLast],
+    workloads: ["pubSub"],
+    forms: WITH_DEFAULTS,
+  },
+  {
+    reason:
+      'The default guarantee, "notice", allows two holders for a second after a fault, and the old lease ends by then.',
+    defects: [DEFECTS.losesAll, DEFECTS.losesLast],
+    workloads: ["lock", "election"],
+    forms: WITH_DEFAULTS,
+    // The server may issue a token again, and then renew the leases of both its holders.
+    mayFail: true,
+  },
+];
+
+/** Undefined if the guarantee forbids the defect. */
+export function allowanceOf(workload, defect, form) {
+  return ALLOWED_DEFECTS.find(
+    (it) => it.workloads.includes(workload) && it.defects.includes(defect) && (it.forms?.includes(form) ?? true),
+  );
 }

@@ -2,20 +2,26 @@
 import { execute, UsageError } from "seedbed";
 
 /** A broken system stops at its first failure, so only a wrong cell takes all of its seeds. */
-export const SEEDS = { correct: 4, allowed: 2, broken: 10 };
+export const SEEDS = { correct: 4, allowed: 2, broken: 10, gross: 120 };
 /** Before those, this many seeds have the smallest size. */
 const SMALL_SEEDS = 2;
+const SMALL_RUNS = 12;
 
-/** The odd seeds have no faults. No breakage needs load or a bulk, which take most of the time. */
-function inputOf(scenario, seed, isSmall = false) {
+/** No breakage needs load or a bulk, which take most of the time. */
+function lightSettings(scenario, isSmall) {
   const light = Object.keys(scenario.settings).flatMap((name) => {
     if (/\bloadFactor$/.test(name)) return [[name, 1]];
     if (/\brunSize$/.test(name)) return [[name, scenario.settings[name].of.at(isSmall ? 0 : -1)]];
     return /\bhasBulk$/.test(name) ? [[name, false]] : [];
   });
+  return Object.fromEntries(light);
+}
+
+/** The odd seeds have no faults. */
+function inputOf(scenario, seed, isSmall = false) {
   return {
     seed: `${seed}`,
-    settings: { ...Object.fromEntries(light), ...(seed % 2 === 1 && { hasFaults: false, healing: "all" }) },
+    settings: { ...lightSettings(scenario, isSmall), ...(seed % 2 === 1 && { hasFaults: false, healing: "all" }) },
   };
 }
 
@@ -25,6 +31,12 @@ const inputsOf = (scenario, length, isSmall) => Array.from({ length }, (_, i) =>
 
 export function outcomeOf(scenario, seeds) {
   return outcomeOfInputs(scenario, [...inputsOf(scenario, SMALL_SEEDS, true), ...inputsOf(scenario, seeds, false)]);
+}
+
+/** The runs are the first ones of a campaign, each with the faults that its seed draws. The first ones are small. */
+export function outcomeOfCampaign(scenario, length) {
+  const inputOfRun = (_, i) => ({ seed: `table/${i}`, settings: lightSettings(scenario, i < SMALL_RUNS) });
+  return outcomeOfInputs(scenario, Array.from({ length }, inputOfRun));
 }
 
 /** Each run has just these faults. */

@@ -1,5 +1,6 @@
 // The table of verdicts: the correct system of each workload, crossed with breakages of each of its functions and with
-// harmless changes. A cell has a name, the outcomes that are right, and a function that finds its outcome.
+// harmless changes, and with gross defects of its server. A cell has a name, the outcomes that are right, and a
+// function that finds its outcome.
 import * as fs from "node:fs";
 import { go } from "seedbed/guests";
 import * as workloads from "seedbed/workloads";
@@ -8,12 +9,16 @@ import { BREAKAGES, broken } from "./breakages.mjs";
 import { CHANGES, withFunctions } from "./changes.mjs";
 import * as correct from "./correct.scenario.mjs";
 import { factCells } from "./facts.mjs";
+import { applicationCells, grossCells } from "./gross.mjs";
 import { CHECKS, historyCells } from "./histories.mjs";
 import { outcomeOf, runSeed, SEEDS } from "./runs.mjs";
 
 /** All workloads call these through the same code, so they are broken only in one. */
 const COMMON = { names: ["start", "atRest", "state"], workload: "keyValue" };
-/** These are no functions of a workload; only a server has `seedbedFaults`. An action may throw or take long, and is covered by actions.test.ts. */
+/**
+ * These are no functions of a workload; only a server has `seedbedFaults`. An action may throw or take long, and is
+ * covered by actions.test.ts.
+ */
 const OTHER_NAMES = ["actions", "seedbedFaults", "then"];
 /** A broken system waits for its deadline and its overtime. */
 const SHORT = { withinUs: 30_000_000, limits: { overtimeUs: 1_000_000 } };
@@ -26,7 +31,7 @@ export async function cellsOf({ hasGo }) {
   const complete = ({ stress: _, ...definition }) => ({ ...SHORT, ...definition });
   const systems = { ...correct };
   const [guests, inGo] = [await examplesIn("guest"), hasGo ? await examplesIn("go") : {}];
-  return Object.entries(workloads).flatMap(([workload, make]) => {
+  const cells = Object.entries(workloads).flatMap(([workload, make]) => {
     if (systems[workload]?.workload !== workload)
       throw new Error(`workloads/fixtures/correct.scenario.mjs has no system for ${workload}.`);
     if (guests[workload] === undefined) throw new Error(`examples/workloads has no toy for ${workload}.`);
@@ -49,8 +54,10 @@ export async function cellsOf({ hasGo }) {
       ...forms.flatMap((form, i) => changedCells(workload, form, i)),
       ...factCells(workload, make, definition, names),
       ...checkCells(workload, names, plain),
+      ...grossCells(workload, make, definition),
     ];
   });
+  return [...cells, ...applicationCells()];
 }
 
 function functionsOf(workload, names) {

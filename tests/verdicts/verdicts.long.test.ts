@@ -25,7 +25,8 @@ function expectRight(words: readonly string[], cells: number): void {
 
 test.each([
   ["each correct system has every function of its workload", "/ has every function$", 100],
-  ["a broken function fails, and a harmless change alters no verdict", "^(?!.*(/ check of|/ has every))", 36],
+  ["a broken function fails, and a harmless change alters no verdict", "^(?!.*(/ check of|/ has every|/ gross /))", 36],
+  ["a gross defect fails under the default faults, unless the guarantee allows it", "/ gross /", 12],
   ["a history gets the verdict of its run", "/ check of", 5],
 ])("%s", (_, grep, cells) => expectRight(["--without-go", "--grep", grep], cells), TIMEOUT_MS);
 
