@@ -34,8 +34,8 @@ export type EntryPatch = {
 };
 
 /**
- * A file's change with the absolute paths of the file before and after it. `from` is null for a new file, and `to` for a
- * deleted one. `text` is the patched text, or null if the project already has the change.
+ * A file's change with the absolute paths of the file before and after it. `from` is null for a new file, and `to` for
+ * a deleted one. `text` is the patched text, or null if the project already has the change.
  */
 type Target = {
   readonly from: string | null;
@@ -97,7 +97,9 @@ function sectionOf(target: Target, home: string): string[] {
   return [...header, ...target.hunks.flatMap(({ header, lines }) => [header, ...lines])];
 }
 
-/** Finds the files to which `change` applies, and patches the text. `bases` are the folders that its paths may start in. */
+/**
+ * Finds the files to which `change` applies, and patches the text. `bases` are the folders that its paths may start in.
+ */
 function targetOf(change: FilePatch, bases: readonly string[], home: string, read: Read): Target {
   const { hunks } = change;
   if (change.from !== NO_FILE && change.to !== NO_FILE && !change.isRename) {
@@ -159,7 +161,9 @@ function placesOf(change: Pick<FilePatch, "from" | "to">, folders: readonly stri
   return [...new Set(places)].filter((place) => isWithin(place, root));
 }
 
-/** Returns the path of a file that may not exist: the first place that has the file, or else the most of its folders. */
+/**
+ * Returns the path of a file that may not exist: the first place that has the file, or else the most of its folders.
+ */
 function placeOf(name: string, bases: readonly string[], home: string): string {
   const bare = name.replace(/^[ab]\//, "./");
   const places = placesOf({ from: NO_FILE, to: bare }, bases, home);

@@ -1,6 +1,6 @@
 /**
- * Applies a unified diff to texts in memory. A hunk applies where its context and removed lines match, whatever its line
- * numbers are. An ambiguous patch is rejected.
+ * Applies a unified diff to texts in memory. A hunk applies where its context and removed lines match, whatever its
+ * line numbers are. An ambiguous patch is rejected.
  */
 
 /** Thrown if a patch is malformed, or does not apply to the current sources. */
@@ -65,7 +65,10 @@ export function parsePatch(text: string): FilePatch[] {
   return files;
 }
 
-/** Returns the file's name in the rest of a header line. `diff` appends a time to it, and git quotes unusual names as C does. */
+/**
+ * Returns the file's name in the rest of a header line. `diff` appends a time to it, and git quotes unusual names as C
+ * does.
+ */
 function nameIn(header: string): string {
   const name = header.split("\t")[0]!.trim();
   if (!name.startsWith('"')) return name;

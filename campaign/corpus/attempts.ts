@@ -79,8 +79,8 @@ export function lostIn({ run, recorded, attempts, reached, results }: Search): s
 
 /**
  * Returns the types of message that the stored faults of a corpus entry name, and that occurred in its original failure
- * but in none of its runs today. Such a fault no longer has an effect, even if the message was only renamed. If there is
- * a shrunk run, only its faults count, because the failure needs no others.
+ * but in none of its runs today. Such a fault no longer has an effect, even if the message was only renamed. If there
+ * is a shrunk run, only its faults count, because the failure needs no others.
  */
 export function staleMessagesIn({ run, recorded, reached, results }: Search): string[] {
   const { input } = recorded.find(({ isShrunk }) => isShrunk) ?? recorded[0]!;

@@ -67,7 +67,9 @@ export class Controls {
   readonly #faultFree: Map<string, Failure["line"]> = new Map();
   #reported: Promise<void> = Promise.resolve();
 
-  /** No control run starts after `untilMs`, a time of `performance.now`. Failures are then reported without findings. */
+  /**
+   * No control run starts after `untilMs`, a time of `performance.now`. Failures are then reported without findings.
+   */
   constructor(
     scenarios: readonly Cataloged[],
     onEvent: (event: CampaignEvent) => void,
@@ -239,7 +241,9 @@ function isFirstOfKind(seen: Set<string>, { line }: Failure): boolean {
   return true;
 }
 
-/** Returns the input with a reset in place of each clean close, so that the same connections break at the same times. */
+/**
+ * Returns the input with a reset in place of each clean close, so that the same connections break at the same times.
+ */
 function withResets(input: RunResult["input"]): RunInput {
   const faults = input.plan!.faults.map((fault): Fault => {
     if (fault.kind !== "clean-close") return fault;

@@ -24,9 +24,9 @@ export type ScenarioLocation = {
 };
 
 /**
- * Finds the scenario file of a repro, unless `given` (`--scenario`) names it. The project around the folder `from` comes
- * first. The hashes play no part, because a copy that is still as recorded lacks the fix that the user wants to try.
- * Throws a UsageError that lists the paths tried.
+ * Finds the scenario file of a repro, unless `given` (`--scenario`) names it. The project around the folder `from`
+ * comes first. The hashes play no part, because a copy that is still as recorded lacks the fix that the user wants to
+ * try. Throws a UsageError that lists the paths tried.
  */
 export function locateScenario(
   repro: Repro,

@@ -2,8 +2,8 @@
  * Makes read-only copies of a state that its program mutates in place. A copy shares all unchanged parts with the copy
  * before it, so an unchanged state costs one traversal, and is recognized by its identity.
  *
- * A partial copy skips the large fields that no invariant has read. Such a field keeps its earlier copy, behind a getter
- * that aborts the invariant which reads it. The field is then copied from that moment on.
+ * A partial copy skips the large fields that no invariant has read. Such a field keeps its earlier copy, behind a
+ * getter that aborts the invariant which reads it. The field is then copied from that moment on.
  */
 import { showCompactly } from "../../checkers/differences.ts";
 import { tagOf } from "../../checkers/linearizability/plain/data.ts";

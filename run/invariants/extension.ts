@@ -72,8 +72,10 @@ function followCalls(run: Run, checkers: ReadonlyMap<string, InvariantChecker>):
 function leftOutChecks(checker: InvariantChecker): Remark[] {
   const { due, leftOut } = checker.checks;
   if (leftOut === 0) return [];
-  const remedy = "let them read a summary or the latest part of it";
-  return [{ kind: "skipped-invariants", subject: checker.largestInput(), remedy, share: { count: leftOut, of: due } }];
+  const subject = checker.largestInput();
+  const remedy =
+    subject === "calls" ? "a run with fewer calls gets more checks" : "expose only the part that they need";
+  return [{ kind: "skipped-invariants", subject, remedy, share: { count: leftOut, of: due } }];
 }
 
 /**

@@ -1,13 +1,13 @@
-// Makes the files that an overlay (overlay.mjs) adds or hides appear so to CommonJS, and to the synchronous functions of
-// node:fs. The modules and files of unmodified programs are found with those functions too.
+// Makes the files that an overlay (overlay.mjs) adds or hides appear so to CommonJS, and to the synchronous functions
+// of node:fs. The modules and files of unmodified programs are found with those functions too.
 import fs from "node:fs";
 import Module from "node:module";
 import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 
 /**
- * Patches node:fs and the resolver of CommonJS. `added` and `hidden` are sets of real paths, and `texts` has the text of
- * each added file. Added files and their new folders get the metadata of the real file `model` and of `folder`.
+ * Patches node:fs and the resolver of CommonJS. `added` and `hidden` are sets of real paths, and `texts` has the text
+ * of each added file. Added files and their new folders get the metadata of the real file `model` and of `folder`.
  */
 export function overlayNames({ added, hidden, texts, folder, model }) {
   const { existsSync, readdirSync, readFileSync, realpathSync } = fs;
