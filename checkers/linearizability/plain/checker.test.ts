@@ -367,3 +367,8 @@ test.each([
   });
   expect(applyChecker(plainChecker(recorded, "model"), readHistory(lines, {}), {}).kind).toBe(kind);
 });
+
+test("a model of functions without state may begin with null", () => {
+  const doubling = { initial: () => null, double: (_, n) => 2 * n };
+  expect([4, 5].map((result) => check(doubling, [["double", 2, result]]).kind)).toEqual(["valid", "invalid"]);
+});

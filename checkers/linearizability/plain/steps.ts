@@ -93,7 +93,8 @@ export class Steps {
     this.#operations = operations;
     this.#options = options;
     const value = calling("model.initial()", () => plain.initial());
-    if (typeof value !== "object" || value === null)
+    // Null is accepted, for a model of functions that need no state.
+    if (typeof value !== "object")
       throw new ModelError("model.initial()", `expected an object that calls can change, found ${show(value)}.`);
     this.model = {
       name: "model",
