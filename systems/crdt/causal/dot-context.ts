@@ -166,13 +166,37 @@ export class DotContext {
 
   /** Returns a new context with the dots that `other` lacks. */
   without(other: DotContext): DotContext {
-    const rest = new DotContext();
-    this.forEachRange((actor, low, high) => {
-      const bounds = other.within(actor, low, high);
-      for (let i = 0, from = low; from <= high; from = (bounds[i + 1] ?? high) + 1, i += 2)
-        if (from < (bounds[i] ?? high + 1)) rest.addRange(actor, from, (bounds[i] ?? high + 1) - 1);
-    });
-    return rest;
+    return this.#filtered(other, false);
+  }
+
+  /** Returns a new context with the dots that `other` has too. The cost depends on this context's intervals. */
+  sharedWith(other: DotContext): DotContext {
+    return this.#filtered(other, true);
+  }
+
+  #filtered(other: DotContext, keepsShared: boolean): DotContext {
+    const result = new DotContext();
+    for (let at = 0; at < this.#actors.length; at++) {
+      const actor = this.#actors[at]!;
+      const ranges = this.#ranges[at]!;
+      for (let i = 0; i < ranges.length; i += 2) {
+        const shared = other.within(actor, ranges[i]!, ranges[i + 1]!);
+        let from = ranges[i]!;
+        for (let j = 0; j < shared.length; from = shared[j + 1]! + 1, j += 2)
+          if (keepsShared) result.addRange(actor, shared[j]!, shared[j + 1]!);
+          else if (from < shared[j]!) result.addRange(actor, from, shared[j]! - 1);
+        if (!keepsShared && from <= ranges[i + 1]!) result.addRange(actor, from, ranges[i + 1]!);
+      }
+    }
+    return result;
+  }
+
+  /** True if the context has more than `count` dots. The cost depends on `count`, and not on the context's size. */
+  hasMoreThan(count: number): boolean {
+    let rest = count;
+    for (const ranges of this.#ranges)
+      for (let i = 0; i < ranges.length; i += 2) if ((rest -= ranges[i + 1]! - ranges[i]! + 1) < 0) return true;
+    return false;
   }
 
   /** True if the context contains every dot of the clock. */

@@ -81,8 +81,8 @@ export class Marks {
 
   /** Records an operation that has been applied to `state`, the value of this node. */
   record(shape: Shape, state: unknown, op: unknown, cause: Cause): void {
-    const isInItem = shape.kind === "movable" && (op as MovableOp<unknown>).kind === "update";
-    if (cause.removed !== null && !isInItem)
+    // The removed dots belong to the innermost collection, so a movable list passes on those of an edit in an item.
+    if (cause.removed !== null && (shape.kind !== "movable" || (op as MovableOp<unknown>).kind !== "update"))
       this.#removalsOf(shape, state)?.add(cause.dot.actor, cause.dot.counter, cause.removed);
     switch (shape.kind) {
       case "record": {
@@ -119,7 +119,7 @@ export class Marks {
   #removalsOf(shape: Shape, state: unknown): Removals | null {
     const dots = trackedDotsOf(shape, state);
     if (dots === null) return null;
-    if (this.removals === null && dots.count() > FEW_DOTS) this.removals = new Removals(this.#removers(shape));
+    if (this.removals === null && dots.hasMoreThan(FEW_DOTS)) this.removals = new Removals(this.#removers(shape));
     return this.removals;
   }
 

@@ -9,8 +9,15 @@ import type { Actor, Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import { type DotRange, rangesOf } from "../lists/origin-run.ts";
 
-/** The dots of one actor's consecutive updates, up to the update `sequence`. `weight` counts their original ranges. */
-type Batch = { readonly sequence: number; readonly weight: number; readonly ranges: readonly DotRange[] };
+/** The dots of one actor's consecutive updates, up to the update `sequence`. */
+type Batch = {
+  readonly sequence: number;
+  /** The number of ranges that those updates have recorded. */
+  readonly weight: number;
+  readonly ranges: readonly DotRange[];
+  /** The number of ranges in the largest part of this batch in which adjacent ranges were combined. */
+  readonly compact: number;
+};
 
 /**
  * A peer that has only part of a batch is sent all of it. So batches are joined only up to this share of the weight of
@@ -18,7 +25,9 @@ type Batch = { readonly sequence: number; readonly weight: number; readonly rang
  */
 const BATCH_SHARE = 0.25;
 /** An actor's batches are joined whenever their number reaches a multiple of this. */
-const JOINED_EVERY = 64;
+const JOINED_EVERY = 256;
+/** Combining ranges is slow, so a batch may first grow to twice its compact size, plus this many ranges. */
+const LOOSE_RANGES = 64;
 
 export class Removals {
   /** The updates that have changed the value before the records began. */
@@ -32,7 +41,7 @@ export class Removals {
 
   /** Records the dots that the actor's updates up to `sequence` have removed. */
   add(actor: Actor, sequence: number, ranges: readonly DotRange[]): void {
-    const batch = { sequence, weight: ranges.length, ranges };
+    const batch = { sequence, weight: ranges.length, ranges, compact: 0 };
     const batches = this.#batches.get(actor);
     if (batches === undefined) this.#batches.set(actor, [batch]);
     else if (batches.push(batch) % JOINED_EVERY === 0) this.#batches.set(actor, thinned(batches));
@@ -52,15 +61,17 @@ export class Removals {
 
   /** Returns those recorded dots that are also in `dots`. */
   among(dots: DotContext): DotContext {
-    const recorded = unionOf([...this.#batches.values()].flat());
-    return recorded.without(recorded.without(dots));
+    // The batches of a merged state share one array among all their actors.
+    const all = new Set<Batch["ranges"]>();
+    for (const batches of this.#batches.values()) for (const { ranges } of batches) all.add(ranges);
+    return unionOf(all).sharedWith(dots);
   }
 }
 
-function unionOf(batches: readonly Batch[]): DotContext {
+/** Returns the dots of several lists of ranges. */
+export function unionOf(all: Iterable<readonly DotRange[]>): DotContext {
   const dots = new DotContext();
-  // The batches of a merged state share one array among all their actors.
-  for (const ranges of new Set(batches.map((batch) => batch.ranges)))
+  for (const ranges of all)
     for (const { actor, counter, length } of ranges) dots.addRange(actor, counter, counter + length - 1);
   return dots;
 }
@@ -74,10 +85,18 @@ function thinned(batches: readonly Batch[]): Batch[] {
     let { weight } = last;
     while (start > 0 && weight + batches[start - 1]!.weight <= BATCH_SHARE * laterWeight)
       weight += batches[--start]!.weight;
-    if (start === end - 1) kept.push(last);
-    else kept.push({ sequence: last.sequence, weight, ranges: rangesOf(unionOf(batches.slice(start, end))) });
+    kept.push(start === end - 1 ? last : joined(batches.slice(start, end), weight));
     laterWeight += weight;
     end = start;
   }
   return kept.reverse();
+}
+
+function joined(batches: readonly Batch[], weight: number): Batch {
+  const { sequence } = batches.at(-1)!;
+  const all = ([] as DotRange[]).concat(...batches.map((batch) => batch.ranges));
+  const compact = Math.max(...batches.map((batch) => batch.compact));
+  if (all.length <= 2 * compact + LOOSE_RANGES) return { sequence, weight, ranges: all, compact };
+  const ranges = rangesOf(unionOf([all]));
+  return { sequence, weight, ranges, compact: ranges.length };
 }

@@ -19,9 +19,13 @@ import type { RecordOp, RecordState } from "../types/record.ts";
 import { isErasure } from "../types/table.ts";
 import { entryEditedBy } from "./container.ts";
 import { forEachDotOf, type Visit } from "./footprint.ts";
+import { unionOf } from "./removals.ts";
 import type { AnyMap, ListOp, Shape } from "./shape.ts";
 
 type Keyed = OrSetStore<unknown> | AnyMap;
+
+/** If an incoming set or map has at most this many dots, all are recorded, without a search for those already gone. */
+const FEW_INCOMING = 4;
 
 /**
  * Returns the dots that a value keeps track of, among which a partial state names the removed ones. Returns null for a
@@ -54,10 +58,15 @@ export function removedBy(shape: Shape, before: unknown, op: unknown): readonly 
   }
   if (shape.kind !== "causal" || !isKeyed(shape.inner)) return null;
   const ranges: DotRange[] = [];
-  const visit: Visit = (actor, counter) => void ranges.push({ actor, counter, length: 1 });
+  // A key and its value often have the same dot, so skip a repetition.
+  const visit: Visit = (actor, counter) => {
+    const last = ranges.at(-1);
+    if (last?.counter !== counter || last.actor !== actor) ranges.push({ actor, counter, length: 1 });
+  };
   const store = (before as Causal<Keyed> | undefined)?.store;
   forEachDotOf(shape.inner, store, op, visit);
-  if (ranges.length > 0) forEachReplaced(shape.inner, store, op, ranges[0]!.actor, visit);
+  if (ranges.length === 0) return null;
+  forEachReplaced(shape.inner, store, op, ranges[0]!.actor, visit);
   return ranges;
 }
 
@@ -76,12 +85,16 @@ function forEachReplaced(shape: Shape, store: Keyed | undefined, op: unknown, ac
 /** Returns the dots that merging `theirs` may remove from `before`, whose `trackedDotsOf` must not be null. */
 export function removedByMerge(shape: Shape, before: unknown, theirs: unknown): DotRange[] {
   const [known, incoming] = [trackedDotsOf(shape, before)!, trackedDotsOf(shape, theirs)!];
-  const dots = incoming.without(known);
   if (shape.kind === "causal") {
     const [store, part] = [(before as Causal<Keyed>).store, (theirs as Causal<Keyed>).store];
-    dots.merge(incoming.without(incoming.without(liveDotsIn(shape.inner, store))));
-    dots.merge(contextOf((visit) => forEachShared(shape.inner, store, part, visit)));
-  } else if (shape.kind === "list" && shape.family === "identifier") {
+    const ranges = incoming.hasMoreThan(FEW_INCOMING)
+      ? [incoming.without(known), incoming.sharedWith(liveDotsIn(shape.inner, store))].flatMap(rangesOf)
+      : rangesOf(incoming);
+    forEachShared(shape.inner, store, part, (actor, counter) => ranges.push({ actor, counter, length: 1 }));
+    return ranges.length > FEW_INCOMING ? rangesOf(unionOf([ranges])) : ranges;
+  }
+  const dots = incoming.without(known);
+  if (shape.kind === "list" && shape.family === "identifier") {
     for (const range of rangesOf(incoming))
       for (const { actor, counter, length } of (before as IdentifierList<unknown>).spansOf(range))
         dots.addRange(actor, counter, counter + length - 1);

@@ -34,7 +34,7 @@ export type Cell = {
   readonly entries: readonly MvEntry<unknown>[];
   readonly value: unknown;
   /** Returns the ids of the writes with which undos have restored one of `writes`, unless another write beats them. */
-  copiesOf(writes: ReadonlySet<string>): string[];
+  copiesOf(writes: ReadonlySet<string>): readonly string[];
   isEqual(a: unknown, b: unknown): boolean;
   /** Returns the value that the cell would have without the given writes. At least one other write must remain. */
   valueWithout(writes: ReadonlySet<string>): unknown;
@@ -61,12 +61,15 @@ type MvWrite = (value: unknown, fallback: Fallback, clock?: Clock) => void;
  * is then visible only for the sake of other users' edits in it.
  */
 export const KEPT = "kept";
+const ONLY_KEPT: ReadonlySet<string> = new Set([KEPT]);
 /** Maximum number of restored writes that a fallback write names. */
 const ORIGINALS_MAX = 9;
-const UNTRACED = { fallbacks: [], entries: [], copiesOf: () => [] };
+const NONE: readonly never[] = [];
+const noCopies = (): readonly string[] => NONE;
 
 /** Returns the ids of those of a cell's `writes` that have `value`. A fallback write stands for what it has restored. */
 export function originalsOf({ entries, isEqual }: Cell, value: unknown, writes: readonly string[]): string[] {
+  if (entries.length === 0) return [];
   return entries
     .filter((entry) => writes.includes(nameOf(entry.dot)) && isEqual(entry.value, value))
     .flatMap(({ dot, fallback }) => fallback?.split(" ") ?? nameOf(dot));
@@ -79,6 +82,7 @@ export function isDelete({ value, fallback }: MvEntry<unknown>): boolean {
 
 /** Returns the identity of a fallback write that restores the writes with these ids. */
 export function fallbackOf(originals: readonly string[]): string {
+  if (originals.length < 2) return originals[0] ?? "";
   return [...new Set(originals.filter((name) => name !== ""))].slice(0, ORIGINALS_MAX).join(" ");
 }
 
@@ -103,7 +107,9 @@ function lwwCell(place: Place): Cell {
   const value = read({ current });
   return {
     writes: [current === null ? "" : nameOf({ actor: current.actor, counter: current.timeUs })],
-    ...UNTRACED,
+    fallbacks: NONE,
+    entries: NONE,
+    copiesOf: noCopies,
     value,
     isEqual,
     valueWithout: () => value,
@@ -153,7 +159,9 @@ function memberCell(place: Place, member: unknown): Cell {
   const value = entry !== undefined;
   return {
     writes: namesOf(entry?.adds.entries ?? []),
-    ...UNTRACED,
+    fallbacks: NONE,
+    entries: NONE,
+    copiesOf: noCopies,
     value,
     isEqual: Object.is,
     valueWithout: () => true,
@@ -203,7 +211,9 @@ function slotCell(place: Place, id: string): Cell {
   const { dot } = list().slotOf(id)!;
   return {
     writes: [nameOf(dot)],
-    ...UNTRACED,
+    fallbacks: NONE,
+    entries: NONE,
+    copiesOf: noCopies,
     value: dot,
     isEqual: Object.is,
     valueWithout: () => dot,
@@ -224,7 +234,14 @@ function ownWriteOf({ entries }: MvStore<unknown>, { actor }: Place, copies: rea
   return Clock.of(entries.flatMap(({ dot }) => (dot.actor === actor || copies.includes(nameOf(dot)) ? [dot] : [])));
 }
 
+/** True if a key or an item is visible only for the sake of the edits in it. */
+export function isKept(container: Place, key: unknown): boolean {
+  const store = tableOf(container.get()).get(container.nameOf(key))?.presence.store;
+  return store !== undefined && copiesOf(store, ONLY_KEPT).length > 0;
+}
+
 function copiesOf({ entries }: MvStore<unknown>, writes: ReadonlySet<string>): string[] {
+  if (entries.every(({ fallback }) => !fallback)) return [];
   if (entries.some(({ dot, fallback }) => fallback === undefined && !writes.has(nameOf(dot)))) return [];
   const isCopy = ({ fallback }: MvEntry<unknown>): boolean =>
     Boolean(fallback) && fallback!.split(" ").some((name) => writes.has(name));

@@ -17,7 +17,18 @@ export type Direction = "undo" | "redo";
  */
 type Status = "ready" | "hidden" | "gone" | "support";
 /** An entry of a step, with its key in the step and its place in the document's draft. */
-export type Task = { readonly part: string; readonly entry: Entry; readonly place: Place; readonly status: Status };
+export type Task = {
+  readonly part: string;
+  readonly entry: Entry;
+  readonly place: Place;
+  /** The entry's cell before anything of the step is reverted. Null if the entry is not for a cell. */
+  readonly cell: Cell | null;
+  /** True unless the place is in a deleted key or item, before anything of the step is reverted. */
+  readonly isShown: boolean;
+  status: Status;
+};
+
+const NO_DOTS = new DotContext();
 
 /**
  * Returns the entries of a step in the order in which they are reverted, without those that were erased. The creation of
@@ -28,7 +39,11 @@ export function planOf(step: Step, root: Place, direction: Direction): Task[] {
   for (const [part, entry] of step) {
     const place = entry.place.within(root);
     const isErased = partOf({ aspect: entry.aspect, place, key: (entry as CellEntry).key }) !== part;
-    if (!isErased) tasks.push({ part, entry, place, status: statusOf(step, entry, place, direction) });
+    if (isErased) continue;
+    const cell = "own" in entry ? cellOf({ aspect: entry.aspect, place, key: entry.key }) : null;
+    const task: Task = { part, entry, place, cell, isShown: place.isShown(), status: "ready" };
+    task.status = statusOf(step, task, direction);
+    tasks.push(task);
   }
   const depthOf = ({ entry, place }: Task): number => (entry.aspect === "key" ? place.names().length : Infinity);
   return tasks.length === 1 ? tasks : tasks.sort((a, b) => Math.sign(depthOf(b) - depthOf(a)) || 0);
@@ -43,17 +58,21 @@ export function mustWait(plan: readonly Task[]): boolean {
   return plan.some(isBlocked) && !plan.some(({ status }) => status === "ready");
 }
 
-function statusOf(step: Step, entry: Entry, place: Place, direction: Direction): Status {
-  if (entry.aspect !== "key" && isGone(entry, place, direction)) return "gone";
+function statusOf(step: Step, task: Task, direction: Direction): Status {
+  const { entry, place } = task;
+  if (isGone(task, direction)) return "gone";
   if (entry.aspect === "presence" && entry.value === true && entry.written === true) return "support";
   const isOfItem = entry.aspect === "presence" || entry.aspect === "slot";
-  if (isHiddenByPeer(step, isOfItem ? place.at(entry.key) : place, direction)) return "hidden";
+  const mayBeHidden = isOfItem || !task.isShown;
+  if (mayBeHidden && isHiddenByPeer(step, isOfItem ? place.at(entry.key) : place, direction)) return "hidden";
   return entry.aspect === "key" && !entry.wasPresent ? "support" : "ready";
 }
 
-function isGone(entry: Exclude<Entry, { aspect: "key" }>, place: Place, direction: Direction): boolean {
+function isGone({ entry, place, cell }: Task, direction: Direction): boolean {
+  if (entry.aspect === "key") return false;
   if (entry.aspect === "list") {
     if (entry.deleted.length > 0 || (place.shape as ListShape).family !== "origin") return false;
+    if (!place.get<OriginList<Content>>().deleted.intersects(entry.inserted)) return false;
     const { visible, gone } = insertedNow(entry, place);
     return visible.isEmpty && !gone.isEmpty;
   }
@@ -61,9 +80,8 @@ function isGone(entry: Exclude<Entry, { aspect: "key" }>, place: Place, directio
     const { parts, amount, removed } = entry;
     return parts.length > 0 && amount === 0 && removed.length === 0 && liveParts(entry, place).length === 0;
   }
-  const cell = cellOf({ aspect: entry.aspect, place, key: entry.key });
-  if (hasOwnWrite(entry, cell)) return false;
-  return direction === "redo" ? !showsItem(entry) : !wasAlsoMadeByPeer(entry, cell, place);
+  if (hasOwnWrite(entry, cell!)) return false;
+  return direction === "redo" ? !showsItem(entry) : !wasAlsoMadeByPeer(entry, cell!, place);
 }
 
 /** True if the place is in a deleted key or item, and the step neither deleted that one nor would show it again. */
@@ -105,10 +123,11 @@ function wasAlsoMadeByPeer({ aspect, own, value, written }: CellEntry, cell: Cel
 
 /**
  * Finds the list elements that a step has inserted, and follows them to the copies that any user's undo has made of
- * them. `gone` has the elements that are deleted and have no copy yet.
+ * them. `gone` has the elements that are deleted and have no copy yet. The results are read-only.
  */
 export function insertedNow({ inserted, retracted }: ListEntry, place: Place): Record<"visible" | "gone", DotContext> {
   const { copies, deleted } = place.get<OriginList<Content>>();
+  if (!deleted.intersects(inserted)) return { visible: inserted, gone: NO_DOTS };
   const all = inserted.without(retracted);
   const copied = new DotContext();
   const ranges = copies === null ? [] : rangesOf(all);
@@ -123,5 +142,5 @@ export function insertedNow({ inserted, retracted }: ListEntry, place: Place): R
       ranges.push({ actor, counter: low + shift, length: high - low + 1 });
     }
   const visible = all.without(deleted);
-  return { visible, gone: all.without(visible).without(copied) };
+  return { visible, gone: all.sharedWith(deleted).without(copied) };
 }

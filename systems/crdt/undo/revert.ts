@@ -9,7 +9,7 @@ import { type DotRange, rangesOf } from "../lists/origin-run.ts";
 import { gCounter } from "../types/counters.ts";
 import type { MvOp, MvStore } from "../types/mv-store.ts";
 import { CANCELS } from "../types/registers.ts";
-import { type Cell, cellOf, type Fallback, fallbackOf, KEPT, nameOf, ownClockOf } from "./cell.ts";
+import { type Cell, cellOf, type Fallback, fallbackOf, isKept, KEPT, nameOf, ownClockOf } from "./cell.ts";
 import { type Direction, insertedNow, isBlocked, showsItem, type Task } from "./plan.ts";
 import type { Renaming } from "./renamed-dots.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Step } from "./step.ts";
@@ -30,6 +30,8 @@ type Site = {
   readonly step: Step;
   readonly place: Place;
   readonly part: string;
+  /** The entry's cell, if the plan has one that is still current. */
+  readonly cell: Cell | null;
   readonly renamings: Renaming[];
   readonly rest: Map<string, Entry>;
   /**
@@ -66,23 +68,27 @@ export function revert(
   let isEffective = false;
   const run = (task: Task): void => {
     const { entry, place, part } = task;
-    const outcome = revertEntry(entry, { step, place, part, renamings, rest, isFallback });
+    // What the plan has looked up is still current for the first entry.
+    const isFirst = reverted.length === 0;
+    const cell = isFirst ? task.cell : null;
+    const outcome = revertEntry(entry, { step, place, part, cell, renamings, rest, isFallback });
     if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
-    else if (outcome && place.isShown()) isEffective = true;
+    else if (outcome && !isEffective) isEffective = isFirst ? task.isShown : place.isShown();
     reverted.push(task);
   };
   const hasBlocked = plan.some(isBlocked);
   for (const task of plan) if (!hasBlocked || task.status === "ready") run(task);
   const runsAll = isEffective;
-  for (const task of hasBlocked ? plan : []) {
+  for (let i = 0; hasBlocked && i < plan.length; i++) {
+    const task = plan[i]!;
     if (task.status === "gone" || (task.status !== "ready" && !runsAll)) rest.set(task.part, task.entry);
     else if (task.status !== "ready") run(task);
   }
   // A map key that the step has created must still be removed with the rest of its value.
-  for (const { part, entry } of rest.size > 0 ? plan : [])
-    if (entry.aspect === "key" && !entry.wasPresent) rest.set(part, entry);
+  if (rest.size > 0)
+    for (const { part, entry } of plan) if (entry.aspect === "key" && !entry.wasPresent) rest.set(part, entry);
   if (isFallback) {
-    keepOthersWork(reverted, document);
+    if (reverted.some(({ entry }) => entry.aspect === "presence")) keepOthersWork(reverted, document);
     for (const { place } of reverted) if (hideEmptied(place)) isEffective = true;
   }
   // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
@@ -118,12 +124,10 @@ function keepOthersWork(reverted: readonly Task[], document: Pick<Internals, "is
  */
 function hideEmptied({ parent, key }: Place): boolean {
   if (parent === null) return false;
-  let isChanged = false;
-  if (parent.shape.kind === "table" || parent.shape.kind === "movable") {
-    const cell = cellOf({ aspect: "presence", place: parent, key });
-    if (cell.copiesOf(new Set([KEPT])).length > 0 && isEmptyItem(parent, key))
-      isChanged = cell.write(false, "") && parent.isShown();
-  }
+  const { kind } = parent.shape;
+  const isEmptied = (kind === "table" || kind === "movable") && isKept(parent, key) && isEmptyItem(parent, key);
+  const isChanged =
+    isEmptied && cellOf({ aspect: "presence", place: parent, key }).write(false, "") && parent.isShown();
   return hideEmptied(parent) || isChanged;
 }
 
@@ -169,14 +173,15 @@ function rangeOf({ actor, counter, length }: DotRange): DotRange {
 function revertCell(entry: CellEntry, site: Site): Outcome {
   const { place, part, renamings, isFallback } = site;
   const target = { aspect: entry.aspect, place, key: entry.key };
-  const cell = cellOf(target);
+  const cell = site.cell ?? cellOf(target);
   if (entry.earlier !== undefined) site.rest.set(part, entry.earlier);
   // Treat fallback writes (writes made by undos) with the same value as one write, because their users have restored
   // the same earlier write. A redo that writes a value wins over fallback writes anyway, so it leaves those of other
   // users in place, and these users can redo too.
   const sharesWrite = (isFallback || entry.value === undefined) && cell.fallbacks.some((name) => entry.own.has(name));
   const copies = cell.copiesOf(entry.own);
-  const own = new Set([...entry.own, ...copies, ...(sharesWrite ? cell.fallbacks : [])]);
+  const adopted = sharesWrite ? [...copies, ...cell.fallbacks] : copies;
+  const own = adopted.length === 0 ? entry.own : new Set([...entry.own, ...adopted]);
   let others = cell.writes.filter((name) => !own.has(name));
   // A redo shows its key or item next to what others have written meanwhile, like a concurrent creation. Any other
   // entry without a write of its own is a claim that was superseded, or an edit that a peer has made too.
@@ -190,8 +195,8 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   const isHeld = entry.wasHeld && entry.value === true && others.length > 0;
   const fallback = isFallback && !isHeld ? fallbackOf(entry.originals) : undefined;
   // A write that has repeated the earlier value is replaced too, so that the earlier write can still be undone.
-  const isKept = cell.copiesOf(new Set([KEPT])).length > 0;
-  const hasRepeated = Boolean(fallback) && !isKept && cell.isEqual(cell.value, entry.value);
+  const hasRepeated =
+    Boolean(fallback) && cell.isEqual(cell.value, entry.value) && !(showsItem(entry) && isKept(place, entry.key));
   const outcome =
     others.length === 0 && !hasRepeated
       ? cell.write(entry.value, fallback)

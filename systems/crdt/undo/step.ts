@@ -259,8 +259,20 @@ function recordCell(step: Step, target: CellTarget): () => void {
     const isShown = aspect === "presence" && before.value === true;
     const originals = originalsOf(before, value, isShown ? writes : replaced);
     if (isShown && isKept) originals.unshift(KEPT);
-    const former = { value, originals, wasHeld, replaced, isCreation, isNew };
-    step.set(part, { aspect, place, key, written, own, earlier, ...former });
+    step.set(part, {
+      aspect,
+      place,
+      key,
+      value,
+      originals,
+      wasHeld,
+      replaced,
+      written,
+      own,
+      isCreation,
+      isNew,
+      earlier,
+    });
   };
 }
 

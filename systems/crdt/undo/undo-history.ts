@@ -159,7 +159,8 @@ export class UndoHistory<F extends RecordFields = RecordFields> {
     for (let next = this.#next(direction); next !== null; next = this.#next(direction)) {
       const { step, plan } = next;
       const at = from.lastIndexOf(step);
-      from.splice(at, 1);
+      if (at === from.length - 1) from.pop();
+      else from.splice(at, 1);
       this.endStep();
       const isEffective = this.#document.update(() => {
         const { isEffective, renamings, rest } = revert(step, plan, direction, this.#document);
