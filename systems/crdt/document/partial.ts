@@ -96,7 +96,7 @@ function cutTable(
  * know which elements its deletes have removed, the delta has all deleted dots.
  */
 function cutOrigins<C>(list: OriginList<C>, marks: Marks): OriginList<C> {
-  const deletes = marks.changed.isEmpty ? null : (marks.removals?.among(list.deleted) ?? list.deleted);
+  const deletes = !marks.changed.isEmpty && (marks.removals?.among(list.deleted) ?? true);
   return list.since((actor) => marks.firstCounter(actor), deletes);
 }
 

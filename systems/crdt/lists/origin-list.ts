@@ -296,12 +296,12 @@ export class OriginList<C> {
 
   /**
    * Returns a delta with each actor's elements from the counter `firstOf(actor)` on. It has the deletes of those
-   * elements, and those in `deletes`.
+   * elements, and those in `deletes`, or all others if it is true.
    */
-  since(firstOf: (actor: Actor) => number, deletes: DotContext | null): OriginList<C> {
+  since(firstOf: (actor: Actor) => number, deletes: DotContext | boolean): OriginList<C> {
     const delta = new OriginList(this.rule, this.kind);
     for (const actor of this.#actors) delta.#number(actor);
-    if (deletes !== null) delta.#deleted.merge(deletes);
+    if (deletes !== false) delta.#deleted.merge(deletes === true ? this.#deleted : deletes);
     for (const [number, actor] of this.#actors.entries()) {
       const first = firstOf(actor);
       for (const run of this.#index.overlapping(number, first, Infinity)) {
