@@ -15,15 +15,15 @@ function flagsFor(command: string): string {
   return ` --workers 1 --run-timeout 3m${command.includes("--no-shrink") ? "" : " --shrink-attempts 2000"}`;
 }
 
-let ids = "";
+let id = "";
 
 /** Runs a line of a page, checks its exit code, and returns its stdout. */
 async function run(line: string): Promise<string> {
   // The project's programs are on the PATH, and npx would only add its own start-up time.
   const [, command, exitCode = "0"] = /^(?:npx )?(.*?)(?:\s+# exit (\d+))?$/.exec(line)!;
-  const { code, stdout, output } = await project.run(command.replace("IDS", ids) + flagsFor(command));
+  const { code, stdout, output } = await project.run(command.replace(/\bID\b/, id) + flagsFor(command));
   expect(code, `${line}\n${output}`).toBe(Number(exitCode));
-  ids = /^unknown: .* corpus fixed ([\da-f ]+)$/m.exec(stdout)?.[1] ?? ids;
+  id = /corpus fixed ([\da-f]+)$/m.exec(stdout)?.[1] ?? id;
   return stdout;
 }
 

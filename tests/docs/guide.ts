@@ -1,7 +1,7 @@
 /**
  * The guide as its tests read it. A block `sh guide` has commands that run in one project, in the order of the pages.
  * A block `text` is their whole output, except that `…` stands for any text in a line, or alone for any lines.
- * `IDS` in a command stands for the ids of corpus entries that an earlier command has printed.
+ * `ID` in a command stands for the id of the corpus entry that an earlier command has printed.
  */
 import { readPage } from "./pages.ts";
 
