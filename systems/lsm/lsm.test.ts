@@ -194,6 +194,7 @@ test.each(["is refused", "would take the reserve"])(
     await settle();
     const { hasStopped, levels } = lsm.statistics();
     expect([hasStopped, levels[0]!.tables > 6, levels[1]!.tables]).toEqual([false, true, 0]);
+    expect(lsm.statistics().isBusy).toBe(true);
     expect(tablesOf()).toHaveLength(levels[0]!.tables);
     Object.assign(disk, { before: () => {}, freeBytes: undefined });
     for (let i = 0; i < 40; i++) await lsm.put(`${i}`, LARGE);

@@ -9,6 +9,8 @@ import { compact, flush } from "./rewrite.ts";
 const MEMTABLES_MAX = 3;
 /** Writes stall when level 0, or the number of range deletes, is this many times its target. */
 const STALL_FACTOR = 3;
+/** The wait after a compaction that did not fit on the disk. It doubles with each failure. */
+const RETRY_US: { readonly min: number; readonly max: number } = { min: 100_000, max: 10_000_000 };
 
 export class Background {
   /**
@@ -23,8 +25,8 @@ export class Background {
   #isCompacting = false;
   /** True if the last compaction did not fit on the disk. Writes then do not wait for compactions. */
   #isPostponed = false;
-  /** False from such a compaction until the next flush, before which it is not attempted again. */
-  #mayCompact = true;
+  /** The wait after the next compaction that does not fit. */
+  #retryUs = RETRY_US.min;
 
   constructor(tree: Tree, logs: Logs) {
     this.#tree = tree;
@@ -57,14 +59,13 @@ export class Background {
         await flush(tree, tree.view.memtables.at(-1)!);
         await this.#logs.removeBefore(tree.manifest.logNumber);
         this.#isFlushing = false;
-        this.#mayCompact = true;
         this.wake();
       });
     }
-    if (!this.#isCompacting && this.#mayCompact && this.#pick() !== null) {
+    if (!this.#isCompacting && this.#pick() !== null) {
       this.#isCompacting = true;
       tree.start(async () => {
-        await this.#compactions.run(() => fits(() => this.#compact(this.#pick())));
+        if (!(await this.#compactions.run(() => fits(() => this.#compact(this.#pick()))))) await this.#awaitRetry();
         this.#isCompacting = false;
         this.wake();
       });
@@ -91,9 +92,22 @@ export class Background {
 
   #postpone(): void {
     this.#isPostponed = true;
-    this.#mayCompact = false;
     this.#tree.context.host.mark("lsm.compaction-postponed");
     this.#tree.changes.notify();
+  }
+
+  /** Waits until a postponed compaction is due again: after a pause, or sooner if the tables change. */
+  async #awaitRetry(): Promise<void> {
+    const tree = this.#tree;
+    const { manifest } = tree;
+    let isDue = false;
+    const timer = tree.context.host.timers.after(this.#retryUs, () => {
+      isDue = true;
+      tree.changes.notify();
+    });
+    this.#retryUs = Math.min(2 * this.#retryUs, RETRY_US.max);
+    await tree.changes.until(() => isDue || tree.manifest !== manifest || tree.isClosed || tree.failure !== null);
+    timer.cancel();
   }
 
   #pick(): Compaction | null {
@@ -109,7 +123,7 @@ export class Background {
     try {
       await compact(tree, compaction);
       this.#isPostponed = false;
-      this.#mayCompact = true;
+      this.#retryUs = RETRY_US.min;
     } catch (error) {
       // A failed write of the manifest has already stopped the tree.
       if (isDiskFull(error)) this.#postpone();
