@@ -33,13 +33,16 @@ export async function withFullDiskChecks<T extends Server>(
   start: (host: Host) => Promise<T>,
 ): Promise<T> {
   let server: T | undefined;
+  // A server has no status until its first start has formatted the folder.
+  const isFirstStart = (): boolean => server === undefined && host.boot.isClusterFirst;
   /** For each write that the disk has refused, how often in a row. */
   const refusals = new Map<string, number>();
   const onRefused = (path: string, write: string): void => {
     const count = (refusals.get(write) ?? 0) + 1;
     refusals.set(write, count);
     if (path.endsWith(DRAFT)) host.always(count <= DRAFT_REFUSALS_MAX, "snapshot-leaves-room-for-log");
-    else if (count > SILENT_REFUSALS_MAX) host.always(server?.status().problem != null, "reports-full-disk");
+    else if (count > SILENT_REFUSALS_MAX && !isFirstStart())
+      host.always(server?.status().problem != null, "reports-full-disk");
   };
   const watched = <R>(path: string, offset: number, write: Promise<R>): Promise<R> => {
     write.then(

@@ -23,8 +23,10 @@ export async function witnessRaft29(root: string): Promise<Verdict> {
       program: async (host) => {
         await kvServer(STORE)(host);
         const client = createKvClient(host, STORE);
-        while (done < PUTS && (await client.invoke({ f: "put", key: `k${done}`, value: VALUE })).type === "ok")
+        while (done < PUTS && (await client.invoke({ f: "put", key: `k${done}`, value: VALUE })).type === "ok") {
           done += 1;
+          await host.timers.sleep(200_000);
+        }
       },
     });
     const fault = { index: 0, kind: "disk-full", effects: 0 };

@@ -90,6 +90,16 @@ test("a member that cannot write reports that, serves reads, starts again, and r
     ]);
   }));
 
+test("a first start waits until it has formatted the folder", () =>
+  withHosts({ members: ["n1"] }, async (hosts) => {
+    const heal = limit(hosts, "n1", 0);
+    await hosts.start(["n1"], {}, true);
+    expect(hosts.counters.size).toBe(0);
+    heal();
+    await hosts.wait(2);
+    expect(await hosts.add("n1", 1)).toBe(1);
+  }));
+
 test("a follower without room for the leader's snapshot reports that, and still stores a new term", () =>
   withHosts(padded(400_000, [...THREE], 4_096), async (hosts) => {
     await hosts.start(THREE, {}, true, 5);

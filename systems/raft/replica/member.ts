@@ -327,6 +327,8 @@ export class Member<State, Command> implements GroupMember, Requester {
    */
   async start(): Promise<void> {
     const opened = orExit(this.#host, () => this.#open().catch((error: unknown) => this.#ignoreIfClosed(error)));
+    // A first start must format the folder before it resolves, because the next start is not allowed to.
+    if (this.#host.boot.isClusterFirst && !this.calls.usage.hasStopped) return await opened;
     if (await this.#fullDisk.endsBeforeStall(opened)) return;
     this.#state.enter("starting", DISK_FULL);
     this.#background = this.#background.then(() => opened).then(() => this.notices.update());
