@@ -3,7 +3,7 @@ import { expectStep, load, type Verdict } from "../../witness.fixture.ts";
 
 const STORE = { members: ["n1"], raftPort: 7_000, clientPort: 7_001, raft: { snapshotThresholdEntries: 10 } };
 const VALUE = "x".repeat(100_000);
-const PUTS = 13;
+const PUTS = 11;
 
 export async function witnessRaft29(root: string): Promise<Verdict> {
   const { withNodeEngine } = await load<typeof import("../../../runtime/engine/engine.ts")>(
@@ -30,7 +30,7 @@ export async function witnessRaft29(root: string): Promise<Verdict> {
       },
     });
     const fault = { index: 0, kind: "disk-full", effects: 0 };
-    control.host("n1").disk.setFault({ kind: "disk-full", freeBytes: 1_500_000, shrinkBytesPerSecond: 0, fault });
+    control.host("n1").disk.setFault({ kind: "disk-full", freeBytes: 1_250_000, shrinkBytesPerSecond: 0, fault });
     control.boot("n1", true);
     await control.run(20_000_000);
     expectStep(control.world.properties.marks.has("files.disk-full"), "a write to a full disk");
