@@ -2,7 +2,7 @@
 import { DotContext } from "../causal/dot-context.ts";
 import type { Internals } from "../document/internals.ts";
 import type { Place } from "../document/place.ts";
-import type { Content, CounterShape, ListShape, MapShape } from "../document/shape.ts";
+import type { AnyMap, Content, CounterShape, ListShape, MapShape } from "../document/shape.ts";
 import { plainOf } from "../document/shape.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import { type DotRange, rangesOf } from "../lists/origin-run.ts";
@@ -261,13 +261,17 @@ function withdrawAdditions(place: Place): void {
 }
 
 function revertKey({ wasPresent, isShared }: KeyEntry, { place }: Site): Outcome {
-  if (isPresent(place) === wasPresent) return false;
   const map = place.parent!;
   const { type } = map.shape as MapShape;
+  const isThere = isPresent(place);
   if (wasPresent) {
-    map.emit(type.touch(map.seen(), map.actor, place.key));
-    return true;
+    // A set or map that only other users' updates keep present would disappear when those users undo them.
+    const updates = map.get<AnyMap>().entries.get(map.nameOf(place.key))?.updates;
+    if (!isThere || (place.shape.kind !== "counter" && updates!.get(map.actor) === 0))
+      map.emit(type.touch(map.seen(), map.actor, place.key));
+    return !isThere;
   }
+  if (!isThere) return false;
   const value = plainOf(place.shape, place.get());
   const isEmpty = typeof value === "number" ? value === 0 : Object.keys(value as object).length === 0;
   if (isEmpty && !isShared) place.removeFromMap();

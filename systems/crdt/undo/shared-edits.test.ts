@@ -280,3 +280,14 @@ test("the redo of a write to a map's new key keeps the concurrent write that had
   expect([history.undo(), history.redo()]).toEqual([true, true]);
   expect(a.fields.it.at("k").readAll()).toEqual([0, 2]);
 });
+
+test("an empty key returns after the undos of its delete and of a concurrent write", () => {
+  const [a, b] = pair({ it: sets }, ({ it }) => [it.at("k").add("x"), it.at("k").delete("x")]);
+  const histories = [a, b].map((document) => new UndoHistory(document));
+  a.fields.it.delete("k");
+  b.fields.it.at("k").add("y");
+  sync(a, b);
+  for (const history of histories) history.undo();
+  sync(a, b);
+  expect([a.read(), b.read()]).toEqual(Array(2).fill({ it: { k: [] } }));
+});
