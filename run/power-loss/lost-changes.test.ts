@@ -42,12 +42,12 @@ async function notesWithout(omitted) {
 }
 
 test.each([
-  ["/", 'the creation of the folder "/data". A sync of the folder "/"'],
-  ["file", 'a write to "/data/x". A sync of that file'],
-  ["/data", 'the rename of "/data/new" to "/data/x". A sync of the folder "/data"'],
-])("without the sync of %s, the failure names the lost change and that sync", async (omitted, text) => {
+  ["/", 'the creation of the folder "/data"', 'the folder "/"'],
+  ["file", 'a write to "/data/x"', "that file"],
+  ["/data", 'the rename of "/data/new" to "/data/x"', 'the folder "/data"'],
+])("without the sync of %s, the failure names the lost change and that sync", async (omitted, change, synced) => {
   expect(await notesWithout(omitted)).toEqual([
-    `note: the power loss of n1 at 1000 ms undid ${text} would have kept it.`,
+    `note: the power loss of n1 at 1000 ms undid ${change}. If the program relies on that change, it needs a sync of ${synced}.`,
   ]);
 });
 

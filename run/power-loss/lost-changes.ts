@@ -69,5 +69,7 @@ function likeliest({ control, context, testedNodes }: Run, untilUs: number): Los
 function noteOf({ host, timeUs, verb, path, to, unsynced }: Lost): string {
   const change = `${CHANGES[verb]} ${quoted(path)}${to === undefined ? "" : ` to ${quoted(to)}`}`;
   const synced = verb === "write" ? "that file" : `the folder ${unsynced.map(quoted).join(" and of ")}`;
-  return `${NOTE}the power loss of ${host} at ${milliseconds(timeUs)} undid ${change}. A sync of ${synced} would have kept it.`;
+  // Correct programs also leave changes unsynced, so the note must not claim that this one is the cause.
+  const advice = `If the program relies on that change, it needs a sync of ${synced}.`;
+  return `${NOTE}the power loss of ${host} at ${milliseconds(timeUs)} undid ${change}. ${advice}`;
 }
