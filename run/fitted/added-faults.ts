@@ -38,7 +38,7 @@ function remedyOf({ service }: Scenario, kind: FaultKind): string {
 }
 
 function noteOf(scenario: Scenario, { kind, host, isOfTest }: Added): string {
-  if (isOfTest) return `${host} gets ${kind}, because the field durable says that it must keep its data.`;
+  if (isOfTest) return `${host} is killed, because the field durable of the test includes it.`;
   const why = REASONS[kind] === undefined ? "" : `, because ${REASONS[kind]}`;
   return `${host} gets ${kind} by default${why}. If it need not survive that, give the test ${remedyOf(scenario, kind)}.`;
 }
