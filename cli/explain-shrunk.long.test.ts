@@ -33,7 +33,10 @@ test("an interrupted explanation keeps its smallest run, prints its steps, and i
   for (const spy of spies) spy.mockRestore();
 
   // The file exists before the interruption, so it would also survive a kill.
-  await interrupted(() => fs.existsSync(FOLDER) && storedRecord() !== undefined);
+  const { drafts } = await interrupted(() => fs.existsSync(FOLDER) && storedRecord() !== undefined);
+  // One explanation precedes the shrinking, and the interrupt adds that of the smallest run so far.
+  const withSteps = expect.arrayContaining(["Steps that led to it:"]);
+  expect(drafts).toEqual([withSteps, withSteps]);
   const first = storedRecord();
   expect(first).toMatchObject({ isInterrupted: true, isComplete: false });
 
@@ -41,7 +44,7 @@ test("an interrupted explanation keeps its smallest run, prints its steps, and i
   expect(second.progress.find((text) => text.includes("attempt"))).toContain(`${first.after.operations} operation`);
   expect(storedRecord()).toMatchObject({ before: first.before, isComplete: true });
   expect(storedRecord().isInterrupted).toBeUndefined();
-  expect(second.drafts).toEqual([expect.arrayContaining(["Steps that led to it:"])]);
+  expect(second.drafts).toEqual([withSteps, withSteps]);
 
   const third = await interrupted((text) => text.includes("recording"));
   expect(third.progress.filter((text) => text.startsWith("shrinking"))).toEqual([]);

@@ -9,7 +9,7 @@ import { UsageError } from "../runtime/command/errors.ts";
 import { shellPath } from "../runtime/text/shell.ts";
 import { isReproFile } from "./input.ts";
 import { type Notice, openReproFile } from "./library/options.ts";
-import { type CommandOptions, explainAs, type ExplainResult } from "./library/explain.ts";
+import { type CommandOptions, draftExplanation, explainAs, type ExplainResult } from "./library/explain.ts";
 import { shrinkOpened } from "./library/shrink.ts";
 import { shrunkLines } from "./report/shrunk.ts";
 import { isReproOfEpisodes } from "./open-repro.ts";
@@ -51,6 +51,8 @@ export async function explainShrunk(
   } catch (error) {
     return giveUp((error as Error).message);
   }
+  const target = isFile && stored === undefined ? given : out!;
+  await draftExplanation(stored === undefined ? given : target, options);
   // Hold back the notices until shrinking succeeds. Otherwise the original run is explained, which would print them
   // again.
   const notices: Notice[] = [];
@@ -60,12 +62,12 @@ export async function explainShrunk(
     onDraft: ___,
     ...common
   } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
-  const target = isFile && stored === undefined ? given : out!;
   const shrunk = await shrinkOpened(target, await openReproFile(target, common), { ...common, hasDefaultBudget: true });
   if (shrunk.kind !== "shrunk") return shrunk.kind === "held" ? null : giveUp(shrunk.reason);
   if (options.signal?.aborted) {
     const message = `The smallest run so far is in ${shellPath(shrunk.file)}. The same command continues from there.`;
     options.onNotice?.({ kind: "info", message });
+    await draftExplanation(shrunk.file, { ...options, signal: undefined });
   }
   for (const notice of notices) options.onNotice?.(notice);
   return explained(number || shellPath(shrunk.file), shrunk.file, shrunk.repro.shrunk, options);

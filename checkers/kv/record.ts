@@ -24,10 +24,12 @@ export type KvAppliedRecord = {
   readonly write: KvWriteRecord;
   /**
    * The write's result. `isSwapped` is false only for a cas that did not write. `isRepeated` is true for a retry that
-   * got the stored result of its first attempt. Null if the write was ignored, because it is too old for the session to
-   * know whether it has already taken effect.
+   * got the stored result of its first attempt. Null if the store refused the write, as it must if the write is too old
+   * for the session to know whether it has already taken effect.
    */
   readonly result: { readonly isSwapped: boolean; readonly isRepeated: boolean } | null;
+  /** If `result` is null, the message of the error that the store returned. */
+  readonly error?: string;
   /** Returns a copy of the store's keys and values. A listener must call it before the store changes again. */
   readonly values?: () => ReadonlyMap<string, string>;
 };

@@ -31,6 +31,15 @@ test.each([
   expect(violationsOf(...entries)).toEqual([expect.stringContaining(`n1 applied entry ${entries.length} `)]);
 });
 
+test("names the store's error, and the earlier request that it compared the entry with", () => {
+  const monitor = new KvStoreMonitor();
+  const record = { index: 1, session: 7, sequence: 1, write: PUT, result: APPLIED };
+  monitor.applied("n1", record);
+  monitor.applied("n1", { ...record, index: 4, result: null, error: "another command had this number" });
+  expect(monitor.violations[0].message).toMatch(/result refused; .*was request 1, in entry 1\. .*another command had/);
+  expect(monitor.violations[0].about).toContain("entry 1");
+});
+
 test("rejects a replica whose result differs from that of the first", () => {
   const monitor = new KvStoreMonitor();
   const record = { index: 1, session: 7, sequence: 1, write: PUT, result: APPLIED };

@@ -15,7 +15,12 @@ import type { KvAppliedRecord, KvRecords, KvWriteRecord } from "./record.ts";
 
 type Result = KvAppliedRecord["result"];
 /** A session's most recently executed write. `floor` is the highest sequence number among its earlier writes. */
-type Session = { readonly sequence: number; readonly isSwapped: boolean; readonly floor: number };
+type Session = {
+  readonly index: number;
+  readonly sequence: number;
+  readonly isSwapped: boolean;
+  readonly floor: number;
+};
 
 /** Maximum number of violations to record. Later violations in the same run add no information. */
 const VIOLATIONS_MAX = 50;
@@ -32,6 +37,8 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
   readonly #values: Map<string, string> = new Map();
   /** The expected result of each log entry, as text, by index. */
   readonly #answers: Map<number, string> = new Map();
+  /** For each log entry, its session's write that the model compared it with. */
+  readonly #earlier: Map<number, Session | undefined> = new Map();
   #lastIndex = 0;
 
   /**
@@ -39,24 +46,36 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
    * a snapshot contains only entries that some replica has already applied.
    */
   applied(host: string, record: KvAppliedRecord): void {
-    const { index, session, sequence, write, result } = record;
+    const { index, session, sequence, write, result, error } = record;
     if (index > this.#lastIndex) {
       this.#lastIndex = index;
+      this.#earlier.set(index, this.#sessions.get(session));
       this.#answers.set(index, textOf(this.#execute(record)));
     }
     const expected = this.#answers.get(index) ?? "an entry that no replica had applied";
     if (textOf(result) === expected || this.violations.length >= VIOLATIONS_MAX) return;
     const entry = `entry ${index} (request ${sequence} of session ${session})`;
-    const message = `${host} applied ${entry} with the result ${textOf(result)}; according to the log, it is ${expected}.`;
-    this.violations.push({ message, about: [JSON.stringify(write.key), "sessions", "snapshot"] });
+    const earlier = this.#earlier.get(index);
+    // The text after a colon is no part of the failure's kind.
+    const basis = earlier
+      ? `the session's last write was request ${earlier.sequence}, in entry ${earlier.index}`
+      : "the session is new";
+    const message = `${host} applied ${entry} with the result ${textOf(result)}; according to the log, it is ${expected}: ${basis}.${error ? ` The store returned the error "${error}"` : ""}`;
+    const about = [JSON.stringify(write.key), ...(earlier ? [`entry ${earlier.index}`] : []), "sessions", "snapshot"];
+    this.violations.push({ message, about });
   }
 
-  #execute({ session, sequence, write }: KvAppliedRecord): Result {
+  #execute({ index, session, sequence, write }: KvAppliedRecord): Result {
     const last = this.#sessions.get(session);
     if (sequence === last?.sequence) return { isSwapped: last.isSwapped, isRepeated: true };
     if (last !== undefined && sequence <= last.floor) return null;
     const isSwapped = this.#write(write);
-    this.#sessions.set(session, { sequence, isSwapped, floor: Math.max(last?.floor ?? -1, last?.sequence ?? -1) });
+    this.#sessions.set(session, {
+      index,
+      sequence,
+      isSwapped,
+      floor: Math.max(last?.floor ?? -1, last?.sequence ?? -1),
+    });
     return { isSwapped, isRepeated: false };
   }
 
@@ -72,7 +91,7 @@ export class KvStoreMonitor implements Monitor<KvRecords> {
 }
 
 function textOf(result: Result): string {
-  if (result === null) return "ignored as an old request";
+  if (result === null) return "refused";
   const applied = result.isSwapped ? "applied" : "applied, but not swapped";
   return result.isRepeated ? `${applied} as a duplicate` : applied;
 }

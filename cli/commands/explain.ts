@@ -25,7 +25,7 @@ export type ExplainArguments = Partial<InputFlags> & {
   readonly color?: boolean | undefined;
 };
 
-const DRAFT = "A first selection of steps, before reruns have shown which faults the failure needs:";
+const DRAFT = "A first explanation. It shows the last faults, because no rerun has tested yet which are needed:";
 
 export async function explainCommand(args: ExplainArguments): Promise<number> {
   optimizeLate();
@@ -35,6 +35,7 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
   const shrinks = args.shrink === true && !args.json;
   const interrupt = new AbortController();
   const releaseSignals = abortOnSignals(interrupt);
+  let hasDraft = false;
   try {
     const result = await withProgress(terminal, (onProgress, clear) =>
       explain(
@@ -48,11 +49,13 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
           signal: interrupt.signal,
           onNotice: noticePrinter(terminal, clear),
           onProgress,
+          hasDraft: () => hasDraft,
           onDraft:
             args.json || args.quiet
               ? undefined
               : (lines) => {
                   clear();
+                  hasDraft = true;
                   for (const line of [DRAFT, ...lines, ""]) terminal.err(`${line}\n`);
                 },
         },

@@ -8,7 +8,7 @@ import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts"
 import { type Finding, findingLines, runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
-import { annotated, type ExplainableRun, explainRun, failingIn } from "../../explain/explain-run.ts";
+import { annotated, type ExplainableRun, explainRun, failingIn, recordWhole } from "../../explain/explain-run.ts";
 import { describing, differencesOfNode, recordedOptions } from "../open-repro.ts";
 import { debugLine, explanationLines } from "../report/explanation.ts";
 import { draftOf } from "../../explain/story/story.ts";
@@ -30,14 +30,14 @@ export type ExplainOptions = ReproOptions & {
 export type CommandOptions = ExplainOptions & {
   readonly writesStory?: boolean;
   readonly repro?: string;
-  /** Receives a preliminary list of steps, chosen without reruns, if the analysis takes long or is interrupted. */
+  /** Receives a preliminary explanation, made without reruns, if the analysis takes long or is interrupted. */
   readonly onDraft?: ((lines: readonly string[]) => void) | undefined;
+  /** Returns true if the user has already seen a draft. Another draft then follows only an interrupt. */
+  readonly hasDraft?: () => boolean;
 };
 
-/** The analysis may take this long before a draft of the steps is printed. */
-const DRAFT_MS = 5000;
-/** Recording the state changes takes about this many times as long as a traced run. */
-const RECORDING_FACTOR = 3;
+/** If the analysis has taken this long, including the first run, a draft of the steps is printed. */
+const DRAFT_MS = 2000;
 
 export type ExplainResult =
   | {
@@ -70,6 +70,25 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
 /** Explains the repro file `target`. Suggested commands in the output refer to the repro as `name`. */
 export async function explainAs(name: string, target: string, options: CommandOptions): Promise<ExplainResult> {
   options.signal?.throwIfAborted();
+  const { run, runMs } = await runOfRepro(target, options);
+  const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
+  const replay = `${toolCommand()} replay ${name}${at}`;
+  return explainOutcome({ ...run, controls: controlsOf(target) }, replay, { ...options, repro: target }, runMs);
+}
+
+/** Passes a draft of the explanation of a run or a repro file to `options.onDraft`. Does nothing if the run passes. */
+export async function draftExplanation(given: string | ExplainableRun, options: CommandOptions): Promise<void> {
+  const { onDraft, onNotice: _, ...silent } = options;
+  if (onDraft === undefined) return;
+  const run = typeof given === "string" ? (await runOfRepro(given, silent)).run : given;
+  if (failingIn(run.outcome) !== null) onDraft(draftLines(await recordWhole(run), run));
+}
+
+function draftLines(recording: Recording, { scenario, outcome }: ExplainableRun): readonly string[] {
+  return explanationLines({ story: annotated(draftOf(recording, scenario), recording, [], scenario, false) }, outcome);
+}
+
+async function runOfRepro(target: string, options: CommandOptions): Promise<{ run: ExplainableRun; runMs: number }> {
   options.onProgress?.("explaining: running the failure");
   const opened = await openReproFile(target, options);
   const { scenario, ref } = opened.entry;
@@ -83,15 +102,8 @@ export async function explainAs(name: string, target: string, options: CommandOp
   });
   if (outcome.result.digest !== opened.repro.digest)
     for (const message of differencesOfNode(opened.repro)) options.onNotice?.({ kind: "differs", message });
-  const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
   const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
-  const replay = `${toolCommand()} replay ${name}${at}`;
-  return explainOutcome(
-    { ...run, controls: controlsOf(target) },
-    replay,
-    { ...options, repro: target },
-    performance.now() - startMs,
-  );
+  return { run, runMs: performance.now() - startMs };
 }
 
 /**
@@ -123,17 +135,13 @@ export async function explainOutcome(
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
   const { evidence } = failedIn(outcome);
   const pointers: string[] = [];
-  const dueMs = performance.now() + DRAFT_MS;
+  const dueMs = options.hasDraft?.() ? Infinity : performance.now() - runMs + DRAFT_MS;
   let { onDraft } = options;
   let recorded: Recording | undefined;
   const draft = (recording: Recording): void => {
-    const story = onDraft && annotated(draftOf(recording, scenario), recording, [], scenario, false);
-    if (story) onDraft?.([...explanationLines({ story }, outcome), ...pointers]);
+    onDraft?.([...draftLines(recording, run), ...pointers]);
     onDraft = undefined;
   };
-  // If the rerun that records state changes will take longer than `DRAFT_MS`, first print a draft explanation from the
-  // existing trace. The draft lacks the hosts' states and most contents of messages.
-  if (runMs * RECORDING_FACTOR > DRAFT_MS) draft({ outcome, reports: [] });
   const onProgress = (text: string): void => {
     if (recorded !== undefined && performance.now() > dueMs) draft(recorded);
     options.onProgress?.(text);
@@ -142,6 +150,7 @@ export async function explainOutcome(
     recorded = recording;
     const show = replay.replace(`${toolCommand()} replay`, () => `${toolCommand()} show`);
     if (options.writesStory) pointers.push(...writeStory(recording, options.repro, show));
+    if (performance.now() > dueMs) draft(recording);
   };
   const explanation = await explainRun(run, {
     workers: workersOf(options),

@@ -38,8 +38,8 @@ test("a crash that loses state: the fault, the state before and after it, and th
   const { lines, progress } = await explained(counterScenario(true), counterInput(KILL));
   expect(lines.join("\n")).toMatchInlineSnapshot(`
     "follows fails: n2 at 501.007 ms (event 18): follows is violated.
-    This run needs the kill on n2 at 460.000 ms for 10.000 ms. 20 of 20 reruns with other timing fail
-      with it, 0 without.
+    This run needs the kill on n2 at 460.000 ms for 10.000 ms. It fails in 20 of 20 reruns with this
+      fault, and in 0 without it.
     Steps that led to it:
           0.000 ms  #3   n2: counter (count 0)
         250.004 ms  #4   n1: counter (count 1)
@@ -74,7 +74,7 @@ test("a stall: what is repeated, and where each node stands", async () => {
   expect(lines.join("\n")).toMatchInlineSnapshot(`
     "catches-up fails: After 1000 ms without faults, the property still does not hold: n2 has count 3
     This run needs the partition (isolate) on n2 at 390.000 ms for 20.000 ms, which dropped 1 packet
-      (copy) on n1→n2. 20 of 20 reruns with other timing fail with it, 0 without.
+      (copy) on n1→n2. It fails in 20 of 20 reruns with this fault, and in 0 without it.
     Steps that led to it:
           0.000 ms  #3   n2: counter (count 0)
         250.004 ms  #4   n1: counter (count 1)
@@ -85,17 +85,24 @@ test("a stall: what is repeated, and where each node stands", async () => {
         301.004 ms  #7   n2 gets copy from n1: counter (count 1→2)
         350.005 ms  #8   n1: counter (count 2→3)
         350.005 ms  #8   n1 sends {"type":"copy","count":3} to n2
-        351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)
+        351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)  <- last progress
         390.000 ms  #10  partition of n2 until 410.000 ms  <- fault
         400.005 ms  #11  n1: counter (count 3→4)
         400.005 ms  #11  n1 sends {"type":"copy","count":4} to n2 (never arrives: partition)
         450.006 ms  #13  n1: counter (count 4→5)
         450.006 ms  #13  n1 sends {"type":"copy","count":5} to n2
         451.006 ms  #14  n2 gets copy from n1: copy-out-of-order
+        500.007 ms  #15  n1: counter (count 5→6)
+        500.007 ms  #15  n1 sends {"type":"copy","count":6} to n2
+        550.007 ms  #17  n1: counter (count 6→7)
+        550.007 ms  #17  n1 sends {"type":"copy","count":7} to n2
+        600.008 ms  #19  n1: counter (count 7→8)
+    One round of what repeats until the end:
+       1700.021 ms  #63  n1 sends {"type":"copy","count":8} to n2 (24 times since 600.008 ms)
+       1701.021 ms  #64  n2 gets copy from n1: copy-out-of-order (27 times since 451.006 ms)
     At the end of the run:
-      n2: count 3; repeats copy-out-of-order (10 times)
-      n1: count 8; keeps sending copy to n2 and gets no answer
-    Left out: 55 other steps."
+      n2: count 3
+      n1: count 8"
   `);
   const page = explanationPart(explanation);
   expect(page.lines.filter(({ isHeading }) => isHeading !== true).map(({ text }) => text)).toEqual(
@@ -136,30 +143,28 @@ test("a system that reports nothing is explained by its messages", async () => {
       client c1   read -> "v70"                        2089.0 - 2093.8 ms
       client c2   read -> null                         2089.0 - 2093.8 ms
     This run needs the partition (halves) on n3 at 1035.254 ms for 5.000 ms, which dropped 1 packet
-      (copy) on n1→n3. 12 of 20 reruns with other timing fail with it, 0 without.
+      (copy) on n1→n3. It fails in 12 of 20 reruns with this fault, and in 0 without it.
     1 other fault (partition on n2) had no observable effect before the failure.
     Steps that led to it:
        1032.796 ms  #8   c1 invokes write "v70"  at systems/lessons/stale-read.ts:NN
        1032.796 ms  #8   c1 sends {"type":"write","value":"v70","id":1} to n1
-                           at systems/lessons/stale-read.ts:NN
-       1035.183 ms  #9   n1 gets write from c1: state (v70, version 1)
+       1035.183 ms  #9   n1 gets write from c1, and changes: value null→"v70", version 0→1
        1035.183 ms  #9   n1 sends {"type":"copy","value":"v70","version":1,"id":1} to n2
                            at systems/lessons/stale-read.ts:NN
        1035.183 ms  #9   n1 sends {"type":"copy","value":"v70","version":1,"id":2} to n3 (never arrives:
-                           partition)  at systems/lessons/stale-read.ts:NN
+                           partition)
        1035.254 ms  #10  partition of n3 until 1040.254 ms  <- fault
-       1037.570 ms  #11  n2 gets copy from n1: state (v70, version 1)
+       1037.570 ms  #11  n2 gets copy from n1, and changes: value null→"v70", version 0→1
        1037.570 ms  #11  n2 sends {"type":"copied","id":-1} to n1  at systems/lessons/stale-read.ts:NN
        1085.180 ms  #15  n1 sends {"type":"written","id":-1} to c1  at systems/lessons/stale-read.ts:NN
        1087.567 ms  #16  c1 completes write "v70"
        2089.000 ms  #17  c1 invokes read  at systems/lessons/stale-read.ts:NN
-       2089.000 ms  #17  c1 sends {"type":"read","id":2} to n2  at systems/lessons/stale-read.ts:NN
-       2089.000 ms  #18  c2 invokes read  at systems/lessons/stale-read.ts:NN
-       2089.000 ms  #18  c2 sends {"type":"read","id":1} to n3  at systems/lessons/stale-read.ts:NN
+       2089.000 ms  #17  c1 sends {"type":"read","id":2} to n2
+       2089.000 ms  #18  c2 invokes read
+       2089.000 ms  #18  c2 sends {"type":"read","id":1} to n3
        2091.387 ms  #19  n2 sends {"type":"value","value":"v70","id":-2} to c1
                            at systems/lessons/stale-read.ts:NN
        2091.387 ms  #20  n3 sends {"type":"value","value":null,"id":-1} to c2
-                           at systems/lessons/stale-read.ts:NN
        2093.774 ms  #21  c1 completes read "v70"
        2093.774 ms  #22  c2 completes read -> null  <- violation"
   `);
@@ -187,11 +192,10 @@ test("the writes of one event are joined into lines", async () => {
 test("no line is wider than 100 columns, whatever is in the run", async () => {
   const outcome = await execute(lessonStaleRead, STALE_READ);
   const long = "x".repeat(500);
-  const proof = Array.from({ length: 30 }, (_, id) => ({ id, process: id, f: long, key: long }) as never);
-  const wrong = { entry: 0, evidence: { property: "p", lines: [`${long} ${"word ".repeat(200)}`], proof } };
+  const proof = [{ id: 0, process: 0, f: long, key: long, input: 1, output: 1 }];
+  const verdict = { kind: "invalid", evidence: { property: "p", lines: [`${long} ${"word ".repeat(200)}`], proof } };
   const story = [{ part: "step", text: `${long} ${long}`, step: { event: 1, timeUs: 1, mark: "violation" } }];
-  const lines = explanationLines({ wrong, story } as unknown as Explanation, outcome);
-  expect(lines.join("\n")).toContain("In the history up to the marked step:");
+  const lines = explanationLines({ story }, { ...outcome, verdicts: [{ name: "p", verdict }] });
   expect(lines.length).toBeLessThanOrEqual(15);
   expect(Math.max(...lines.map(({ length }) => length))).toBeLessThanOrEqual(100);
   expect(lines.at(-1)).toContain("<- violation");

@@ -23,6 +23,7 @@ const TIME_WIDTH = 14;
 /** The headings that are printed above the parts of an explanation. */
 export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
   step: "Steps that led to it:",
+  loop: "One round of what repeats until the end:",
   end: "At the end of the run:",
 };
 
@@ -73,7 +74,7 @@ function operationParagraph(operation: Operation, clients: ClientNames, values: 
  * failure again.
  */
 export function debugLine({ story = [] }: Explanation, replay: string, evidence?: Evidence): string {
-  const steps = story.flatMap(({ step }) => step ?? []);
+  const steps = story.flatMap(({ part, step }) => (part === "loop" ? [] : (step ?? [])));
   // If no step is marked as the violation, fall back to a step at a time that the violation's message mentions. That
   // time may be rounded to milliseconds.
   const named = [...(evidence?.lines[0] ?? "").matchAll(/\bat ([\d.]+) ms/g)].map(([, at]) => Number(at) * 1000);
@@ -100,9 +101,10 @@ function printed({ part, text, step }: StoryLine, story: readonly StoryLine[], e
   const same = first === step ? undefined : first;
   const verb = step.isSent === true ? "sent" : "called";
   const calls = step.calls === undefined || same ? [] : paragraph(indent, `${verb} from ${step.calls.join(" < ")}`);
+  const previous = story[story.findIndex((line) => line.step === step) - 1]?.step;
   const tail = [
     same && `${verb} like #${same.event}`,
-    step.source && `at ${step.source}`,
+    step.source && step.source !== previous?.source && `at ${step.source}`,
     step.mark && `<- ${step.mark}`,
   ]
     .filter(Boolean)

@@ -17,10 +17,13 @@ import { namedFaults, placeText } from "./named-faults.ts";
 import { wrapped } from "./style.ts";
 import { runLabel, type RunOrigin } from "../../campaign/runs/run-name.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
+import { withEnds } from "../../sim/short-text.ts";
 import { provenAtUs } from "../../run/verdict/violation-time.ts";
 
 const LINES_MAX = 15;
 const WIDTH_MAX = 160;
+/** Maximum length of the violating operation, which leaves room for its marker. */
+const MARKED_MAX = WIDTH_MAX - 24;
 const NOTE_LINES_MAX = 6;
 const REASON_LINES_MIN = 3;
 const SENTENCE_LINES_MAX = 4;
@@ -120,7 +123,9 @@ function reasonsOf({ result, verdicts }: FailedRun): string[] {
   const violation = violatingOperation(evidence.evidence);
   return [
     ...sentences,
-    ...shown.map((each) => `${describeOperation(each)}${each === violation ? "  <- violation" : ""}`),
+    ...shown.map((each) =>
+      each === violation ? `${withEnds(describeOperation(each), MARKED_MAX)}  <- violation` : describeOperation(each),
+    ),
     ...(shown.length < proof.length ? [`… and ${proof.length - shown.length} more operations in verdict.json`] : []),
   ];
 }

@@ -62,10 +62,10 @@ export type Explanation = FaultAnalysis & {
 
 export type StoryLine = {
   /**
-   * The line's section. "fault": what the failure needs. "step": what a host did. "end": the final state of the run.
-   * "note": anything else.
+   * The line's section. "fault": what the failure needs. "step": what a host did. "loop": a step that repeats until the
+   * end of a stalled run. "end": the final state of the run. "note": anything else.
    */
-  readonly part: "fault" | "step" | "end" | "note";
+  readonly part: "fault" | "step" | "loop" | "end" | "note";
   readonly text: string;
   /** Where the line is in the trace; null for a sentence about the whole run. */
   readonly step:
@@ -114,14 +114,6 @@ const RARE_SHARE = 0.4;
 
 function isRare({ failed, of }: Share): boolean {
   return failed < of * RARE_SHARE;
-}
-
-/**
- * Returns the time up to which all reruns that compare faults repeat the original run. Null if they are reseeded from
- * the start.
- */
-export function keptUntilUs({ whole, decision }: Explanation): number | null {
-  return decision && isRare(whole) ? decision.timeUs : null;
 }
 
 /**

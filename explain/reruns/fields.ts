@@ -1,4 +1,5 @@
 /** Flattens the value of an observation into named strings, which can be compared and printed. */
+import { withEnds } from "../../sim/short-text.ts";
 
 /**
  * An observation's fields as strings, by name. A nested object's fields are named `outer.inner`. A list is one field.
@@ -17,12 +18,14 @@ const TEXT_MAX = 200;
 export function fieldsOf(value: unknown): Fields {
   const fields = new Map<string, string>();
   const add = (name: string, each: unknown, depth: number): void => {
-    if (isPlainObject(each) && depth < 3) {
-      for (const [key, inner] of Object.entries(each)) add(name === "" ? key : `${name}.${key}`, inner, depth + 1);
+    const entries =
+      each instanceof Map && each.size > 0 ? [...each] : isPlainObject(each) ? Object.entries(each) : null;
+    if (entries !== null && depth < 3) {
+      for (const [key, inner] of entries) add(name === "" ? `${key}` : `${name}.${key}`, inner, depth + 1);
       return;
     }
     const text = textOf(each, depth);
-    if (text !== null && fields.size < FIELDS_MAX) fields.set(name === "" ? "value" : name, text.slice(0, TEXT_MAX));
+    if (text !== null && fields.size < FIELDS_MAX) fields.set(name === "" ? "value" : name, withEnds(text, TEXT_MAX));
   };
   if (value !== null) add("", value, 0);
   return Object.fromEntries(fields);

@@ -15,11 +15,9 @@ test.each([
   const outcome = await execute(closable, input, { isTracing: true });
   const explanation = { faults: [{ with: { failed: 9, of: 9 }, without: { failed: 0, of: 9 } }], redundant: null };
   expect(neededSentences([[0]], explanation, outcome)[0]).toMatch(sentence);
-  // The reruns of a rare failure keep the run up to its deciding event.
-  const reruns = (failed) =>
-    neededSentences([[0]], { ...explanation, whole: { failed, of: 9 }, decision: { timeUs: 800_000 } }, outcome)[0];
-  expect(reruns(1)).toContain("9 of 9 reruns with other timing from various points after 800.000 ms fail with it");
-  expect(reruns(5)).toContain("9 of 9 reruns with other timing fail with it");
+  expect(neededSentences([[0]], explanation, outcome)[0]).toContain(
+    "It fails in 9 of 9 reruns with this fault, and in 0 without it.",
+  );
   const once = { faults: [{ with: { failed: 1, of: 9 }, without: { failed: 0, of: 0 } }], redundant: null };
   expect(neededSentences([[0]], once, outcome).join(" ")).toMatch(
     /^The same run does not fail in this way without this fault/,

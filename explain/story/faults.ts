@@ -3,7 +3,7 @@
  * whether the failure needs it.
  */
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
-import { type Explanation, keptUntilUs } from "../reruns/explain.ts";
+import type { Explanation } from "../reruns/explain.ts";
 import type { Share } from "../reruns/futures.ts";
 import { isConclusive, type Suspect, injectedBeforeFailure } from "../reruns/without.ts";
 import type { Fault } from "../../nemesis/index.ts";
@@ -79,16 +79,15 @@ function effectsOf(fault: number, trace: Trace): TypedRecord[] {
  */
 function neededSentence(suspect: Suspect, explanation: Explanation, outcome: RunOutcome): string {
   const { faults, redundant, messages } = explanation;
-  const fromUs = keptUntilUs(explanation);
   if (suspect === "messages")
-    return `This run needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!, fromUs)}`;
+    return `This run needs ${describeFates(outcome.result.input.choices)}. ${evidenceText(messages!)}`;
   const strikes = plannedStrikes(suspect, outcome.trace);
   const texts = strikes.map((strike) => faultText(strike, outcome));
   const advice = strikes.every(({ data }) => data.kind === "clean-close") ? ` ${WITHOUT_PROXY}` : "";
   const part = faults[suspect[0]!]!;
-  if (redundant === null) return `This run needs ${texts[0]}. ${evidenceText(part, fromUs)}${advice}`;
+  if (redundant === null) return `This run needs ${texts[0]}. ${evidenceText(part)}${advice}`;
   const isEnough = redundant.alone.every(({ failed }) => failed * 2 >= part.with.failed);
-  const evidence = `${rerunsText(part.with, fromUs)} fail with all of them, ${redundant.without.failed} with none.`;
+  const evidence = `It fails in ${rerunsText(part.with)} with all of them, and in ${redundant.without.failed} with none.`;
   return `This run needs ${isEnough ? "any one" : "at least one"} of these faults: ${texts.slice(0, 3).join("; ")}${texts.length > 3 ? `; and ${texts.length - 3} more` : ""}. ${evidence}${advice}`;
 }
 
@@ -150,8 +149,8 @@ export function otherFaultsSentence(
     if (outcome.trace.some(({ action }) => action === "nemesis.strike"))
       return `This run needs no fault: it happened at ${ms(violationUs(outcome)!)}, before the first fault.`;
     // A shrunk run often depends on exact timing although its bug occurs often, so the text refers only to this run.
-    const fragile = whole.failed < whole.of * FRAGILE ? " This run depends on its exact timing:" : "";
-    const reruns = whole.of === 0 ? "" : `${fragile} ${rerunsText(whole)} fail.`;
+    const fragile = whole.failed < whole.of * FRAGILE ? " This run depends on its exact timing." : "";
+    const reruns = whole.of === 0 ? "" : `${fragile} It fails in ${rerunsText(whole)} with other timing.`;
     const kept = recordsOf(outcome.trace, "host.kill").filter(({ data }) => data.reason === KEPT_DOWN);
     if (kept.length === 0 || kept[0]!.timeUs > (violationUs(outcome) ?? Infinity))
       return `Fails without any injected fault.${reruns}`;
@@ -161,7 +160,7 @@ export function otherFaultsSentence(
   const placed = ({ index, kind }: (typeof others)[number]): string =>
     kind + whereText(plannedStrikes([index], outcome.trace)[0]!, outcome);
   const named = (parts: typeof others): string =>
-    `${counted(parts.length, described.length > 0 ? "other fault" : "fault")} (${listed(parts.map(placed))})`;
+    `${counted(parts.length, described.length > 0 ? "other fault" : "fault")} (${listed(parts.map(parts.length > 2 ? ({ kind }) => kind : placed))})`;
   const idle = others.filter(({ index }) => !hasEffect(index, outcome.trace));
   const effective = others.filter((part) => !idle.includes(part));
   const needed = effective.filter(({ isNeeded }) => isNeeded);
@@ -181,14 +180,12 @@ export function otherFaultsSentence(
   ].join(" ");
 }
 
-/** Describes the failing reruns. `fromUs` is the time up to which all of them repeat the original run, if any. */
-function rerunsText({ failed, of }: Share, fromUs: number | null = null): string {
-  const start = fromUs === null ? "" : ` from various points after ${ms(fromUs)}`;
-  return `${failed} of ${of} reruns with other timing${start}`;
+function rerunsText({ failed, of }: Share): string {
+  return `${failed} of ${counted(of, "rerun")}`;
 }
 
-function evidenceText(part: { readonly with: Share; readonly without: Share }, fromUs: number | null): string {
-  return `${rerunsText(part.with, fromUs)} fail with it, ${part.without.failed} without.`;
+function evidenceText(part: { readonly with: Share; readonly without: Share }): string {
+  return `It fails in ${rerunsText(part.with)} with this fault, and in ${part.without.failed} without it.`;
 }
 
 /**

@@ -70,7 +70,7 @@ test("shows all sentences of a small run, and counts what it leaves out", async 
   const { text, explanation } = await explained(seats(async () => SENTENCES));
   expect(text).toMatchInlineSnapshot(`
     "once fails: Seat 1 was sold twice.
-    Fails without any injected fault. 20 of 20 reruns with other timing fail.
+    Fails without any injected fault. It fails in 20 of 20 reruns with other timing.
     Steps that led to it:
         260.004 ms  #3  n1 gives seat 1 to ann
         261.004 ms  #4  n1 gives seat 12 to bob
@@ -98,7 +98,7 @@ test("shows the difference, and the last change and final value of an object tha
   expect(text).toMatchInlineSnapshot(`
     "once fails: Seat 1 was sold twice.
       free list: first is 1, expected 2
-    Fails without any injected fault. 20 of 20 reruns with other timing fail.
+    Fails without any injected fault. It fails in 20 of 20 reruns with other timing.
     Steps that led to it:
         260.004 ms  #3  n1 gives seat 1 to ann
         261.004 ms  #4  n1 gives seat 12 to bob

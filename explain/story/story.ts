@@ -8,23 +8,18 @@ import type { RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { failsLike } from "../../run/script/records.ts";
 import type { Settings } from "../../run/settings.ts";
-import { chaosEndUs } from "../../run/timeline.ts";
 import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
 import { counted } from "../../runtime/text/numbers.ts";
 import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
-import { typed } from "../../sim/trace-records.ts";
+import { recordsOf, typed } from "../../sim/trace-records.ts";
 import type { Explanation, StoryLine } from "../reruns/explain.ts";
 import type { Recording } from "../reruns/recording.ts";
 import { injectedBeforeFailure, isConclusive, type Suspect } from "../reruns/without.ts";
 import { hasEffect, neededSentences, otherFaultsSentence, plannedStrikes } from "./faults.ts";
-import { focusOf } from "./focus/focus.ts";
-import { inferSchemas } from "./state/schemas.ts";
 import { lostUpdateSteps } from "./requests/lost-update.ts";
-import { type Failure, isNarratedIn, reportsState, stepsTo } from "./selection/pipeline.ts";
+import { type Failure, stepsTo } from "./selection/pipeline.ts";
 import { serviceFindings } from "./requests/service.ts";
 import type { TracedLine } from "./lines/sources.ts";
-import { onsetsOf, tailOf, waitingLines } from "./stalls/stall.ts";
-import { type Step, stepsOf } from "./state/steps.ts";
 import { failedIn, wrongRecord } from "./focus/violation.ts";
 
 /** A recording of the failing run repeated without one suspected fault, for comparison. */
@@ -32,9 +27,6 @@ export type Contrast = { readonly suspect: Suspect; readonly recording: Recordin
 
 const ADVICE = "The programs report no state. host.observe, or a guest's option `channels`, adds it to these steps.";
 export const FAULTS_DESCRIBED_MAX = 3;
-
-/** Sentences on what each node does at the end of a stalled run, and the steps with which the repetition began. */
-type Stall = { readonly texts: readonly string[]; readonly onsets: readonly Step[] };
 
 type Setting = Pick<Scenario, "nodeNames" | "nodesAreClients" | "sentences" | "service">;
 
@@ -47,10 +39,12 @@ export function storyOf(
 ): readonly TracedLine[] {
   const { outcome } = recording;
   const { result } = outcome;
-  const { nodes, settings } = contextOf(result.input.settings as Settings, scenario);
   const needed = contrasts.filter((each) => isNeeded(each, explanation, outcome));
   const suspects = needed.slice(0, FAULTS_DESCRIBED_MAX).map(({ suspect }) => suspect);
-  const failure = failureOf(recording, explanation.wrong, suspects, scenario);
+  // Faults beyond those with a sentence of their own are also said to be needed, so they get their steps too.
+  const others = explanation.faults.filter(({ index, isNeeded }) => isNeeded && !suspects.flat().includes(index));
+  const shown = [...suspects, ...others.flatMap(({ index }) => (hasEffect(index, outcome.trace) ? [[index]] : []))];
+  const failure = failureOf(recording, explanation.wrong, explanation.needsNoFault ? [] : shown, scenario);
   const part = (name: StoryLine["part"], texts: readonly (string | null)[]): StoryLine[] =>
     texts.flatMap((text) => (text === null ? [] : { part: name, text, step: null }));
   const ofFaults = part("fault", [
@@ -61,18 +55,9 @@ export function storyOf(
 
   const ofService = serviceSteps(failure, scenario);
   if (ofService !== null) return [...ofFaults, ...ofService];
-  const stall = stallIn(failure, nodes, chaosEndUs(settings));
-  const steps = stepsTo({ ...failure, onsets: stall.onsets });
   const isGo = Object.keys(result.programs ?? {}).some((name) => name.startsWith(GO_PROGRAM));
   const isSilent = recording.reports.length === 0 && !isGo && !recording.journal?.length;
-  return [
-    ...ofFaults,
-    ...steps.filter((line) => line.part !== "note"),
-    // If the scenario's sentences explain the run but yield no final values, omit what the hosts keep doing as well.
-    ...part("end", isNarratedIn(failure) && steps.every((line) => line.part !== "end") ? [] : stall.texts),
-    ...steps.filter((line) => line.part === "note"),
-    ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null]),
-  ];
+  return [...ofFaults, ...stepsTo(failure), ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null])];
 }
 
 /**
@@ -81,9 +66,14 @@ export function storyOf(
  */
 export function draftOf(recording: Recording, scenario: Scenario): readonly TracedLine[] {
   const { outcome } = recording;
-  const faults = injectedBeforeFailure(outcome).filter((fault) => hasEffect(fault, outcome.trace));
+  const wrong = firstWrong(scenario, outcome);
+  const end = wrongRecord(outcome, wrong) ?? Infinity;
+  const earlier = recordsOf(outcome.trace, "nemesis.strike").flatMap(({ at, data }) => (at < end ? data.fault : []));
+  const faults = injectedBeforeFailure(outcome).filter(
+    (each) => earlier.includes(each) && hasEffect(each, outcome.trace),
+  );
   const suspects = [...faults.slice(-FAULTS_DESCRIBED_MAX).map((fault) => [fault]), "messages" as const];
-  const failure = failureOf(recording, firstWrong(scenario, outcome), suspects, scenario);
+  const failure = failureOf(recording, wrong, suspects, scenario);
   return serviceSteps(failure, scenario) ?? stepsTo(failure);
 }
 
@@ -98,10 +88,10 @@ function failureOf(
   const evidence = {
     sort: heading.sort ?? "safety",
     ...(heading.named && { named: heading.named }),
-    ...(wrong ?? failedIn(outcome)).evidence,
+    ...(wrong?.evidence ?? heading),
   };
-  const { clients } = contextOf(outcome.result.input.settings as Settings, scenario);
-  return { recording, evidence, heading, end: wrongRecord(outcome, wrong), suspects, clients };
+  const { clients, nodes } = contextOf(outcome.result.input.settings as Settings, scenario);
+  return { recording, evidence, heading, end: wrongRecord(outcome, wrong), suspects, clients, nodes };
 }
 
 /** Returns the steps of a service's failure that can be explained by its requests, or null for any other failure. */
@@ -130,19 +120,6 @@ function isOfService({ reports, outcome }: Recording, { service }: Pick<Scenario
     action === "net.write" ? data.requests && data.protocol !== "http" : action === "host.log" && data["requests"],
   );
   return !isObserved && (service !== undefined || hasStore);
-}
-
-/** Analyses a liveness failure of nodes that report their state. Finds nothing for any other failure. */
-function stallIn(failure: Failure, nodes: readonly string[], healedUs: number): Stall {
-  const { recording, evidence, end } = failure;
-  if (end !== null || evidence.sort === "safety" || !reportsState(failure)) return { texts: [], onsets: [] };
-  const { steps, reader } = stepsOf(recording, inferSchemas(recording.reports));
-  const tail = tailOf(steps, recording.outcome, healedUs);
-  const named = focusOf(evidence, recording.outcome.trace, null).hosts;
-  // Omit the raw state if the scenario has sentences, which already describe the final state.
-  const isNarrated = isNarratedIn(failure);
-  const texts = waitingLines(steps, tail, { nodes, named }, (host) => (isNarrated ? [] : reader.stateOf(host)));
-  return { texts, onsets: isNarrated ? [] : onsetsOf(steps, tail) };
 }
 
 /**

@@ -17,7 +17,7 @@ const STEPS_MAX = 5_000_000;
 export type FirstWrong = {
   /** The index of the history entry that completes the violation. The prefix before that entry does not have it. */
   readonly entry: number;
-  /** The check's evidence for the prefix that ends with that entry. */
+  /** The check's evidence for the prefix that ends with that entry, or else for the whole history. */
   readonly evidence: Evidence;
 };
 
@@ -42,7 +42,12 @@ export function firstWrong(
     const whole = checkPrefix(history.length);
     if (whole.kind !== "invalid") return null;
     const operation = violatingOperation(whole.evidence);
-    if (operation !== undefined) return { entry: operation.return, evidence: whole.evidence };
+    if (operation !== undefined) {
+      // The evidence of the prefix is more specific, such as that a value was missing which appeared later.
+      const prefix = checkPrefix(history.findIndex(({ index }) => index === operation.return) + 1);
+      const isSame = prefix.kind === "invalid" && violatingOperation(prefix.evidence)?.call === operation.call;
+      return { entry: operation.return, evidence: isSame ? prefix.evidence : whole.evidence };
+    }
     const found = bisect(history, whole.evidence, checkPrefix);
     const isEarly = history.some(
       ({ index, timeUs }) => index === found.entry && timeUs <= chaosEndUs(context.settings),

@@ -60,7 +60,7 @@ function commandText({ write, session, sequence }: KvAppliedRecord): string {
 }
 
 function resultText(result: KvAppliedRecord["result"]): string {
-  if (result === null) return "rejects it as an old request";
+  if (result === null) return "refuses it";
   if (result.isRepeated) return "recognizes a retry and repeats the result";
   return result.isSwapped ? "takes effect" : "finds another value";
 }

@@ -82,7 +82,8 @@ export class Service {
     const isSwapped = "result" in outcome && outcome.result === true;
     if (this.#applied.hasSubscribers) {
       const result = "result" in outcome ? { isSwapped, isRepeated } : null;
-      this.#applied.publish({ index, session, sequence, write, result, values: () => new Map(state.values) });
+      const error = "error" in outcome && { error: String(Object(outcome.error).message) };
+      this.#applied.publish({ index, session, sequence, write, result, ...error, values: () => new Map(state.values) });
     }
     this.#finish(session, sequence, "result" in outcome ? "ok" : "unknown-session", { isSwapped });
   }

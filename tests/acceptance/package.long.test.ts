@@ -153,7 +153,7 @@ test("lesson ends with a small failure, its reason and its page", async () => {
   const output = await project.expect("seedbed lesson");
   for (const line of [
     "shrunk from 2 faults, 200 operations, 2 clients, 3 nodes, chaos phase 1.58 s",
-    "This run needs 1 lost message. 20 of 20 reruns with other timing from various points after 1714.000",
+    "This run needs 1 lost message. It fails in 20 of 20 reruns with this fault, and in 0 without it.",
     "659.075 ms  #6   n1 loses its copy message to n2 (message fault)  <- fault",
     "1721.398 ms  #13  c1 completes read -> null  <- violation",
   ])

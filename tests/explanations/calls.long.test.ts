@@ -82,7 +82,8 @@ test("a call that hangs has the request that got no reply, and the connections a
   });
   const { text, follow } = await explained(subject, [call("add", "e70")]);
   expect(text).toMatch(/c1 calls add\("e70"\).*c1 to a: GET \/info -> no reply\n.*ECONNRESET.*c1 connects to a:80/s);
-  expect(text).not.toContain("a sends no new message");
+  // The server's last message is a reply, which has no step of its own.
+  expect(text).toContain("a: has sent nothing since 375.000 ms");
   expect(follow).toBe("op1");
 });
 

@@ -108,8 +108,8 @@ test("an invariant has the changes that set the values which it compared, and th
   const subject = workload({ ...list, servers: { n1: server, n2: server }, invariants: { isCopied } });
   const adds = Array.from({ length: 30 }, (_, i) => call("add", `i${50 + i}`, 1000));
   const { text } = await explained(subject, adds);
-  expect(text).toMatch(/c1 to n1: add\("i70"\).*n1 has changed its state: items.i70 true.*c1 completes add "i70"/s);
-  expect(text).toMatch(/n2 runs a timer.*\nn2 has changed its state: items.i70 true→absent\nn2 violates isCopied/);
+  expect(text).toMatch(/c1 to n1: add\("i70"\).*n1 [^\n]*changes: items.i70 true.*c1 completes add "i70"/s);
+  expect(text).toMatch(/n2 runs a timer.*\nn2 changes: items.i70 true→absent\nn2 violates isCopied/);
 });
 
 test("an uncaught error has its whole stack", async () => {
@@ -135,5 +135,7 @@ test("a reply has its time of arrival if its caller has received another listed 
   const { text } = await explained(workload({ ...list, servers: { n1: server, n2: server }, assert }), [
     call("add", "i70"),
   ]);
-  expect(text).toMatch(/n1 to n2: add\("i70"\) -> \S+ \(the reply arrives at [\d.]+ ms\)\nn2 to n1: ping\(\) -> \S+\n/);
+  expect(text).toMatch(
+    /n1 to n2: add\("i70"\) -> \S+ \(the reply arrives at [\d.]+ ms\)\nn2 to n1: ping\(\) -> \S+( \(and .*)?\n/,
+  );
 });

@@ -98,7 +98,7 @@ test("the violation is the result that the heading names, also if only a later o
   });
   const { text } = await explained(subject, [{ ...call("take", "slow"), process: 1 }, call("take", "quick", 50_000)]);
   expect(text).toMatch(
-    /c1 completes take "quick" -> false <- violation\nc2 completes take "slow" -> false <- afterwards\nLater, /,
+    /take\("slow"\) -> false \(the reply is sent at .*\nc1 completes take "quick" -> false <- violation\n/s,
   );
 });
 

@@ -22,8 +22,13 @@ const CHECKS: readonly Check[] = [
       strikesOf(outcome).some(({ timeUs, data }) => timeUs === usOf(at) && data!["kind"] === kind),
   ],
   [
-    /^(\S+) sends no new message after ([\d.]+) ms/,
+    /^(\w+)[^:]*: .*has sent nothing since ([\d.]+) ms/,
     ([host, at], run) => sendsOf(run, host).at(-1)?.timeUs === usOf(at),
+  ],
+  [
+    /^(\S+) has had no successful call since it invoked .* at ([\d.]+) ms(?:;|$)/,
+    ([host, at], { trace }) =>
+      !trace.some((each) => each.host === host && each.action === "client.ok" && each.timeUs > usOf(at)),
   ],
   [
     /^(\S+) sends nothing between ([\d.]+) ms and the error at ([\d.]+) ms/,

@@ -49,6 +49,19 @@ test("a plain queue has the verdicts of brute force on the built-in one", () => 
   fc.assert(property, { numRuns: sweep(300, 10_000) });
 });
 
+test("a failure names the calls that made the wrong result, although later calls have replaced it", () => {
+  const model = {
+    initial: () => ({ value: 0 }),
+    set: (state, value) => void (state.value = value),
+    add: (state, amount) => void (state.value += amount),
+    get: (state) => state.value,
+  };
+  const sets = [2000, 3000, 4000, 5000, 6000, 7000].map((value) => ["set", value]);
+  const { evidence } = check(model, [["set", 1000], ["set", 9000], ["add", 8], ...sets, ["get", null, 1008]]);
+  const named = evidence.proof.filter(({ call }) => evidence.named.calls.includes(call));
+  expect(named.map(({ f, input }) => `${f} ${input}`)).toEqual(["set 1000", "add 8", "set 7000"]);
+});
+
 test("a failure has the call, both results, and only the calls that changed the expected one", () => {
   const model = { initial: () => new Map(), put: (all, k, v) => void all.set(k, v), get: (all, k) => all.get(k) };
   const { evidence } = check(model, [

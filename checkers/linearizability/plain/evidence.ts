@@ -15,6 +15,11 @@ const FORMER_KIND = "a result differs from the model";
  * `overlapping` calls among them, and the state changes `searched` for causes.
  */
 const CALLS = { shown: 6, concurrent: 2, overlapping: 2, searched: 200 };
+/** Limits on the search for the calls that made a wrong result: where it starts, what it tries, and how long. */
+const SOURCES = { states: 12, calls: 16, length: 3, runs: 2000 };
+
+/** A state of the model, with the last calls that led to it. */
+type Reached = { readonly state: State; readonly calls: readonly Operation[] };
 
 /**
  * Builds the evidence for a call whose result the model cannot explain. If the model threw for that call, returns its
@@ -41,8 +46,16 @@ export function evidenceOf(
   const causes = (relevant.length > 0 ? relevant : changes).map((i) => path[i]!.operation).reverse();
   // Also list concurrent calls: the failing call may be legal by itself, and only contradict one of them.
   const rivals = path.flatMap(({ operation: it }) => (!it.isPending && it.return > failing.call ? [it] : []));
+  const earlierReads = new Set(path.flatMap(({ operation }, i) => (stateAt(i) === stateAt(i - 1) ? operation : [])));
   const earlier = part.filter((each) => each !== failing && each.call < failing.return);
-  const nearest = [...causes.slice(0, 1), ...rivals.slice(-CALLS.concurrent), ...causes.slice(1, 2)];
+  const starts = [...changes, -1].toSorted((x, y) => y - x).slice(0, SOURCES.states);
+  const sources = sourcesOf(
+    failing,
+    starts.map((i) => ({ state: stateAt(i), calls: i < 0 ? [] : [path[i]!.operation] })),
+    earlier.filter((each) => !earlierReads.has(each)).slice(-SOURCES.calls),
+    steps,
+  );
+  const nearest = [...sources, ...causes.slice(0, 1), ...rivals.slice(-CALLS.concurrent), ...causes.slice(1, 2)];
   const suspects = overlapping(earlier, [...nearest, failing]).slice(0, CALLS.overlapping);
   const listed = earlier.length <= CALLS.shown ? earlier : [...new Set([...nearest, ...suspects, ...causes])];
   const { f, output: actual, key } = failing;
@@ -54,11 +67,41 @@ export function evidenceOf(
     signatureLine: FORMER_KIND,
     formerKind: FORMER_KIND,
     proof: [...listed.slice(0, CALLS.shown), failing].sort((x, y) => x.call - y.call),
+    ...(sources.length > 0 && {
+      named: { values: [], keys: [], calls: [...new Set([...sources, ...causes.slice(0, 1)])].map(({ call }) => call) },
+    }),
     details: { failing: failing.id, actual, ...(expected !== undefined && { expected }) },
   };
   const isCut = expected !== undefined && [actual, expected].some((each) => show(each).endsWith("..."));
   const kinds = [`a result of ${f} differs from the model`];
   return withMismatch(evidence, { kinds, differences: isCut ? [{ about: call, actual, expected }] : [] });
+}
+
+/**
+ * Returns the fewest calls after which the model gives the result of `failing`, whatever their own results and times.
+ * They are likely to have made that result in the system. Returns none if the search finds no such calls.
+ */
+function sourcesOf(
+  failing: Operation,
+  starts: readonly Reached[],
+  calls: readonly Operation[],
+  steps: Steps,
+): readonly Operation[] {
+  const meter = new Meter({ stepsMax: Infinity, bytesMax: Infinity });
+  const queue = [...starts];
+  const seen = new Set(starts.map(({ state }) => state.fingerprint));
+  let runs = 0;
+  for (const { state, calls: made } of queue) {
+    if (steps.firstBranch(state, failing, meter).next !== undefined) return made;
+    for (const call of made.length < SOURCES.length ? calls.toReversed() : []) {
+      if (made.includes(call) || runs++ > SOURCES.runs) continue;
+      const next = steps.effectOf(state, call, meter);
+      if (next === undefined || seen.has(next.fingerprint)) continue;
+      seen.add(next.fingerprint);
+      queue.push({ state: next, calls: [...made, call] });
+    }
+  }
+  return [];
 }
 
 /**

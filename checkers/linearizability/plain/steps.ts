@@ -145,7 +145,19 @@ export class Steps {
     return this.#run(state, operation, () => 0, meter);
   }
 
-  #run(state: State, operation: Operation, choose: (count: number) => number, meter: Meter): Branch {
+  /** Like `firstBranch`, but returns the state after the call, even if the model rejects the call's result. */
+  effectOf(state: State, operation: Operation, meter: Meter): State | undefined {
+    this.#areCallsDistinct = true;
+    return this.#run(state, operation, () => 0, meter, true).next;
+  }
+
+  #run(
+    state: State,
+    operation: Operation,
+    choose: (count: number) => number,
+    meter: Meter,
+    isAnyLegal = false,
+  ): Branch {
     const { f, input, output, isPending } = operation;
     const { echoes, fits } = this.#options;
     const plain = this.#plain;
@@ -191,7 +203,7 @@ export class Steps {
           isSameInAnyOrder(returned, expected, output);
     }
     if (thrown !== undefined) return { thrown };
-    if (!isLegal) return found;
+    if (!isLegal && !isAnyLegal) return found;
     const next = stateOf(value, state);
     if (next.bytes > state.bytes) meter.spend(Math.floor((next.bytes - state.bytes) / COST.bytesPerStep));
     return { next, ...found };

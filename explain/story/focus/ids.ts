@@ -32,7 +32,7 @@ const PLAIN_MAX = 120;
 const TOKEN = /"\w+":(?:\d+(?![\d.])|"[\w.:@/-]*\d[\w.:@/-]*"|\[\d+,"?\w+"?\]|\{"\w+":\d+,"\w+":"?\w+"?\})|[{}]/g;
 
 /** Returns the ids of `value`, starting with those that are nearest to it in its messages and records. */
-export function idsOf(value: string, lines: readonly Line[], { written, keys, otherKeys }: Focus): Id[] {
+export function idsOf(value: string, lines: readonly Line[], { written, keys, otherKeys, until }: Focus): Id[] {
   const steps = lines.filter(({ sort }) => sort !== "operation" && sort !== "connection" && sort !== "sentence");
   const names = new Set([
     value,
@@ -43,7 +43,9 @@ export function idsOf(value: string, lines: readonly Line[], { written, keys, ot
     ...lines.map(({ host }) => host),
   ]);
   const found = new Map<string, Id & { readonly depth: number }>();
-  for (const { data, at } of steps.filter((line) => hasName(line.data, value)).slice(0, CARRIERS_MAX))
+  // A read after the violation may return the value next to its own id, which is no id of the value.
+  const carriers = steps.filter(({ at, data }) => at <= until && hasName(data, value));
+  for (const { data, at } of carriers.slice(0, CARRIERS_MAX))
     for (const [depth, fields] of fieldsAround(value, data.replaceAll('\\"', '"')).entries())
       for (const field of fields) {
         const word = /^(?:"\w+":)?"?([^"]*)"?$/.exec(field)?.[1] ?? field;

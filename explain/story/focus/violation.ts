@@ -31,12 +31,13 @@ export function errorSentences({ outcome, uncaught }: Recording): string[] {
 }
 
 const OPERATIONS_MAX = 3;
+const NAMED_MAX = 5;
 
 /**
- * Returns at most `max` operations of the proof: the violation and those that the evidence names, then the latest
- * others. Operations that share the violation's first argument are preferred.
+ * Returns a few operations of the proof, or at most `max`: the violation and those that the evidence names, then the
+ * latest others. Operations that share the violation's first argument are preferred.
  */
-export function shownProof(evidence: Evidence, max: number = OPERATIONS_MAX): Evidence["proof"] {
+export function shownProof(evidence: Evidence, max?: number): Evidence["proof"] {
   const { proof, named } = evidence;
   const violation = violatingOperation(evidence);
   const [key = null] = [violation?.input].flat();
@@ -46,7 +47,9 @@ export function shownProof(evidence: Evidence, max: number = OPERATIONS_MAX): Ev
       : named?.calls.includes(each.call)
         ? 2
         : Number(key !== null && [each.input].flat().includes(key));
-  const best = proof.toSorted((x, y) => rankOf(x) - rankOf(y)).slice(-max);
+  const best = proof
+    .toSorted((x, y) => rankOf(x) - rankOf(y))
+    .slice(-(max ?? Math.max(OPERATIONS_MAX, Math.min(proof.filter((each) => rankOf(each) > 1).length, NAMED_MAX))));
   return proof.filter((each) => best.includes(each));
 }
 

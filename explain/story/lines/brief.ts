@@ -1,8 +1,8 @@
 /** Shortens the text of a message or record to a given length. */
 import { withEnds, withShortLists } from "../../../sim/short-text.ts";
-import { cutAround } from "../requests/exchanges.ts";
 import { hasName } from "./line.ts";
-import { WHOLE_MAX } from "./words.ts";
+import { pruned } from "./prune.ts";
+import { cutAround, WHOLE_MAX } from "./words.ts";
 
 const UNSPACED_MAX = 64;
 /** Number of leading characters that are always kept, because they show the kind of message. */
@@ -17,8 +17,9 @@ const GAP_MIN = 12;
 export function brief(text: string, length: number, values: readonly string[], earlier?: string): string {
   if (length === WHOLE_MAX) return withEnds(withShortLists(text, length, values), length);
   const plain = plainOf(withShortLists(text, length, values), values);
-  const isCut = plain.length > length && earlier !== undefined;
-  return cutAround(isCut ? withoutSame(plain, plainOf(earlier, values), length, values) : plain, length, values);
+  const short = pruned(plain, length, values);
+  const isCut = short.length > length && earlier !== undefined;
+  return cutAround(isCut ? withoutSame(short, plainOf(earlier, values), length, values) : short, length, values);
 }
 
 /**
@@ -26,7 +27,8 @@ export function brief(text: string, length: number, values: readonly string[], e
  * visible.
  */
 export function latestOf(text: string, length: number, values: readonly string[]): string {
-  const whole = length === WHOLE_MAX ? text : plainOf(withShortLists(text, length, values), values);
+  const whole =
+    length === WHOLE_MAX ? text : pruned(plainOf(withShortLists(text, length, values), values), length, values);
   if (whole.length <= length) return whole;
   const endOf = (kept: number): string => whole.slice(-kept).replace(/^\S{0,40} /, "");
   const earlier = values.filter((value) => hasName(whole, value) && !hasName(endOf(length), value));

@@ -44,21 +44,22 @@ export function faultLinesOf(
   const relevanceOf = ({ places: [from = 0, to = from] }: FaultLine): number =>
     Number(affected.some(({ at }) => at > from && at < to));
   const spare = others.filter((index) => !suspects.flat().includes(index));
-  return [[spare], suspects].flatMap((some) =>
-    some
-      .flatMap((suspect) => strikesOf(suspect, outcome.trace))
+  // Each needed fault of the plan has a step. Only lost messages and the other faults may be too many.
+  const groups = [spare, ...suspects].map((suspect) =>
+    strikesOf(suspect, outcome.trace)
       .map((strike) => {
         const { places, text, actors } = wordsOf(outcome, outcome.trace.indexOf(strike));
         const line = lineAt(outcome.trace, places[0]!, "fault", text);
         const change =
           actors && lines.find(({ at, changes }) => at > line.at && at < until && actors.includes(changes!));
-        return { line, places, change, isNeeded: some === suspects, isAction: actors !== undefined };
+        return { line, places, change, isNeeded: suspect !== spare, isAction: actors !== undefined };
       })
-      .filter(({ line }) => line.at < until)
+      // A needed fault may follow the violating call, and undo what that call saw.
+      .filter(({ line, isNeeded }) => line.at < until || isNeeded)
       .sort((x, y) => relevanceOf(x) - relevanceOf(y))
-      .slice(-FAULTS_MAX)
-      .sort((x, y) => x.line.at - y.line.at),
+      .slice(-FAULTS_MAX),
   );
+  return groups.flat().sort((x, y) => x.line.at - y.line.at);
 }
 
 /**

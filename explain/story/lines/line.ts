@@ -40,6 +40,8 @@ export type Line = Place & {
   readonly sentence?: Sentence;
   /** The paths of the values that changed, if the line shows a change of the state that a host exposes. */
   readonly leaves?: readonly string[];
+  /** The index of the line's trace record, if the line is placed elsewhere. */
+  readonly record?: number;
   readonly file?: FileChange;
   /** True if this file change was still unsynced at a power loss that destroyed changes of its kind (data or names). */
   readonly isUnsynced?: boolean;
@@ -116,7 +118,8 @@ export function placeOf({ at, event, timeUs, host }: Pick<Report, keyof Place | 
 }
 
 /** Returns the trace record that a line describes. A line without a record gets the last record before that line. */
-export function recordOf({ at, event, host, file, origin }: Line, trace: readonly TraceRecord[]): StepRecord {
+export function recordOf({ at, event, host, file, origin, record }: Line, trace: readonly TraceRecord[]): StepRecord {
+  if (record !== undefined) return { record };
   const isOwn = (index: number, action: string): boolean =>
     trace[index]?.event === event && trace[index].host === host && trace[index].action.startsWith(action);
   // Find the trace record of the line's observation, which is at `report.at - 1` and exists only if the observation

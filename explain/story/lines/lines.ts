@@ -6,7 +6,7 @@ import { MID_JOB } from "../../../nemesis/draw/job-kills.ts";
 import { ACKNOWLEDGED } from "../../../nemesis/draw/storms/joint-crashes.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
 import { STATE } from "../../../sim/channel.ts";
-import { isOfClient, isRecord, recordsOf, type Trace, typed } from "../../../sim/trace-records.ts";
+import { isOfClient, isRecord, type Trace, typed } from "../../../sim/trace-records.ts";
 import type { Recording, Report } from "../../reruns/recording.ts";
 import { reconnectionsIn } from "../../trace/breaks.ts";
 import { describeRecord } from "../../trace/describe.ts";
@@ -55,26 +55,15 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   const worded = new Set(reports.flatMap(({ kind, sentences }) => (sentences.length > 0 ? kind : [])));
   const isPlain = ({ kind }: Report): boolean =>
     !isNarrated && !worded.has(kind) && !OWN_KINDS.includes(kind) && !JOURNAL_MARK.test(kind);
-  // If an invariant was violated, the hosts' exposed states get their lines from `stateLines`, which shows every
-  // change. `stepsOf` might omit a change that the invariant has read.
   const { compared } = focus;
-  const plain = reports.filter((report) => isPlain(report) && (compared === undefined || report.kind !== STATE));
+  const plain = reports.filter((report) => isPlain(report) && report.kind !== STATE);
   const { steps } = stepsOf({ ...recording, reports: plain }, inferSchemas(plain));
-  const firstStates = new Map(plain.toReversed().flatMap((each) => (each.kind === STATE ? [[each.host, each]] : [])));
-  const deliveries = new Map(recordsOf(outcome.trace, "net.deliver", "net.data").map(({ event, at }) => [event, at]));
+  const hasStates = compared !== undefined || (!isNarrated && !worded.has(STATE));
   const own = [
     ...sentenceLines(recording),
     ...restartLines(outcome.trace),
-    ...(compared === undefined ? [] : stateLines(typed(outcome.trace), compared, focus.values)),
-    ...steps.flatMap((step) => {
-      const line = stepLine(step, focus.values);
-      if (line === null || step.facts.some(({ report }) => report?.kind !== STATE)) return line ?? [];
-      // Omit a host's initial state, because it is the same in every run.
-      if (step.received === null && firstStates.get(step.host) === step.facts[0]!.report) return [];
-      // Place the state change right after the delivery that caused it. The state is read at the end of the event, so
-      // the change would otherwise appear after the replies.
-      return step.received === null ? line : { ...line, at: deliveries.get(step.event)! + 0.5 };
-    }),
+    ...(hasStates ? stateLines(typed(outcome.trace), compared ?? [], focus.values) : []),
+    ...steps.flatMap((step) => stepLine(step, focus.values) ?? []),
     ...(isNarrated ? [] : [...journalLines(recording, focus.values), ...fileLines(recording, focus.values)]),
   ];
   // If a server reports or stores its own state changes, do not also count the requests that it receives as changes.
@@ -86,6 +75,18 @@ export function linesOf(recording: Recording, focus: Named, isNarrated = false):
   return [...own, ...others.filter(({ sort }) => !isNarrated || sort !== "connection"), ...messages].sort(
     (x, y) => x.at - y.at,
   );
+}
+
+/** Returns a line for each mark that has no sentence. In a stalled run, they may repeat without any other trace. */
+export function markLines(recording: Recording): Line[] {
+  const reports = recording.reports.filter(
+    ({ kind, fields, sentences }) => fields === null && sentences.length === 0 && !OWN_KINDS.includes(kind),
+  );
+  const { steps } = stepsOf({ ...recording, reports }, new Map());
+  const lines = steps.flatMap(
+    (step) => stepLine({ ...step, facts: step.facts.filter(({ report }) => report) }, []) ?? [],
+  );
+  return lines.map((line) => ({ ...line, changes: undefined }));
 }
 
 /** Returns a line for the first `host.agree` call of each key, or only of `key` if given. */

@@ -11,7 +11,8 @@ const ECHOED: readonly Line["sort"][] = ["message", "receipt", "stored", "senten
  */
 const SERIAL = new RegExp(`${MESSAGE_ID.source}|[\\d.]{10,}`, "g");
 
-function contentsOf({ data, sort, shape, message, isUnsynced, source }: Line): string {
+/** Returns a key that is equal for lines which differ only in their hosts, times and ids. */
+export function contentsOf({ data, sort, shape, message, isUnsynced, source }: Line): string {
   // A late message's line shows its arrival time, so late messages are equal only if they arrive together.
   const fate = message?.fates.includes("late") ? message.deliveries.map(({ at }) => at) : message?.fates;
   // Ignore the source line of a message, since retries often come from another line. A write from another line may be a
@@ -82,8 +83,8 @@ export function withRepeats(
       before?.contents === contents &&
       !faults.some(isBetween) &&
       !losses.some((each) => isBetween(each.at) && involves(line, each.host));
-    open.set(key, isRepeat ? before : { contents, first: { ...line, repeats: [] } });
-    if (isRepeat) before.first.repeats.push(line);
+    open.set(key, isRepeat ? before : { contents, first: { ...line, repeats: [...(line.repeats ?? [])] } });
+    if (isRepeat) before.first.repeats.push({ ...line, repeats: [] }, ...(line.repeats ?? []));
     return isRepeat ? [] : open.get(key)!.first;
   });
 }

@@ -14,7 +14,7 @@ import { brief } from "./brief.ts";
 import { changesNothing } from "../requests/exchanges.ts";
 import type { Focus } from "../focus/focus.ts";
 import { groupedBy } from "../state/schemas.ts";
-import { type Line, lineAt, MESSAGE_ID, shapeOf } from "./line.ts";
+import { hasName, type Line, lineAt, MESSAGE_ID, shapeOf } from "./line.ts";
 import { listed, ms, TEXT_MAX, WHOLE_MAX } from "./words.ts";
 
 /** Reports whether each message of a run was on time, late or lost. */
@@ -95,7 +95,7 @@ export function messageLines(
       return { ...lineAt(trace, at, "receipt", ""), ...facts, words, isTrouble };
     }),
   );
-  return [...groups.map((group) => sendingLine(trace, group, fates, abbreviate)), ...receipts];
+  return [...groups.map((group) => sendingLine(trace, group, fates, abbreviate, values)), ...receipts];
 }
 
 function fatesOf(trace: readonly TraceRecord[], sent: readonly Message[]): Fates {
@@ -144,6 +144,7 @@ function sendingLine(
   group: readonly Message[],
   fatesOfRun: Fates,
   abbreviate: Abbreviate,
+  values: readonly string[],
 ): Line {
   const first = group[0]!;
   const { at, from, to, isRequest, reply, record } = first;
@@ -162,7 +163,11 @@ function sendingLine(
     const waitedUs = reply.record.timeUs - trace[first.arrivals[0] ?? at]!.timeUs;
     const isSlow = waitedUs > (record.action === "net.send" && record.data.type === RPC_HELLO ? LATE_US / 10 : LATE_US);
     const sent = isSlow ? ` (the reply is sent at ${ms(reply.record.timeUs)})` : "";
-    return ` -> ${answered(length === WHOLE_MAX ? length : REPLY_MAX)}${sent}${fatesOfRun.text(reply, length, "the reply ")}`;
+    // A reply with a value of the violation also gets the room that its request leaves.
+    const room = values.some((value) => hasName(answer ?? "", value))
+      ? length + REPLY_MAX - said(length).length
+      : REPLY_MAX;
+    return ` -> ${answered(length === WHOLE_MAX ? length : room)}${sent}${fatesOfRun.text(reply, length, "the reply ")}`;
   };
   const words = (length = TEXT_MAX): string => {
     if (isRequest) return `${from} to ${to}: ${said(length)}${fatesOfRun.text(first, length)}${replyText(length)}`;

@@ -1,6 +1,7 @@
 /** Builds a line for each change of the state that a host exposes to invariants, with exactly the values that changed. */
 import { STATE } from "../../../sim/channel.ts";
-import type { Trace } from "../../../sim/trace-records.ts";
+import { recordsOf, type Trace } from "../../../sim/trace-records.ts";
+import { ownType } from "../../trace/rpc-calls.ts";
 import { type Compared, isWithin } from "../focus/compared.ts";
 import { groupedBy } from "../state/schemas.ts";
 import { brief } from "./brief.ts";
@@ -17,16 +18,16 @@ type Change = { readonly leaf: string; readonly before: string | undefined; read
 export function stateLines(trace: Trace, compared: readonly Compared[], values: readonly string[]): Line[] {
   const states = new Map<string, Map<string, string>>();
   const booted = new Set<string>();
-  return trace.flatMap(({ action, host, data }, at): Line | [] => {
+  const deliveries = new Map(
+    recordsOf(trace, "net.deliver", "net.data").map((each) => [`${each.event} ${each.host}`, each]),
+  );
+  return trace.flatMap(({ action, event, host, data }, at): Line | [] => {
     if (action === "host.boot") booted.add(host);
     if (action !== "host.observe" || data.observed !== STATE) return [];
     const { observed: _, $removed = [], ...fields } = data as { [leaf: string]: unknown; $removed?: string[] };
     // The first state record after a boot has the whole state. Later records have only the changes.
     const isWhole = booted.delete(host);
     const isInitial = isWhole && !states.has(host);
-    // The line says "has changed", because the state is read only at the end of an event. The change may have happened
-    // before the messages that the event sent.
-    const later = isWhole ? "first reports its state after the restart, with the changes" : "has changed its state";
     const state = states.get(host) ?? new Map<string, string>();
     states.set(host, state);
     const changes = [...new Set([...Object.keys(fields), ...(isWhole ? state.keys() : $removed)])]
@@ -40,13 +41,26 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
       ({ before, after }) => !/^(\[\]|\{\})$/.test(before ?? after ?? "") || (before && after),
     );
     // An explanation needs an initial state only if the invariant compared a part of it.
-    const isIdle = isInitial && compared.length > 0 && !changes.some(isCompared);
+    const isIdle = isInitial && !changes.some(isCompared);
     if (shown.length === 0 || isIdle) return [];
     const text = textOf(shown.sort((x, y) => isCompared(y) - isCompared(x)));
+    // The state is read at the end of the event. Place its change right after the delivery that caused it, since it
+    // would otherwise appear after the replies.
+    const delivery = deliveries.get(`${event} ${host}`);
+    const from = delivery && (delivery.action === "net.deliver" ? delivery.data.from : delivery.data.peer);
+    const type = (delivery?.action === "net.deliver" && ownType(delivery.data)) || "data";
+    const lead = isInitial
+      ? "starts with the state"
+      : isWhole
+        ? "has changed since before its restart"
+        : delivery
+          ? `gets ${type} from ${from}, and changes`
+          : "changes";
     return {
       ...lineAt(trace, at, "observation", ""),
+      ...(from !== undefined && { at: delivery!.at + 0.5, peers: [from], record: at }),
       words: (length = TEXT_MAX) =>
-        `${host} ${isInitial ? "starts with the state" : later}: ${brief(text, length, values)}`,
+        `${host} ${lead}: ${brief(`{${text}}`, length + 2, values).replace(/^\{|\}$/g, "")}`,
       data: text,
       shape: shapeOf(`state ${text}`),
       changes: host,
@@ -55,16 +69,22 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
   });
 }
 
-/** Formats changes, such as `term 2→3, log[2] {term 3, value "x"}, votes.n1 true→absent`. */
-function textOf(changes: readonly Change[]): string {
-  const parentOf = ({ leaf }: Change): string => leaf.replace(/\.\w+$/, "");
-  const one = (name: string, { before, after = "absent" }: Change): string =>
-    `${name} ${before === undefined ? "" : `${before}→`}${after}`;
-  return [...groupedBy(changes, parentOf)]
-    .map(([parent, own]) =>
-      own.length === 1
-        ? one(own[0]!.leaf, own[0]!)
-        : `${parent} {${own.map((each) => one(each.leaf.slice(parent.length + 1), each).trim()).join(", ")}}`,
-    )
-    .join(", ");
+/** Formats changes, such as `term 2→3, log[2] {term 3, value "x"}`. Changes under one path name it only once. */
+function textOf(changes: readonly Change[], depth = 0): string {
+  const groups = groupedBy(changes, ({ leaf }) => partsOf(leaf)[depth] ?? "");
+  const texts = [...groups.values()].map((own) => {
+    const { leaf, before, after = "absent" } = own[0]!;
+    const parts = partsOf(leaf);
+    const split = parts.findIndex((part, i) => own.some((each) => partsOf(each.leaf)[i] !== part));
+    const shared = split < 0 ? parts.length : split;
+    const name = parts.slice(depth, shared).join("").replace(/^\./, "");
+    const change = own.length > 1 ? `{${textOf(own, shared)}}` : `${before === undefined ? "" : `${before}→`}${after}`;
+    return `${name} ${change}`.trim();
+  });
+  return texts.join(", ");
+}
+
+/** Splits a path such as `log[2].term` into `log`, `[2]` and `.term`. */
+function partsOf(leaf: string): string[] {
+  return leaf.match(/\["(?:[^"\\]|\\.)*"\]|[.[]?[^.[]+|./g) ?? [];
 }

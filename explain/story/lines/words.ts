@@ -18,6 +18,27 @@ export function cut(text: string, length: number): string {
   return text.length > length ? `${text.slice(0, length - 1)}…` : text;
 }
 
+/** Shortens `text` to `length` characters, keeping its start and the first occurrence of each of `values`. */
+export function cutAround(text: string, length: number, values: readonly string[]): string {
+  if (text.length <= length) return text;
+  const places = values.flatMap((value) => {
+    const at = text.search(new RegExp(`(?<![^\\W_])${value.replace(/\W/g, "\\$&")}(?![^\\W_])`));
+    return at < 0 ? [] : { from: at, to: at + value.length };
+  });
+  if (places.every(({ to }) => to < length)) return cut(text, length);
+  // Keep the start of the text, which shows its kind, and each value. Shrink the margins around the values until all
+  // fit.
+  for (let margin = length >> 1; ; margin -= 2) {
+    let kept = text.slice(0, length >> 2);
+    let end = length >> 2;
+    for (const { from, to } of places.sort((x, y) => x.to - y.to)) {
+      kept += (from - margin > end ? "…" : "") + text.slice(Math.max(end, from - margin), to + margin);
+      end = Math.max(end, to + margin);
+    }
+    if (kept.length < length || margin < 2) return cut(end < text.length ? `${kept}…` : kept, length);
+  }
+}
+
 export function ms(us: number): string {
   return `${(us / 1000).toFixed(3)} ms`;
 }
@@ -51,7 +72,7 @@ function factsText(all: readonly Fact[], lengthMax: number, values: readonly str
     })),
   );
   const textOf = ({ fact, details }: Shown, i: number): string => {
-    const text = details.map((detail) => cut(detailText(detail), DETAIL_MAX)).join(", ");
+    const text = details.map((detail) => cutAround(detailText(detail), DETAIL_MAX, values)).join(", ");
     // State changes that follow a named step are listed without the name of their observation.
     if (!fact.isNamed && shown.slice(0, i).some((each) => each.fact.isStep)) return text;
     return text === "" ? fact.head : `${fact.head} (${text})`;

@@ -7,7 +7,7 @@ import { shownOf } from "../../../servers/decoders.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { type Decoded, typed } from "../../../sim/trace-records.ts";
 import { STILL_OPEN } from "../../trace/messages.ts";
-import { cut } from "../lines/words.ts";
+import { cutAround } from "../lines/words.ts";
 
 export type Exchange = {
   /** The trace record that sent the request, normally a `net.write`. `at` is its index in the trace. */
@@ -101,26 +101,6 @@ export function exchangeText({ record, request, response }: Exchange, values: re
   const { to, code } = record.data;
   const reply = response === null ? "no response" : cutAround(response, 90, values);
   return `${record.host} to ${to}: ${cutAround(request, 190, values)} -> ${reply}${code === undefined ? "" : `  at ${code}`}`;
-}
-
-export function cutAround(text: string, length: number, values: readonly string[]): string {
-  if (text.length <= length) return text;
-  const places = values.flatMap((value) => {
-    const at = text.search(new RegExp(`(?<![^\\W_])${value.replace(/\W/g, "\\$&")}(?![^\\W_])`));
-    return at < 0 ? [] : { from: at, to: at + value.length };
-  });
-  if (places.every(({ to }) => to < length)) return cut(text, length);
-  // Keep the start of the text, which shows its kind, and each value. Shrink the margins around the values until all
-  // fit.
-  for (let margin = length >> 1; ; margin -= 2) {
-    let kept = text.slice(0, length >> 2);
-    let end = length >> 2;
-    for (const { from, to } of places.sort((x, y) => x.to - y.to)) {
-      kept += (from - margin > end ? "…" : "") + text.slice(Math.max(end, from - margin), to + margin);
-      end = Math.max(end, to + margin);
-    }
-    if (kept.length < length || margin < 2) return cut(end < text.length ? `${kept}…` : kept, length);
-  }
 }
 
 /** Returns a key for grouping similar requests: the client, the server, and the request without its values. */

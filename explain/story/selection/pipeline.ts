@@ -15,16 +15,19 @@ import { silenceNote } from "./blamed-call.ts";
 import { choose } from "./choose.ts";
 import { latenessOf, replyArrivalText } from "./deciding.ts";
 import { faultLinesOf, unmarkedNote } from "../lines/fault-lines.ts";
+import { linksOf } from "../lines/calls.ts";
 import { KINDS_MAX } from "../lines/file-lines.ts";
 import { type Focus, focusOf } from "../focus/focus.ts";
 import { hasName, involves, type Line, recordOf } from "../lines/line.ts";
-import { linesOf } from "../lines/lines.ts";
+import { linesOf, markLines } from "../lines/lines.ts";
 import { NOT_SYNCED } from "./lost-data.ts";
 import { membersOf, withEchoes, withRepeats } from "../lines/merge.ts";
 import { withoutIdling } from "../focus/relevance.ts";
-import { requiredIn } from "./required.ts";
+import { requiredIn, TOTAL_MAX } from "./required.ts";
 import { layerOf, rejectedIn } from "./violation-line.ts";
 import type { Findings } from "../requests/service.ts";
+import { type Loop, loopIn } from "../stalls/loop.ts";
+import { waitingLines } from "../stalls/stall.ts";
 import { silenceLines } from "../stalls/silence.ts";
 import type { TracedLine } from "../lines/sources.ts";
 import { pendingText } from "./file-steps.ts";
@@ -45,14 +48,13 @@ export type Failure = {
    * state.
    */
   readonly clients?: readonly string[];
-  /** In a stalled run, the steps in which a host first did what it then keeps repeating. */
-  readonly onsets?: readonly { readonly event: number; readonly host: string }[];
-  /**
-   * The evidence for the whole history, which the heading prints. Set if `evidence` ends at an earlier wrong result.
-   */
+  readonly nodes?: readonly string[];
+  /** The evidence for the whole history, which the heading prints. `evidence` may end at the violation. */
   readonly heading?: Evidence;
   /** The requests that explain the failure, if the scenario tests a service. */
   readonly findings?: Findings | undefined;
+  /** What the hosts keep repeating, if the failure is that something never happened. */
+  readonly loop?: Loop | undefined;
   readonly hasAllSteps?: boolean;
 };
 
@@ -73,11 +75,21 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const all = linesOf(recording, stated, isNarrated);
   const faults = faultLinesOf(outcome, suspects, findings?.faults ?? [], all, stated);
   const causal = causalTrace(outcome.trace);
-  const { lines, required, anchors, focus, room, isEnough } = requiredIn(
+  const isStalled = end === null && evidence.sort === "liveness" && !hasAllSteps;
+  const observed = isStalled && isNarrated ? [...all, ...markLines(recording)].sort((x, y) => x.at - y.at) : all;
+  const loop = isStalled
+    ? loopIn(
+        observed.filter(({ at }) => at < stated.until),
+        outcome,
+        stated,
+        causal.clients,
+      )
+    : undefined;
+  const { lines, required, anchors, extras, focus, room, isEnough } = requiredIn(
     all,
     faults,
     stated,
-    failure,
+    { ...failure, loop },
     causal,
     isNarrated,
   );
@@ -100,7 +112,17 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     focus.calls.some(({ host, from, to }) => line.at >= from && line.at <= to && involves(line, host));
   const staysAlone = (line: Line): boolean => isApart(line) || responders.has(line.host);
   const hasValue = ({ data }: Line): boolean => focus.values.some((each) => hasName(data, each));
-  const candidates = lines.filter((line) => line.sort !== "file" || required.has(line) || hasValue(line));
+  // A call that failed had no effect, unless the violation is about its value, or is that calls fail.
+  const { callOf } = linksOf(outcome, all);
+  const isRefused = (line: Line): boolean =>
+    end !== null &&
+    outcome.trace[callOf(line)?.to ?? -1]?.action === "client.fail" &&
+    !line.changes &&
+    !line.loses &&
+    !focus.values.some((each) => !focus.keys.includes(each) && hasName(line.data, each));
+  const candidates = lines.filter(
+    (line) => required.has(line) || ((line.sort !== "file" || hasValue(line)) && !isRefused(line)),
+  );
   const merged =
     candidates.length <= STEPS_MAX
       ? candidates
@@ -110,10 +132,19 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const chosen = isWhole
     ? new Set(merged)
     : choose(merged, { focus, causal, responders, required: [...required.keys()], anchors, room, isAnalysed });
-  const shown = merged.filter((line) => chosen.has(line));
+  const shown = withRepeats(
+    merged.filter((line) => chosen.has(line) && (chosen.size <= TOTAL_MAX || !extras.has(line))),
+    breaks,
+    (line) => !!required.get(line) || line.sort === "operation" || hasValue(line) || !!latenessOf(line, focus),
+  );
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, responders)];
   if (evidence.sort !== "safety" && !reportsState(failure))
-    ends.push(...silenceLines(recording, lines, shown, focus, faults));
+    ends.push(...silenceLines(recording, all, shown, focus, faults));
+  if (isStalled && findings === undefined) {
+    const nodes = (failure.nodes ?? []).toSorted((x, y) => Number(focus.hosts.has(y)) - Number(focus.hosts.has(x)));
+    // The scenario's sentences already give the final state.
+    ends.unshift(...waitingLines(recording, focus.until, nodes, !isNarrated));
+  }
   const notes = [
     ...silenceNote(recording),
     ...unmarkedNote(outcome, suspects, faults),
@@ -121,6 +152,7 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   ];
   return [
     ...shown.map((line) => marked(line, shown)),
+    ...(loop?.round ?? []).map((line): TracedLine => ({ ...stepOf(line, outcome.trace, ""), part: "loop" })),
     ...ends.map((text): StoryLine => ({ part: "end", text, step: null })),
     ...notes.map((text): StoryLine => ({ part: "note", text, step: null })),
   ];
@@ -141,7 +173,7 @@ function withFittingSentences(failure: Failure): Failure {
  * True if the nodes' own observations should be used to explain the run. If traffic is decoded, that takes more than
  * KINDS_MAX kinds of observation.
  */
-export function reportsState({ recording, clients = [] }: Pick<Failure, "recording" | "clients">): boolean {
+function reportsState({ recording, clients = [] }: Pick<Failure, "recording" | "clients">): boolean {
   const observed = recording.reports.filter(({ fields, sentences }) => fields !== null || sentences.length > 0);
   if (observed.every(({ host }) => clients.includes(host))) return false;
   const isDecoded = recording.outcome.trace.some(
@@ -154,7 +186,7 @@ export function reportsState({ recording, clients = [] }: Pick<Failure, "recordi
  * True if the scenario's sentences can explain the failure: the nodes have sentences, including the layer whose record
  * a monitor rejected.
  */
-export function isNarratedIn(failure: Pick<Failure, "recording" | "clients" | "evidence" | "end">): boolean {
+function isNarratedIn(failure: Pick<Failure, "recording" | "clients" | "evidence" | "end">): boolean {
   const { recording, clients = [] } = failure;
   const rejected = rejectedIn(failure);
   const worded = recording.reports.filter(({ host, sentences }) => sentences.length > 0 && !clients.includes(host));

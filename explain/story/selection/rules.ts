@@ -4,13 +4,13 @@
  * old values away.
  */
 import type { Trace, TypedRecord } from "../../../sim/trace-records.ts";
-import type { CausalTrace } from "../../trace/causes.ts";
+import { type CausalTrace, nodeRecordsBefore } from "../../trace/causes.ts";
 import type { Focus } from "../focus/focus.ts";
 import { shownProof } from "../focus/violation.ts";
 import { callsIn, linksOf } from "../lines/calls.ts";
 import type { FaultLine } from "../lines/fault-lines.ts";
 import { fileLines } from "../lines/file-lines.ts";
-import { type Line, lineAt } from "../lines/line.ts";
+import { hasName, type Line, lineAt } from "../lines/line.ts";
 import { agreedLines } from "../lines/lines.ts";
 import { blamedLines } from "./blamed-call.ts";
 import { consequencesOf } from "./consequences.ts";
@@ -73,6 +73,8 @@ export type Rule = {
    * list its most important lines first. Default: all of the rule's lines are shown.
    */
   readonly least?: number;
+  /** True if the rule's lines take no room from any other line, and are left out of an explanation that is full. */
+  readonly isExtra?: boolean;
 };
 
 export const FIRST_WRONG = "first wrong step";
@@ -105,12 +107,7 @@ export const RULES: readonly Rule[] = [
       (findings?.steps ?? []).map(({ at, text, mark, origin }) => [lineAt(trace, at, "finding", text, origin), mark]),
   },
   // The first occurrence of a mark or log line that a stalled host keeps repeating.
-  {
-    name: "onset of a stall",
-    lines: ({ onsets = [], before }) => onsets.map((step) => before.find((line) => isInEventOf(step, line))),
-  },
-  // What a needed crash left unsynced or interrupted, and what recovery discarded. Also the last changes in a folder
-  // that the violation names.
+  { name: "stall", applies: ({ loop }) => loop !== undefined, lines: stallLines },
   { name: "files", lines: filesOf },
   // The operations that the heading names or lists.
   { name: "named calls", applies: ({ findings }) => findings === undefined, lines: namedCalls },
@@ -119,7 +116,6 @@ export const RULES: readonly Rule[] = [
   {
     name: "lost element",
     applies: isOpen,
-    // Use `evidence`, which ends at the first wrong result, and not `heading`, which may name a later result.
     lines: ({ evidence, recording, all, focus, end, violation }) =>
       lossLines(evidence, all, linksOf(recording.outcome, all), focus).map((line) =>
         line.at === end ? (violation ?? line) : line,
@@ -139,12 +135,6 @@ export const RULES: readonly Rule[] = [
   // The last changes and reads of files that several processes use.
   { name: "contended files", applies: isOpen, lines: ({ before }) => contendedLines(before) },
   // Up to three steps after the violation that have a missing value or its id.
-  {
-    name: "afterwards",
-    applies: ({ last, isNarrated }) => last !== undefined && !isNarrated,
-    lines: ({ trails, all, focus }) => laterLines(trails, all, focus),
-  },
-  // For `calls-return` and `calls-succeed`, the call, its error and its unanswered requests.
   {
     name: "blamed call",
     lines: ({ recording, before }, required) =>
@@ -205,6 +195,13 @@ export const RULES: readonly Rule[] = [
     merging: "hosts",
     least: 0,
   },
+  {
+    name: "afterwards",
+    applies: ({ last, isNarrated }) => last !== undefined && !isNarrated,
+    lines: ({ trails, all, focus }) => laterLines(trails, all, focus),
+    least: 0,
+    isExtra: true,
+  },
 ];
 
 /** Returns the steps that the scenario flags as wrong, with their causes, or else the causes of `Case.rejected`. */
@@ -215,6 +212,13 @@ function flawLines({ before, flaws, rejected }: Case): Found[] {
   if (flaws.length === 0) return causesOf(rejected).slice(0, CAUSES_MAX.rejected);
   const causes = flaws.flatMap((line) => causesOf(line).slice(0, CAUSES_MAX.flaws / flaws.length));
   return [[flaws[0], flaws[0] === rejected ? "" : FIRST_WRONG], ...flaws, ...causes];
+}
+
+/** Returns the steps with which a stall began: the last changes with what started them, and the loop's first marks. */
+function stallLines(failed: Case): Found[] {
+  const { progress, onsets } = failed.loop!;
+  const [last] = progress;
+  return [[last, "last progress"], ...progress, ...(last ? triggerOf(last, failed) : []), ...onsets];
 }
 
 /** Returns the file operations in the folders that the violation names, and around the crashes that it depends on. */
@@ -242,16 +246,35 @@ function disputedLines(failed: Case): Found[] {
   return (key ? agreedLines(recording, key) : []).flatMap((line) => [line, ...triggerOf(line, failed)]);
 }
 
-/** Returns the operations that the violation's heading names or lists, labelled with their numbers in the heading. */
-function namedCalls({ recording, heading, evidence: own, all, end, violation }: Case): Found[] {
+/**
+ * Returns the operations that the violation's heading names or lists, labelled with their numbers in the heading. A
+ * call that made a value of the violation also has its request to a host that gave the wrong result.
+ */
+function namedCalls({ recording, heading, evidence: own, all, before, end, violation, focus, causal }: Case): Found[] {
   const evidence = heading ?? own;
   const numbers = [...(evidence.lines[0]?.matchAll(/\b(?:transaction|entry) (\d+)/g) ?? [])];
-  const entries = [...shownProof(evidence).map(({ call }) => call), ...(evidence.named?.calls ?? [])];
-  return callsIn(recording.outcome).map((call): Found => {
+  const named = evidence.named?.calls ?? [];
+  const entries = [...shownProof(evidence).map(({ call }) => call), ...named];
+  const responders = end === null ? [] : nodeRecordsBefore(causal, end).map((at) => causal.trace[at]!.host);
+  return callsIn(recording.outcome).flatMap((call): Found[] => {
     const [mark] =
       numbers.find(([, number]) => evidence.proof.length > 0 && call.entries.includes(Number(number))) ?? [];
-    if (mark === undefined && !entries.includes(call.entries[0]!)) return undefined;
-    const line = all.find(({ at, sort }) => at === call.to && sort === "operation");
-    return [line?.at === end ? (violation ?? line) : line, mark ?? ""];
+    const isNamed = named.includes(call.entries[0]!);
+    if (mark === undefined && !entries.includes(call.entries[0]!)) return [];
+    const words = call.input.flat().filter((each) => typeof each === "string" || typeof each === "number");
+    const requests = before.filter(
+      ({ at, host, message, data }) =>
+        message &&
+        host === call.host &&
+        at > call.from &&
+        at < call.to &&
+        words.every((word) => hasName(data, `${word}`)),
+    );
+    const isSource = isNamed && !evidence.named?.isLost && call.to !== end && words.length > 0;
+    const request = requests.findLast(({ peers }) => peers.some((peer) => responders.includes(peer))) ?? requests[0];
+    // The heading already says how a call ended after the violation.
+    const isShown = call.to <= focus.until || mark !== undefined || (isNamed && !request);
+    const line = all.find(({ at, sort }) => isShown && at === call.to && sort === "operation");
+    return [isSource ? request : undefined, [line?.at === end ? (violation ?? line) : line, mark ?? ""]];
   });
 }

@@ -21,7 +21,7 @@ export function settingChangesOf({ evidence, recording, before, traffic, causal,
   const lines = [...new Set(changes)].filter((line) => line !== undefined).sort((x, y) => y.at - x.at);
   const call = callsIn(recording.outcome)[invariantIn(evidence)!.call ?? -1];
   const operation = before.findLast(({ at, sort }) => sort === "operation" && (at === call?.to || at === call?.from));
-  return [operation, ...lines, ...lines.flatMap(({ at }) => startOf(at, traffic, causal))];
+  return [operation, ...lines, ...lines.flatMap(({ at, record }) => startOf(record ?? at, traffic, causal))];
 }
 
 /**

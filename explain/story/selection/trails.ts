@@ -153,5 +153,14 @@ function trailOfLost(
   const writes = stores.flatMap(({ to, line }) => (to === place.to && line.file ? line : []));
   const copies = [...new Map(writes.map((line) => [line.file!.path, line])).values()].slice(loss ? -FILES_MAX : -1);
   const fates = copies.flatMap((line) => fateOf(line, lines, loss));
-  return [place.line, log, loss, load, change, ...fates];
+  // The value may also get lost in transit: the last server to receive it then passes on its key without it.
+  const last = hopsOf(value, lines, focus.until).findLast(({ to }) => !clients.has(to));
+  const isWithout = ({ at, host, message, data }: Line): boolean =>
+    at > last!.at &&
+    host === last!.to &&
+    message !== undefined &&
+    !hasName(data, value) &&
+    focus.keys.some((key) => hasName(data, key));
+  const passed = last && last.to !== place.to ? lines.find(isWithout) : undefined;
+  return [place.line, log, loss, load, change, ...fates, passed && last?.line, passed];
 }

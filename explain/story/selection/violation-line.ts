@@ -47,14 +47,14 @@ function timedLine(lines: readonly Line[], { hosts }: Focus, { evidence, clients
   return timed ?? named.findLast(({ sentence, host }) => sentence && clients?.includes(host));
 }
 
-/** Returns the lines up to the violation, except those that repeat a fault's line or a step of `failure.findings`. */
+/** Returns the lines up to the violation, except those that a fault's line, a finding or the loop already shows. */
 export function linesBefore(
   all: readonly Line[],
   faults: readonly FaultLine[],
   { until }: Focus,
   failure: Failure,
 ): Line[] {
-  const { recording, end, findings } = failure;
+  const { recording, end, findings, loop } = failure;
   const last = end === null ? undefined : recording.outcome.trace[end]!;
   const isOwn = (line: Line): boolean => line.sort === "sentence" && isInEventOf(last, line);
   // A system may report a summary at the end of an event, after the violation in that event. If the event has no
@@ -67,7 +67,13 @@ export function linesBefore(
   // For a service, the steps show requests, which makes the lines of operations and successful connections redundant.
   const isImplied = ({ at, sort, isTrouble }: Line): boolean =>
     findings !== undefined && (taken.has(at) || sort === "operation" || (sort === "connection" && !isTrouble));
-  return all.filter((line) => (line.at < until || (isSummedUp && isOwn(line))) && !isCovered(line) && !isImplied(line));
+  return all.filter(
+    (line) =>
+      (line.at < until || (isSummedUp && isOwn(line))) &&
+      !isCovered(line) &&
+      !isImplied(line) &&
+      !loop?.repeated.has(line),
+  );
 }
 
 export function isInEventOf(

@@ -2,7 +2,6 @@
  * Describes the final situation of programs that report no state, in a run that failed because something never
  * happened.
  */
-import { recordsOf } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import type { FaultLine } from "../lines/fault-lines.ts";
 import type { Focus } from "../focus/focus.ts";
@@ -11,14 +10,12 @@ import type { Line } from "../lines/line.ts";
 import { withRepeats } from "../lines/merge.ts";
 import { messageLines } from "../lines/message-lines.ts";
 import { stuckLines } from "./stuck.ts";
-import { ms } from "../lines/words.ts";
 
 const END_LINES_MAX = 6;
 const HEADS_MAX = 3;
 
 /**
- * Returns lines that say what each host is waiting for, what it keeps sending, and what it has not sent since the
- * fault.
+ * Returns lines that say what each host is waiting for, and what it has not sent since the fault.
  */
 export function silenceLines(
   recording: Recording,
@@ -29,7 +26,6 @@ export function silenceLines(
 ): string[] {
   const { trace } = recording.outcome;
   if (until < trace.length) return [];
-  const endUs = trace.at(-1)!.timeUs;
   const routines = withRepeats(
     lines,
     faults.flatMap(({ places }) => places),
@@ -53,7 +49,6 @@ export function silenceLines(
   // Rebuild the message lines with the set-up of connections, which `lines` omits. A host that keeps reconnecting is
   // not silent.
   const since = messageLines(recording, { values: [], isWhole: true }).filter(({ at }) => at > (turn?.at ?? 0));
-  const sends = recordsOf(trace, "net.send", "net.write");
   const texts = [...groupedBy(messages, ({ host }) => host)]
     .sort(([x], [y]) => Number(hosts.has(y)) - Number(hosts.has(x)))
     .flatMap(([host, own]) => {
@@ -65,28 +60,9 @@ export function silenceLines(
         -HEADS_MAX,
       );
       const never = `${host} sent these before ${name}, and never after: ${heads.map((head) => head()).join("; ")}`;
-      const sentUs = sends.findLast((each) => each.host === host)!.timeUs;
-      return [...routineTexts(own, shown, sentUs, endUs), ...(ceased.length === 0 ? [] : [never])];
+      return ceased.length === 0 ? [] : [never];
     });
   return [...stuckLines(recording, hosts), ...texts.slice(0, END_LINES_MAX)];
-}
-
-/**
- * Returns sentences about the messages that one host keeps repeating until the end of the run. If it repeats none, they
- * say when it stopped sending. `sentUs` is the time of the host's last message, which may be a reply or a heartbeat
- * that has no line of its own.
- */
-function routineTexts(own: readonly Line[], shown: readonly Line[], sentUs: number, endUs: number): string[] {
-  const endless = own.filter(
-    (each) => each.repeats!.length > 1 && endUs - lastOf(each).timeUs < (lastOf(each).timeUs - each.timeUs) / 2,
-  );
-  const last = own.map(lastOf).reduce((x, y) => (y.at >= x.at ? y : x));
-  if (endless.length === 0 && last.timeUs === sentUs && sentUs < endUs / 2)
-    return [`${last.host} sends no new message after ${ms(last.timeUs)}, and its last was ${last.message!.head()}`];
-  return endless
-    .filter((each) => !shown.some((line) => lastOf(line).at === lastOf(each).at))
-    .slice(-2)
-    .map((each) => `${lastOf(each).words()} (${each.repeats!.length + 1} of this kind since ${ms(each.timeUs)})`);
 }
 
 function lastOf(line: Line): Line {

@@ -164,14 +164,32 @@ export function detailText({ name: path, value, before }: Detail): string {
   if (before === null) return name === "value" ? brief(value) : `${name} ${brief(value)}`;
   const old = itemsOf(before);
   const now = itemsOf(value);
-  if (old === null || now === null || before.length + value.length <= 24)
-    return `${name} ${brief(before) || '""'}→${brief(value) || '""'}`;
+  if (before.length + value.length <= 24) return `${name} ${brief(before) || '""'}→${brief(value) || '""'}`;
+  if (old === null || now === null) return `${name} ${differingText(brief(before), brief(value))}`;
   const added = now.filter((item) => !old.includes(item)).map((item) => `+${item}`);
   const removed = old.filter((item) => !now.includes(item)).map((item) => `-${item}`);
   // If a list of objects kept its length, the objects were updated, so show only their new versions.
   if (value.startsWith("[{") && added.length === removed.length)
     return `${name} ${brief(added.join(" ").replaceAll("+{", "{"))}`;
   return `${name} ${brief([...added, ...removed].join(" ")) || "reordered"}`;
+}
+
+/** Formats the change of a text without the words at its start and end that stayed the same. */
+function differingText(before: string, after: string): string {
+  const [old, now] = [before.split(" "), after.split(" ")];
+  const from = Math.max(
+    0,
+    now.findIndex((word, i) => word !== old[i]),
+  );
+  const end = Math.max(
+    0,
+    now
+      .slice(from)
+      .reverse()
+      .findIndex((word, i) => word !== old.slice(from).at(-1 - i)),
+  );
+  const middleOf = (words: readonly string[]): string => words.slice(from, words.length - end).join(" ") || '""';
+  return `${from > 0 ? "… " : ""}${middleOf(old)}→${middleOf(now)}${end > 0 ? " …" : ""}`;
 }
 
 function itemsOf(list: string): readonly string[] | null {
