@@ -81,6 +81,8 @@ function isGone({ entry, place, cell }: Task, direction: Direction): boolean {
     return parts.length > 0 && amount === 0 && removed.length === 0 && liveParts(entry, place).length === 0;
   }
   if (hasOwnWrite(entry, cell!)) return false;
+  // Adding a member that was already there leaves nothing to wait for.
+  if (entry.aspect === "member" && entry.value === entry.written) return false;
   return direction === "redo" ? !showsItem(entry) : !wasAlsoMadeByPeer(entry, cell!, place);
 }
 

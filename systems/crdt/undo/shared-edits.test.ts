@@ -291,3 +291,10 @@ test("an empty key returns after the undos of its delete and of a concurrent wri
   sync(a, b);
   expect([a.read(), b.read()]).toEqual(Array(2).fill({ it: { k: [] } }));
 });
+
+test("a step that repeats a peer's add does not wait for a peer after its own user has restored the member", () => {
+  const [, b] = pair({ it: crdt.orSet(textCodec) }, ({ it }) => it.add("x"));
+  const history = new UndoHistory(b);
+  for (const method of ["add", "delete"]) history.endStep(b.fields.it[method]("x"));
+  expect([history.undo(), history.canUndo(), history.undo(), b.read().it]).toEqual([true, true, false, ["x"]]);
+});
