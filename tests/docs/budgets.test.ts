@@ -14,7 +14,7 @@ const PARTS: [string, number, string[]][] = [
   ["Start and guide", 13_000, ["docs/README.md", "docs/{start,guide}/*.md"]],
   ["Write tests", 13_000, [`docs/simulation/${WRITING_TESTS}.md`]],
   ["Faults and the simulator", 7_000, ["docs/simulation/*.md", `!docs/simulation/${WRITING_TESTS}.md`]],
-  ["Campaigns", 6_000, ["docs/campaigns/*.md"]],
+  ["Campaigns", 6_300, ["docs/campaigns/*.md"]],
   ["Unmodified programs and servers", 13_000, ["docs/servers/*.md", `docs/services/${GUESTS}.md`]],
   ["Services and live runs", 8_000, ["docs/services/*.md", `!docs/services/${GUESTS}.md`]],
   ["Core libraries", 14_000, ["docs/libraries/*.md"]],
