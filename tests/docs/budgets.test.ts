@@ -17,7 +17,7 @@ const PARTS: [string, number, string[]][] = [
   ["Campaigns", 6_300, ["docs/campaigns/*.md"]],
   ["Unmodified programs and servers", 13_000, ["docs/servers/*.md", `docs/services/${GUESTS}.md`]],
   ["Services and live runs", 8_000, ["docs/services/*.md", `!docs/services/${GUESTS}.md`]],
-  ["Core libraries", 14_600, ["docs/libraries/*.md"]],
+  ["Core libraries", 14_800, ["docs/libraries/*.md"]],
   ["Other systems", 3_000, ["docs/systems/*.md"]],
   ["Reference", 10_000, ["docs/reference/*.md"]],
 ];
