@@ -2,7 +2,7 @@
 import { refuseUnknown } from "../sim/unknown-options.ts";
 import { applyChecker, requireCheckerOptions, emptyVerdict } from "./apply.ts";
 import type { Budget } from "./budget.ts";
-import { CheckUsageError, type HistoryChecker } from "./checker.ts";
+import { CheckUsageError, type CheckOptions, type HistoryChecker } from "./checker.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
 import { readOneValue } from "./formats/nested-values.ts";
 import { HistoryError, type PlainJson, show } from "./history.ts";
@@ -45,11 +45,12 @@ export function checkHistory(history: RecordedHistory, request: CheckRequest = {
   return checkWith(checkerFor(history, request.model), history, request);
 }
 
-export function checkWith(checker: HistoryChecker, history: RecordedHistory, request: CheckRequest): Verdict {
+export function checkWith(checker: HistoryChecker, history: RecordedHistory, request: Partial<CheckOptions>): Verdict {
   const verdict = applyChecker(checker, history, request);
   const unwritten = verdict.kind === "valid" && checker.judgesFailures !== true ? withoutWrites(history) : null;
   if (unwritten === null) return verdict;
-  const isSeen = applyChecker(checker, unwritten.history, { ...request, isShrinking: false }).kind === "invalid";
+  const { onLongestOrder: _, ...rest } = request;
+  const isSeen = applyChecker(checker, unwritten.history, { ...rest, isShrinking: false }).kind === "invalid";
   return isSeen ? verdict : emptyVerdict(history, checker.name, unwritten.reason);
 }
 

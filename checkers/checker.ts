@@ -16,6 +16,19 @@ export type CheckOptions = {
    * orders and two built-in ones, with a second budget.
    */
   readonly hints?: readonly Hint[];
+  /** Receives the longest valid order of a history that is not linearizable. Finding it may take another search. */
+  readonly onLongestOrder?: (order: LongestOrder) => void;
+};
+
+/** The longest order of one key's operations that respects both real time and the model. */
+export type LongestOrder = {
+  readonly operations: readonly Operation[];
+  /** Describes the model's state after this many of the operations. */
+  readonly stateAfter: (count: number) => string;
+  /** The operation that must come next, but cannot. */
+  readonly failing: Operation;
+  /** False if the search ran out of its budget, so that a longer order may exist. */
+  readonly isProven: boolean;
 };
 
 export type HistoryChecker = {

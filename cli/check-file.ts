@@ -4,11 +4,12 @@
  */
 import { checkerFor, checkWith, optionsFromText } from "../checkers/check.ts";
 import { CheckUsageError, type HistoryChecker } from "../checkers/checker.ts";
-import { operationsOf } from "../checkers/checker.ts";
+import { type LongestOrder, operationsOf } from "../checkers/checker.ts";
 import { readHistory } from "../checkers/formats/read-history.ts";
 import { HistoryError } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { CheckedHistory } from "./report/check.ts";
+import type { HistorySource } from "./report/html/history-data.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 import { chunksOf } from "./history-file.ts";
 
@@ -17,6 +18,8 @@ export type CheckRequest = {
   readonly format?: string | undefined;
   readonly model?: string | undefined;
   readonly options: Readonly<Record<string, string>>;
+  /** Receives what the page of the history shows. */
+  readonly onChecked?: (source: HistorySource) => void;
 };
 
 export type Refusal = { readonly file: string; readonly refused: string };
@@ -55,9 +58,13 @@ function checkFile(file: string, args: CheckRequest, own: HistoryChecker | undef
   const checker = own ?? checkerFor(history, args.model);
   const options = optionsFromText(checker, args.options);
   const startMs = performance.now();
-  const verdict = checkWith(checker, history, { options });
+  let order: LongestOrder | undefined;
+  const onLongestOrder = (found: LongestOrder): void => {
+    order = found;
+  };
+  const verdict = checkWith(checker, history, { options, ...(args.onChecked && { onLongestOrder }) });
   const wallMs = Math.round((performance.now() - startMs) * 1000) / 1000;
-  return {
+  const checked: CheckedHistory = {
     file,
     format: history.format,
     model: checker.name,
@@ -71,6 +78,8 @@ function checkFile(file: string, args: CheckRequest, own: HistoryChecker | undef
         ? { evidence: verdict.progress }
         : {}),
   };
+  args.onChecked?.({ checked, history, verdict, order });
+  return checked;
 }
 
 function reasonOf(verdict: Verdict): string {

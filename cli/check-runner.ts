@@ -9,7 +9,7 @@ import { ownProgram } from "../runtime/processes/spawn.ts";
 import { MIB } from "../runtime/files/text-file.ts";
 import type { CheckRequest, FileResult } from "./check-file.ts";
 // This type import also makes the compiler emit check-process.ts, the entry point of the child process.
-import type { CheckJob, CheckReply } from "./check-process.ts";
+import type { CheckJob, CheckReply, JobResult } from "./check-process.ts";
 
 type Outcome = CheckReply | { readonly isInterrupted: true };
 
@@ -23,10 +23,10 @@ const STDERR_LENGTH_MAX = 20_000;
  */
 export async function checkInChild(
   files: readonly string[],
-  request: CheckRequest,
+  request: Omit<CheckJob, "file">,
   signal: AbortSignal,
-): Promise<FileResult[]> {
-  const results: FileResult[] = [];
+): Promise<JobResult[]> {
+  const results: JobResult[] = [];
   let child: ChildProcess | undefined;
   const stop = (): void => void child?.kill("SIGKILL");
   signal.addEventListener("abort", stop);

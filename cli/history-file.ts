@@ -1,7 +1,7 @@
 /** Reads the file of a recorded history, within the limits of checkers/formats/limits.ts. */
 import * as fs from "node:fs";
 import { HISTORY_LIMITS, requireOperationCount } from "../checkers/formats/limits.ts";
-import { BINARY } from "../checkers/formats/read-history.ts";
+import { BINARY, detectFormat } from "../checkers/formats/read-history.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 import { MIB, readTextChunks } from "../runtime/files/text-file.ts";
 
@@ -30,6 +30,17 @@ export function* chunksOf(file: string): Generator<string> {
     if (!(error instanceof UsageError && error.message.includes("found a zero byte"))) throw error;
     throw new UsageError(`${error.message} Seedbed does not read ${BINARY}.`);
   }
+}
+
+/**
+ * True if a regular file begins like a history. A repro is JSON too, but names its scenario. A .json file without any
+ * operation is taken to be a damaged repro.
+ */
+export function isHistoryFile(file: string): boolean {
+  if (sizeOf(file) === 0 || /\.[cm]?[jt]s$/i.test(file)) return false;
+  const [head = ""] = readTextChunks(file, { bytesMax: HISTORY_LIMITS.fileMibMax * MIB });
+  if (/"scenario"\s*:/.test(head) || detectFormat(head) === undefined) return false;
+  return !/\.json$/i.test(file) || /"(f|process)"\s*:/.test(head);
 }
 
 /**

@@ -7,7 +7,7 @@
  *     3 :invoke :write 64                                                                 history.txt
  *
  * Fields are separated by tabs or runs of spaces. The argument is EDN, and an error may follow it. Other lines (of the
- * nemesis, the databases, stack traces) are skipped, but a file without any operation is an error.
+ * databases, stack traces) are skipped, but a file without any operation is an error.
  *
  * `fail` means that the operation had no effect, as in Jepsen's other formats. Only the layout of 2014 differs:
  * - A failed cas means that the comparison failed. That reveals the state, so it is read as `ok` with the result false.
@@ -18,11 +18,11 @@ import { marked, nameOf, unmarked } from "../marked-values.ts";
 import { eventType } from "./history-jsonl.ts";
 import { readLines } from "./lines.ts";
 import { readFirstValue } from "./nested-values.ts";
-import { ProcessNames } from "./processes.ts";
+import { type NemesisEntry, ProcessNames } from "./processes.ts";
 
 const OLD_MARK = /^INFO\s+jepsen\.util - (.*)$/;
 const OLD_FIELDS = /^(\d+)\s+:([a-z]+)\s+:([a-z]+)\s+(\S.*)$/;
-const OLD_NEMESIS = /^:nemesis(\s|$)/;
+const OLD_NEMESIS = /^:nemesis(?:\s+:\w+\s+:(\S+))?(?:\s+(.*)|$)/;
 
 /** Matches the logger's prefix before the process number. The prefix is optional, because history.txt has none. */
 const PREFIX = /^(?:.*?\bjepsen\.util(?::|\s-)?\s+)?/;
@@ -52,8 +52,11 @@ export function isOldJepsenLog(head: string): boolean {
   return /^INFO\s+jepsen\.util - /m.test(head);
 }
 
-/** Yields the clients' events. Throws HistoryError for a truncated or damaged line, or if the file has no operation. */
-export function* readJepsenLog(chunks: Iterable<string>): Generator<HistoryEvent> {
+/**
+ * Yields the clients' events, and adds those of the nemesis to `nemesis`. Throws HistoryError for a truncated or damaged
+ * line, or if the file has no operation.
+ */
+export function* readJepsenLog(chunks: Iterable<string>, nemesis: NemesisEntry[] = []): Generator<HistoryEvent> {
   const processes = new ProcessNames();
   let index = 0;
   let operations = 0;
@@ -67,8 +70,10 @@ export function* readJepsenLog(chunks: Iterable<string>): Generator<HistoryEvent
     else if (!line.isWhole && line.text.trim() !== "")
       throw new HistoryError(line.number, "a whole line", show(line.text));
     if (typeof event === "string") continue;
-    yield event;
-    index += 1;
+    if ("process" in event) {
+      yield event;
+      index += 1;
+    } else nemesis.push(event);
   }
   if (operations === 0) {
     throw new HistoryError(
@@ -79,7 +84,11 @@ export function* readJepsenLog(chunks: Iterable<string>): Generator<HistoryEvent
   }
 }
 
-type Read = HistoryEvent | "nemesis" | "other";
+type Read = HistoryEvent | NemesisEntry | "other";
+
+function nemesisEntry(index: number, f = "nemesis", value = "nil"): NemesisEntry {
+  return { index, timeUs: -1, f, value: value.trim() === "nil" ? "" : value.trim() };
+}
 
 function readLine(text: string, index: number, line: number, processes: ProcessNames): Read {
   const fields = OPERATION.exec(text.trim());
@@ -90,7 +99,7 @@ function readLine(text: string, index: number, line: number, processes: ProcessN
   const [, who, type, f, rest = "nil"] = fields as unknown as [string, string, string, string, string?];
   const name = /^\d+$/.test(who) ? Number(who) : who.startsWith(":") ? marked(who) : who;
   const process = processes.numberOf(name, line);
-  if (process === undefined) return "nemesis";
+  if (process === undefined) return nemesisEntry(index, f, rest);
   const { value, rest: after } = readFirstValue(rest, "edn", line);
   const error = after.trim();
   return {
@@ -105,7 +114,8 @@ function readLine(text: string, index: number, line: number, processes: ProcessN
 }
 
 function readOldLine(text: string, index: number, line: number): Read {
-  if (OLD_NEMESIS.test(text)) return "nemesis";
+  const fault = OLD_NEMESIS.exec(text);
+  if (fault !== null) return nemesisEntry(index, fault[1], fault[2]);
   const fields = OLD_FIELDS.exec(text.trimEnd());
   if (fields === null) throw new HistoryError(line, "process, type, function and argument", show(text));
   const type = eventType(fields[2], line);

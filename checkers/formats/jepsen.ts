@@ -3,7 +3,7 @@
  * one after another.
  *
  * `fail` means that the operation had no effect, even for a cas (unlike in the 2014 layout of `jepsen-log`). Times in
- * the file are nanoseconds. Processes are integers or names, and the nemesis's events are omitted. Some published
+ * the file are nanoseconds. Processes are integers or names, and the nemesis's events are set aside. Some published
  * histories lack fields, which have these fallbacks:
  * - :process falls back to :client, or -1.
  * - :f falls back to "txn" if the value is a list of micro-operations.
@@ -14,19 +14,23 @@
  * omits `timeUs`. All other fields are ignored.
  */
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
-import { nameOf, numberOf, unmarked } from "../marked-values.ts";
+import { nameOf, numberOf, readable, unmarked } from "../marked-values.ts";
 import { canonicalText } from "../values.ts";
 import { eventType, requireVersion } from "./history-jsonl.ts";
 import { readNestedValues, type Syntax } from "./nested-values.ts";
-import { ProcessNames } from "./processes.ts";
+import { type NemesisEntry, ProcessNames } from "./processes.ts";
 
 export type Fields = { readonly [name: string]: PlainJson };
 
-/** Yields the clients' events. Throws HistoryError if the input is truncated, damaged or out of order. */
+/**
+ * Yields the clients' events, and adds those of the nemesis to `nemesis`. Throws HistoryError if the input is truncated,
+ * damaged or out of order.
+ */
 export function* readJepsen(
   chunks: Iterable<string>,
   syntax: Syntax,
   keyOf: (fields: Fields, line: number) => string | undefined = anyKeyOf,
+  nemesis: NemesisEntry[] = [],
 ): Generator<HistoryEvent> {
   const processes = new ProcessNames();
   let lastIndex = Number.NEGATIVE_INFINITY;
@@ -48,6 +52,11 @@ export function* readJepsen(
     }
     const process = processes.numberOf(fields["process"] ?? fields["client"], line);
     if (process !== undefined) yield toEvent(fields, { process, index: position, key }, line);
+    else {
+      const { f, value: argument = null } = fields;
+      const text = argument === null ? "" : readable(argument)!;
+      nemesis.push({ index: position, timeUs: timeOf(fields), f: nameOf(f) ?? show(f), value: text });
+    }
     position += 1;
   }
 }
@@ -57,19 +66,21 @@ function toEvent(
   { process, index, key }: { readonly process: number; readonly index: number; readonly key: string | undefined },
   line: number,
 ): HistoryEvent {
-  const { time, timeUs, result, error } = fields;
+  const { result, error } = fields;
   const value = fields["value"] ?? null;
-  const timeNs = numberOf(time);
-  const timeAtUs = timeNs === undefined ? (typeof timeUs === "number" ? timeUs : -1) : Math.floor(timeNs / 1000);
+  const timeUs = timeOf(fields);
   const type = eventType(nameOf(fields["type"]) ?? fields["type"], line);
   const f = functionOf(fields["f"], value, line);
   // Uses two object literals, because an object built with spreads takes about twice the memory.
   const event: HistoryEvent =
-    key === undefined
-      ? { index, timeUs: timeAtUs, process, type, f, value }
-      : { index, timeUs: timeAtUs, process, type, f, key, value };
+    key === undefined ? { index, timeUs, process, type, f, value } : { index, timeUs, process, type, f, key, value };
   if (result !== undefined) Object.assign(event, { result });
   return error === undefined || error === null ? event : { ...event, error: unmarked(error) };
+}
+
+function timeOf({ time, timeUs }: Fields): number {
+  const timeNs = numberOf(time);
+  return timeNs === undefined ? (typeof timeUs === "number" ? timeUs : -1) : Math.floor(timeNs / 1000);
 }
 
 function anyKeyOf({ key = null }: Fields): string | undefined {

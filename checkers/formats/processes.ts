@@ -5,6 +5,17 @@
 import { HistoryError, type PlainJson, show } from "../history.ts";
 import { isKeyword, nameOf } from "../marked-values.ts";
 
+/** An entry of Jepsen's nemesis, which injects and heals faults. No checker reads these; the HTML report draws them. */
+export type NemesisEntry = {
+  /** The entry's index in the history. In a log, only clients' entries count, so this is the index of the next one. */
+  readonly index: number;
+  /** The time in microseconds; -1 if the format has none. */
+  readonly timeUs: number;
+  readonly f: string;
+  /** The argument or the result, as text. Empty if there is none. */
+  readonly value: string;
+};
+
 /** The process number of an event that names no process. */
 export const NO_PROCESS = -1;
 

@@ -14,6 +14,7 @@ import { readJsonlOps } from "./jsonl-ops.ts";
 import { requireOperationCount } from "./limits.ts";
 import { normalizeText } from "./lines.ts";
 import { readPorcupineKv } from "./porcupine-kv.ts";
+import type { NemesisEntry } from "./processes.ts";
 import { readAwditEvents } from "../isolation/awdit-format.ts";
 
 export const FORMATS = [
@@ -41,6 +42,8 @@ export type RecordedHistory = {
   readonly model: string | undefined;
   /** The initial state, if the file gives one. */
   readonly init: PlainJson | undefined;
+  /** The entries of the nemesis, in Jepsen's formats. */
+  readonly nemesis?: readonly NemesisEntry[];
 };
 
 /** Describes a file that contains a zero byte, for the error message that rejects it. */
@@ -127,19 +130,21 @@ function readHead(chunks: Iterable<string>): { head: string; all: Iterable<strin
 
 function readAs(format: FormatName, chunks: Iterable<string>, head: string): RecordedHistory {
   const known = { format, operations: undefined, model: undefined, init: undefined };
+  const nemesis: NemesisEntry[] = [];
   switch (format) {
     case "history-jsonl":
       return { ...known, events: collect(readHistoryJsonl(chunks)) };
     case "jsonl-ops":
       return { format, events: [], ...readJsonlOps(chunks) };
     case "jepsen-edn":
-      return { ...known, events: collect(readJepsen(chunks, "edn")) };
+      return { ...known, events: collect(readJepsen(chunks, "edn", undefined, nemesis)), nemesis };
     case "jepsen-json":
-      return { ...known, events: collect(readJepsen(chunks, "json")) };
+      return { ...known, events: collect(readJepsen(chunks, "json", undefined, nemesis)), nemesis };
     case "jepsen-log":
       return {
         ...known,
-        events: collect(readJepsenLog(chunks)),
+        events: collect(readJepsenLog(chunks, nemesis)),
+        nemesis,
         model: isOldJepsenLog(head) ? "cas-register" : undefined,
       };
     case "awdit-test":

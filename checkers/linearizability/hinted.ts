@@ -3,6 +3,7 @@
  * hint cannot make a verdict wrong: an illegal order is discarded, and only the exhaustive search can refute.
  */
 import { BudgetSpent, Meter } from "../budget.ts";
+import type { LongestOrder } from "../checker.ts";
 import type { Operation } from "../history.ts";
 import { followHint, type Hint, type Measured, type Prefix } from "./guided.ts";
 import { type Problem, prepareProblem } from "./problem.ts";
@@ -94,6 +95,22 @@ export function decideWithHints<S>(
   });
   for (const { steps, budget } of meters) whole.spend(Math.min(steps, budget.stepsMax));
   return decision ?? { kind: "unknown", reason };
+}
+
+/** Passes the order at which the search got stuck, if it did, to `listener`. */
+export function reportDeadEnd<S>(
+  decision: Decision<S>,
+  model: Measured<S>,
+  listener: ((order: LongestOrder) => void) | undefined,
+): void {
+  if (decision.kind === "valid" || decision.deadEnd === undefined) return;
+  const { path, failing } = decision.deadEnd;
+  listener?.({
+    operations: path.map(({ operation }) => operation),
+    stateAfter: (count) => model.describeState(count === 0 ? model.init : path[count - 1]!.state),
+    failing,
+    isProven: decision.kind === "invalid",
+  });
 }
 
 /**

@@ -1,12 +1,12 @@
 /** Builds a linearizability checker from a sequential model. */
-import type { Budget } from "../budget.ts";
+import { type Budget, Meter } from "../budget.ts";
 import { type HistoryChecker, operationsOf } from "../checker.ts";
 import { HistoryError, type Operation, show } from "../history.ts";
 import { booleanOption, type CheckerOptions } from "../named-checker.ts";
 import type { Verdict } from "../verdict.ts";
 import { checkByKey, checkLinearizability } from "./check.ts";
 import type { Hint } from "./guided.ts";
-import { decideWithHints } from "./hinted.ts";
+import { decideWithHints, reportDeadEnd } from "./hinted.ts";
 import { INDEPENDENT, looksIndependent, splitIndependent } from "./independent.ts";
 import type { Model } from "./model.ts";
 import type { Special } from "./special/special.ts";
@@ -15,6 +15,8 @@ export const INIT = { init: "the state before the first operation, as JSON" };
 
 type Setup<S> = {
   readonly model: Model<S>;
+  /** If `model` merges states that the history cannot tell apart: the model that does not, whose states users see. */
+  readonly exact?: Model<S>;
   readonly special?: Special;
   /**
    * If set, checks a weaker consistency model instead of linearizability. It may call `checkLinearizable` to run the
@@ -38,7 +40,7 @@ export function linearizable<S>(
       const operations = objectsOf(operationsOf(history), given.options);
       const fromFile = history.init !== undefined && "init" in options && !("init" in given.options);
       const effective = fromFile ? { ...given.options, init: history.init } : given.options;
-      const { model: ofOne, special, weaker } = prepare(effective, operations);
+      const { model: ofOne, exact = ofOne, special, weaker } = prepare(effective, operations);
       requireShape(operations, ofOne);
       // A model without keys describes one object, so each key of the history is checked separately.
       const model = ofOne.keyOf === undefined ? { ...ofOne, keyOf: keyOfOperation } : ofOne;
@@ -49,6 +51,15 @@ export function linearizable<S>(
           ...(special === undefined ? {} : { special }),
         });
       const verdict = weaker === undefined ? check(given.budget) : weaker(given.budget, check);
+      if (verdict.kind === "invalid" && weaker === undefined && given.onLongestOrder !== undefined) {
+        const keys = new Set(verdict.evidence.proof.slice(0, 1).map((each) => model.keyOf!(each)));
+        const part = operations.filter((each) => keys.has(model.keyOf!(each)));
+        reportDeadEnd(
+          decideWithHints(part, exact, LIKELY_ORDERS, new Meter(given.budget)),
+          exact,
+          given.onLongestOrder,
+        );
+      }
       if (verdict.kind !== "unknown" || weaker !== undefined || given.hints === undefined) return verdict;
       const hints = [...given.hints, ...LIKELY_ORDERS];
       return checkByKey(operations, model, given.budget, (part, meter) => {

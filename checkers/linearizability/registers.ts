@@ -23,7 +23,8 @@ export const KV: HistoryChecker = register("kv", "linearizable key-value store: 
 function register(name: string, summary: string, modelOf: typeof registerModel): HistoryChecker {
   return linearizable(name, summary, { ...INIT, ...CONSISTENCY }, (options, operations) => {
     const { init = null } = options;
-    const setup = { model: refineRegister(modelOf({ init }), operations), special: registerZones(init) };
+    const exact = modelOf({ init });
+    const setup = { model: refineRegister(exact, operations), exact, special: registerZones(init) };
     if (choiceOption(options, "consistency-models", CONSISTENCY_MODELS, "linearizable") === "linearizable")
       return setup;
     return { ...setup, weaker: (budget, check) => checkSequential(operations, init, budget, check) };

@@ -4,7 +4,9 @@ import { unmarked } from "../../checkers/marked-values.ts";
 import { type CheckedHistory, checkLines } from "../report/check.ts";
 import { pairs } from "../arguments.ts";
 import { type CheckRequest, type FileResult, type Refusal, tryFile } from "../check-file.ts";
+import type { CheckJob, JobResult } from "../check-process.ts";
 import { checkInChild } from "../check-runner.ts";
+import { historyCommand } from "../history-command.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type CheckArguments = {
@@ -24,14 +26,22 @@ export type CheckArguments = {
  */
 export async function supervisedCheckCommand(args: CheckArguments): Promise<number> {
   const request = requestOf(args);
+  const results = await checkUntilSignal(args.files, request);
+  if (results.length === args.files.length) return printResults(results, args);
+  if (results.length > 0) printResults(results, args);
+  return EXIT.interrupted;
+}
+
+/** Checks the files in a child process. After SIGINT or SIGTERM, returns only the finished results. */
+export async function checkUntilSignal(
+  files: readonly string[],
+  request: Omit<CheckJob, "file">,
+): Promise<JobResult[]> {
   const interrupt = new AbortController();
   const onSignal = (): void => interrupt.abort();
   process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
   try {
-    const results = await checkInChild(args.files, request, interrupt.signal);
-    if (results.length === args.files.length) return printResults(results, args);
-    if (results.length > 0) printResults(results, args);
-    return EXIT.interrupted;
+    return await checkInChild(files, request, interrupt.signal);
   } finally {
     process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
   }
@@ -47,7 +57,11 @@ export function checkCommand(args: CheckArguments): number {
   return printResults(results, args);
 }
 
-function requestOf({ format, model, option }: CheckArguments): CheckRequest {
+export function requestOf({
+  format,
+  model,
+  option,
+}: Pick<CheckArguments, "format" | "model" | "option">): CheckRequest {
   return { format, model, options: pairs("--option", option) };
 }
 
@@ -77,6 +91,12 @@ function printResults(results: readonly FileResult[], args: CheckArguments): num
         `${results.length} files: ${totals.valid} valid, ${totals.invalid} invalid, ${totals.unknown} unknown${rest}\n`,
       );
     }
+    const invalid = checked.find(({ verdict }) => verdict === "invalid");
+    // Name the model, so that `report` takes the file for a history whatever it looks like.
+    if (invalid !== undefined)
+      terminal.out(
+        `To see the violation: ${historyCommand("report", invalid.file, { ...requestOf(args), model: invalid.model })} --open\n`,
+      );
   }
   if (refused.length > 0) throw new UsageError(refused.map(({ refused: reason }) => reason).join("\n"));
   return worstExit(

@@ -1,7 +1,8 @@
-/** `seedbed report`: writes the HTML report of a repro, a seed or a stored campaign. */
+/** `seedbed report`: writes the HTML report of a repro, a seed, a stored campaign or a recorded history. */
 import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import { EXIT, UsageError } from "../../runtime/command/errors.ts";
 import { optimizeLate } from "../../runtime/processes/spawn.ts";
+import { isHistoryFile } from "../history-file.ts";
 import { isReproFile } from "../input.ts";
 import { interruptible } from "../interruptible.ts";
 import { latestCampaign, targetOf } from "../latest-campaign.ts";
@@ -11,9 +12,15 @@ import { noticePrinter } from "../print-notice.ts";
 import { withProgress } from "../report/progress.ts";
 import { makeTerminal } from "../terminal.ts";
 import { eventNumber, type TracedArguments, tracedRun } from "../traced-run.ts";
+import { reportHistories } from "./report-histories.ts";
 
 export type ReportArguments = Omit<TracedArguments, "target"> & {
   readonly target?: string | undefined;
+  /** The history files after the first, which is `target`. */
+  readonly histories?: readonly string[];
+  readonly format?: string | undefined;
+  readonly model?: string | undefined;
+  readonly option?: readonly string[];
   readonly json: boolean;
   readonly out?: string | undefined;
   readonly open: boolean;
@@ -26,6 +33,16 @@ export type ReportArguments = Omit<TracedArguments, "target"> & {
 export async function reportCommand(given: ReportArguments): Promise<number> {
   optimizeLate();
   const terminal = makeTerminal(given);
+  const { histories = [], format, model, option = [] } = given;
+  if ((histories[0] ?? format ?? model ?? option[0]) !== undefined || isHistoryFile(given.target ?? "")) {
+    if (given.target === undefined) throw new UsageError("report: --format, --model and --option need a history file.");
+    const { reports, refusals } = await reportHistories([given.target, ...histories], given);
+    if (!given.json) for (const { file } of reports) terminal.out(`${file}\n`);
+    else if (reports.length > 0) terminal.out(`${JSON.stringify(histories.length === 0 ? reports[0] : reports)}\n`);
+    if (given.open) for (const { file } of reports) openInBrowser(file);
+    if (refusals.length > 0) throw new UsageError(refusals.join("\n"));
+    return reports.length > histories.length ? EXIT.held : EXIT.interrupted;
+  }
   const { target } = targetOf("report", given.target ?? latestCampaign("report"), given.seed);
   const args = { ...given, target };
   const result = await withProgress(terminal, (onProgress, clear) =>

@@ -1,6 +1,6 @@
 /** The commands that check recorded histories, crash states and TLA+ specifications. */
 import { type CommandGroup, command } from "../../runtime/command/definition.ts";
-import { OUTPUT, QUIET, RUN_INPUT, TARGET } from "./flags.ts";
+import { OUTPUT, QUIET, RUN_INPUT, TARGET, HISTORY } from "./flags.ts";
 import { enabled, JSON_OUTPUT, list, oneOrMore, required, text, toggle } from "../../runtime/command/flags.ts";
 
 const SPEC = { spec: required("a .tla file") };
@@ -69,12 +69,7 @@ export const CHECKING: CommandGroup = {
       name: "check",
       summary: "check recorded histories, such as Jepsen's",
       positionals: { files: oneOrMore("history files") },
-      flags: {
-        format: text("the format of the files (default: detect it)"),
-        model: text("the model or checker, if the history names none, or a file that exports your own model"),
-        option: list("an option of the checker: name=value"),
-        ...OUTPUT,
-      },
+      flags: { ...HISTORY, ...OUTPUT },
       run: async (args) => (await import("../commands/check.ts")).supervisedCheckCommand(args),
     }),
     command({

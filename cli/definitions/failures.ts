@@ -1,7 +1,16 @@
 /** The commands that examine one run. */
 import { type CommandGroup, command } from "../../runtime/command/definition.ts";
-import { ISOLATION, OUTPUT, QUIET, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags.ts";
-import { enabled, JSON_OUTPUT, list, optional, required, text, toggle } from "../../runtime/command/flags.ts";
+import { HISTORY, ISOLATION, OUTPUT, QUIET, RUN_INPUT, TARGET, VALIDATE, WORKERS } from "./flags.ts";
+import {
+  enabled,
+  JSON_OUTPUT,
+  list,
+  optional,
+  required,
+  text,
+  toggle,
+  zeroOrMore,
+} from "../../runtime/command/flags.ts";
 
 const REPRO = required("a repro file: repro.json or shrunk.json");
 const FAILURE = "the number of a failure of the last campaign, or a repro file";
@@ -62,17 +71,22 @@ export const DEBUGGING: CommandGroup = {
     }),
     command({
       name: "report",
-      summary: "write an HTML report of a run or a campaign",
+      summary: "write an HTML report of a run, a campaign or a recorded history",
       positionals: {
-        target: optional(`${FAILURE}, a scenario with --seed, or a campaign's directory (default: the last campaign)`),
+        target: optional(
+          `${FAILURE}, a scenario with --seed, a history file, or a campaign's directory (default: the last campaign)`,
+        ),
+        histories: zeroOrMore("further history files"),
       },
       flags: {
         scenario: SCENARIO_FILE,
         ...RUN_INPUT,
         out: text("output file (default: report.html or shrunk.html next to the repro)"),
+        ...HISTORY,
         around: text("an event number that the report of a long run must include"),
         explain: enabled("explain the failure, which takes up to 30 s (--no-explain: do not)"),
         open: toggle("open the report in the browser"),
+        ...OUTPUT,
         json: toggle("print the verdict and the file name as JSON"),
       },
       run: async (args) => (await import("../commands/report.ts")).reportCommand(args),

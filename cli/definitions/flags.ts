@@ -79,3 +79,10 @@ export const DESIGN_RULES: Flag<boolean | undefined> = {
   },
   isNegatable: true,
 };
+
+/** The flags that say how to read and check a recorded history. */
+export const HISTORY: { readonly format: TextFlag; readonly model: TextFlag; readonly option: Flag<string[]> } = {
+  format: text("the format of the files (default: detect it)"),
+  model: text("the model or checker, if the history names none, or a file that exports your own model"),
+  option: list("an option of the checker: name=value"),
+};

@@ -92,7 +92,7 @@ export const HELP: { readonly [command: string]: Help } = {
   report: {
     examples: { "report --open": "show the last campaign in the browser" },
     page: "campaigns/report.md",
-    groups: ONE_RUN,
+    groups: { ...ONE_RUN, "For a history": "format model option" },
   },
   show: {
     examples: { "show shrunk.json --host n1": "print what happened on n1" },

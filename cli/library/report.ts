@@ -9,6 +9,7 @@ import { readRepro } from "../../campaign/failures/repro.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { runsEpisodes } from "../../run/episodes/episodes.ts";
 import type { RunInput, RunOutcome, RunVerdict } from "../../run/result.ts";
+import { firstWrong } from "../../run/verdict/first-wrong.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
 import { isFate } from "../../sim/fates.ts";
@@ -107,7 +108,12 @@ export async function writeRunReport(
   const { shown, ...parts } = await (traced.isPlain ? fromExplanation : fromOwnRuns)(traced, options);
   options.signal?.throwIfAborted();
   options.onProgress?.("report: writing the page");
-  const page = await formatPage(runPage(shown, { replay, ...parts, isShrunk, links, around: options.aroundEvent }));
+  const lacksProof = shown.verdicts.some(
+    ({ verdict }) => verdict.kind === "invalid" && verdict.evidence.proof.length === 0,
+  );
+  const wrongEntry = lacksProof ? firstWrong(traced.scenario, shown)?.entry : undefined;
+  const around = options.aroundEvent;
+  const page = await formatPage(runPage(shown, { replay, ...parts, isShrunk, links, around, wrongEntry }));
   const isForCampaign = links.campaign !== undefined && options.hasExplanation !== false;
   writeOut(file, isForCampaign ? page + explainedMarker(outcome.result.digest) : page);
   return { scenario, seed, verdict, file };

@@ -62,5 +62,10 @@ function acknowledgedKept(history: readonly HistoryEvent[]): Verdict {
   // Failures are grouped by this line. It is always plural, so that one lost entry and several are grouped together.
   const signatureLine = `${lost.length} acknowledged entries are not in the final read:`;
   const evidence = { property: "acknowledged-entries-kept", lines: [missing, ...lines], proof: [], signatureLine };
-  return { kind: "invalid", checker: evidence.property, operations: history.length, evidence };
+  return {
+    kind: "invalid",
+    checker: evidence.property,
+    operations: history.length,
+    evidence: { ...evidence, entry: last.index },
+  };
 }

@@ -3,7 +3,7 @@
  * acknowledged increment is lost.
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import type { Verdict } from "../../checkers/verdict.ts";
+import { type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type Outcome, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Random } from "../../sim/random.ts";
@@ -71,7 +71,7 @@ function noAddIsLost(history: readonly HistoryEvent[]): Verdict {
     const other = added.get(event.value);
     if (other !== undefined) {
       const told = `An add of process ${other.process} and a later one of process ${event.process} both led to ${event.value}.`;
-      return invalidVerdict("no-add-is-lost", added.size, [told]);
+      return withDefaults(invalidVerdict("no-add-is-lost", added.size, [told]), { entry: event.index });
     }
     added.set(event.value, event);
   }

@@ -1,6 +1,6 @@
 /** A lesson: a lock whose leases expire by the wall clock has two holders at once under clock faults. */
 import type { HistoryEvent } from "../../checkers/history.ts";
-import type { Verdict } from "../../checkers/verdict.ts";
+import { type Verdict, withDefaults } from "../../checkers/verdict.ts";
 import { WALL_CLOCK_KINDS } from "../../nemesis/kinds/registry.ts";
 import { wallClockLockClient, wallClockLockServer } from "../../systems/lessons/wall-clock-lock.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
@@ -54,7 +54,8 @@ function mutualExclusion(history: readonly HistoryEvent[]): Verdict {
     if (latest !== null && hold.from.index < latest.to.index) {
       const told = ({ process, from, to }: Hold): string =>
         `process ${process} held the lock from ${(from.timeUs / 1000).toFixed(3)} to ${(to.timeUs / 1000).toFixed(3)} ms`;
-      return invalidVerdict("mutual-exclusion", history.length, [`${told(latest)},`, `and ${told(hold)}.`]);
+      const verdict = invalidVerdict("mutual-exclusion", history.length, [`${told(latest)},`, `and ${told(hold)}.`]);
+      return withDefaults(verdict, { entry: hold.from.index });
     }
     if (latest === null || hold.to.index > latest.to.index) latest = hold;
   }

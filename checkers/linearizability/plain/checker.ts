@@ -3,14 +3,14 @@
  * show the actual and the expected result, as an assertion does.
  */
 import type { Meter } from "../../budget.ts";
-import type { HistoryChecker } from "../../checker.ts";
+import type { CheckOptions, HistoryChecker } from "../../checker.ts";
 import { type HistoryEvent, type Operation, type PlainJson, show } from "../../history.ts";
 import { integerOption } from "../../named-checker.ts";
 import { canonicalText } from "../../values.ts";
 import type { Verdict } from "../../verdict.ts";
 import { checkByKey } from "../check.ts";
 import type { Hint } from "../guided.ts";
-import { type Decision, decideWithHints } from "../hinted.ts";
+import { type Decision, decideWithHints, reportDeadEnd } from "../hinted.ts";
 import type { State } from "./data.ts";
 import { modelWarnings } from "./warnings.ts";
 import { evidenceOf } from "./evidence.ts";
@@ -40,6 +40,7 @@ type Whole = {
    * Pending calls whose key is unknown because their result was lost, and which are tentatively assigned to this key.
    */
   readonly offered: readonly Operation[];
+  readonly onLongestOrder: CheckOptions["onLongestOrder"];
 };
 
 const OPTIONS = {
@@ -59,7 +60,7 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
     name,
     summary: "linearizability under a plain model",
     options: OPTIONS,
-    check: (history, { options, budget }) => {
+    check: (history, { options, budget, onLongestOrder }) => {
       const operations = callsIn(history, plain, options);
       const problem = problemWithModel(plain, [...new Set(operations.map(({ f }) => f))]);
       if (problem !== null) throw new ModelError("model", problem);
@@ -81,7 +82,7 @@ export function plainChecker(plain: PlainModel, name: string, insight?: Insight)
         const fits = (call: Operation, result: PlainJson): boolean =>
           !offered.includes(call) || hasKey(plain, { ...call, output: result, isPending: false }, keyOf(own[0]!));
         const steps = new Steps(plain, [...new Set([...part, ...examples])], { ...clocks, echoes, fits });
-        const verdict = checkPart(part, steps, meter, { operations, insight, offered });
+        const verdict = checkPart(part, steps, meter, { operations, insight, offered, onLongestOrder });
         if (verdict.kind === "valid") for (const warning of modelWarnings(steps, part, refused)) warnings.add(warning);
         return verdict;
       };
@@ -119,6 +120,7 @@ function checkPart(part: readonly Operation[], steps: Steps, meter: Meter, whole
   const ofKey = part.length < operations.length && { keyCallsUs: part.map(({ callUs }) => callUs) };
   if (decision.kind === "invalid" && guessed === undefined) {
     if (found instanceof ModelError) throw found;
+    reportDeadEnd(decision, steps.model, whole.onLongestOrder);
     const earlier = operations.filter(isEarlier);
     const isSerial = earlier.every((each, i) => each.return < (earlier[i + 1]?.call ?? Infinity));
     const isSerialAndFaultFree =

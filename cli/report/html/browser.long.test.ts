@@ -11,7 +11,9 @@ import { lessonStaleRead } from "../../../scenarios/lessons/stale-read.ts";
 import { main } from "../../program.ts";
 import { writeReport } from "../../library/report.ts";
 import { closeTab, openRun, openTab, shownIn } from "./browser.fixture.ts";
-import { runPage } from "./run-data.ts";
+import { RunModel } from "./page/model.ts";
+import { axisOf, BAR, headOf, LANE } from "./page/picture.ts";
+import { type RunPageDocument, runPage } from "./run-data.ts";
 import { expiredLockPage } from "./service.fixture.ts";
 import { formatPage } from "./write-page.ts";
 
@@ -19,10 +21,12 @@ const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-page-"));
 const file = path.join(folder, "report.html");
 const problems: string[] = [];
 let page: Page;
+let document: RunPageDocument;
 
 beforeAll(async () => {
   const outcome = await execute(lessonStaleRead, { seed: "13" }, { isTracing: true });
-  fs.writeFileSync(file, await formatPage(runPage(outcome, { replay: "seedbed replay lesson-stale-read --seed 13" })));
+  document = runPage(outcome, { replay: "seedbed replay lesson-stale-read --seed 13" });
+  fs.writeFileSync(file, await formatPage(document));
   page = await openTab(problems);
   await openRun(page, file);
 }, 240_000);
@@ -45,7 +49,7 @@ test("opens with the verdict and the operations that prove it, and a click on on
 
 test("the selected record and the states are visible together with the diagram and the keys", async () => {
   expect((await page.locator(".legend").textContent())!.trim()).toBe("");
-  for (const part of [".findings", ".diagram", ".record", ".states h2", ".keys", ".command"]) {
+  for (const part of [".findings", ".diagram", ".record", ".states h2", ".keys", ".top .command"]) {
     const { y, height } = (await page.locator(part).boundingBox())!;
     expect([y >= 0, y + height <= 768], part).toEqual([true, true]);
   }
@@ -123,7 +127,7 @@ test("an address without a record says so, and selects nothing", async () => {
 });
 
 test("one click copies the replay command", async () => {
-  await page.getByRole("button", { name: "Copy" }).click();
+  await page.getByRole("banner").getByRole("button", { name: "Copy" }).click();
   await page.getByRole("searchbox").press("ControlOrMeta+v");
   expect(await page.getByRole("searchbox").inputValue()).toBe("seedbed replay lesson-stale-read --seed 13");
 });
@@ -173,6 +177,74 @@ test("a failed invariant shows the states that it read, and marks the host that 
   expect(await selected()).toContain("violates allUp");
   expect(await page.locator(".states .down").textContent()).toMatch(/^n5down .*log\[0\] n5$/);
   expect(await page.locator(".states .up p").count()).toBe(4);
+});
+
+test("all hosts' states fit, other downtime is listed, and keys and clicks select what they point at", async () => {
+  const state = Object.fromEntries(Array.from({ length: 60 }, (_, i) => [`field${i}`, i]));
+  const node = () => (host) => host.observe("state", () => state);
+  const toy = scenario({
+    name: "toy",
+    title: "toy",
+    node,
+    faults: { kinds: ["kill"] },
+    invariants: { any: () => true },
+  });
+  const plan = { format: 1, faults: [{ kind: "kill", hosts: ["n5"], atUs: 500_000, forUs: 300_000 }] };
+  const outcome = await execute(toy, { seed: "1", settings: { nodes: 5 }, plan }, { isTracing: true });
+  const last = outcome.trace.at(-1)!;
+  const kill = { ...last, host: "n2", action: "host.kill", data: { reason: "operator" } };
+  const result = { ...outcome.result, virtualUs: last.timeUs + 1_000 };
+  const lines = [0, 2, 1].map((record) => ({
+    text: "",
+    step: { ...outcome.trace[record]!, host: "", mark: "", record },
+  }));
+  const other = path.join(folder, "states.html");
+  const source = { ...outcome, result, trace: [...outcome.trace, kill] };
+  fs.writeFileSync(other, await formatPage(runPage(source, { replay: "", explanation: { lines, curve: [] } })));
+  await openRun(page, other);
+  const visited: string[] = [];
+  for (const _ of lines) {
+    await page.keyboard.press("s");
+    visited.push((await page.locator(".steps .selected .ordinal").textContent())!);
+  }
+  expect(visited).toEqual(["1", "2", "3"]);
+
+  await page.getByRole("button", { name: "n2 is killed (operator)" }).click();
+  await page.keyboard.press("e");
+  expect(await page.getByRole("alert").textContent()).toBe("There is no failure.");
+  expect(await selected()).toContain("n2 is killed");
+  const bottom = async (): Promise<number> => {
+    const { y, height } = (await page.locator(".states dl").boundingBox())!;
+    return y + height;
+  };
+  expect([await page.locator(".states dt").count(), (await bottom()) < 740]).toEqual([5, true]);
+  await page.locator(".states dt button").first().click();
+  expect(await bottom()).toBeGreaterThan(740);
+});
+
+test("a click on an operation's bar selects its end, and on a phone a tap in a list shows the diagram", async () => {
+  await openRun(page, file);
+  await page.getByRole("button", { name: 'client c1 write "v53"' }).click();
+  const end = await selected();
+  const [call] = /[\d.]+(?= ms to)/.exec(
+    (await page.locator(".broken li", { hasText: 'write "v53"' }).textContent())!,
+  )!;
+  await page.keyboard.press("0");
+  while (await shown().then(([from, to]) => to - from > 16 * (1104.741 - Number(call)))) await page.keyboard.press("+");
+  await page.keyboard.press("Escape");
+  const model = new RunModel(document.page);
+  const [from, to] = await shown();
+  const { width } = (await page.locator(".diagram canvas").boundingBox())!;
+  const x = axisOf({ fromUs: from * 1000, toUs: to * 1000 }, width)(Number(call) * 1000) + 3;
+  const lane = headOf(model) + (model.page.hosts.indexOf("c1") + 0.5) * LANE;
+  const y = lane + BAR.top + 5 - (await page.locator(".diagram").evaluate((element) => element.scrollTop));
+  await page.locator(".diagram canvas").click({ position: { x, y } });
+  expect(await selected()).toBe(end);
+
+  await page.setViewportSize({ width: 390, height: 600 });
+  await page.locator(".faults button").first().click();
+  expect((await page.locator(".record").boundingBox())!.y).toBeLessThan(500);
+  await page.setViewportSize({ width: 1366, height: 768 });
 });
 
 test("a service's page opens at the cause, hides idle polling, and offers no state that the run lacks", async () => {
@@ -228,6 +300,11 @@ test("a kind of failure leads to its shrunk and explained run and back, readably
   expect([cellOf("successful operations"), cellOf("faults with an effect")]).toEqual([operations, faults]);
   expect(await page.locator(".properties").textContent()).toContain("linearizable 1");
   expect(await page.locator(".scenario").textContent()).toContain(lessonStaleRead.title);
+  expect(await page.locator("h1").textContent()).toMatch(/^failed 1 of 1 run/);
+  await page.setViewportSize({ width: 390, height: 600 });
+  await page.locator("#faults .wide").evaluate((element) => element.scrollTo(1_000, 0));
+  expect((await page.locator("#faults td").first().boundingBox())!.x).toBeGreaterThan(0);
+  await page.setViewportSize({ width: 1366, height: 768 });
   const headline = (await page.locator(".broken p").first().textContent())!;
   for (const [link, title, text] of [
     ["Open the shrunk run", ", shrunk", headline],

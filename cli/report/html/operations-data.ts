@@ -86,16 +86,22 @@ function pairedOperationsOf(history: readonly HistoryEvent[], hosts: ReadonlyMap
     if (type === "invoke") {
       open.set(process, { place: operations.length, invocation: event });
       const host = hosts.get(process) ?? -1;
-      operations.push({ process, host, text: invocationText(event), outcome: "info", callUs: timeUs, returnUs: null });
+      operations.push({ process, host, text: operationText(event), outcome: "info", callUs: timeUs, returnUs: null });
       continue;
     }
     const asked = open.get(process);
     if (asked === undefined) continue;
     open.delete(process);
-    const text = `${invocationText(asked.invocation)} ${completionText(event, asked.invocation)}`;
+    const text = operationText(asked.invocation, event);
     operations[asked.place] = { ...operations[asked.place]!, text, outcome: type, returnUs: timeUs };
   }
   return operations;
+}
+
+/** Describes an operation, with its result if it has a completion. */
+export function operationText(invocation: HistoryEvent, completion?: HistoryEvent): string {
+  const text = invocationText(invocation);
+  return completion === undefined ? text : `${text} ${completionText(completion, invocation)}`;
 }
 
 function invocationText({ f, key, value }: HistoryEvent): string {

@@ -6,6 +6,12 @@
 /** The `action` of a record that is added for a step of the explanation which has no record in the trace. */
 export const STEP_ACTION = "host.step";
 
+/** The `action` of the record of a nemesis's entry in a recorded history. */
+export const NEMESIS_ACTION = "nemesis.entry";
+
+/** The length of one entry on the time axis, for a recorded history without times. */
+export const ENTRY_US = 1_000;
+
 export type PageVerdict = "held" | "failed" | "unknown";
 
 /**
@@ -65,8 +71,8 @@ export type PageFault = {
   readonly endUs: number | null;
   /** The indexes in the page's `hosts` of the hosts that the fault affected. */
   readonly hosts: readonly number[];
-  /** The number of observable effects that the fault had, such as dropped packets. */
-  readonly effects: number;
+  /** The number of observable effects that the fault had, such as dropped packets. Null in a recorded history. */
+  readonly effects: number | null;
   /** The fault's other parameters as text, such as the size of a clock step or a link's loss rate. */
   readonly details: string;
 };
@@ -183,6 +189,20 @@ export type PageService = {
 /** Relative links from the page of a campaign's failure to the related pages that exist. */
 export type PageLinks = { readonly campaign?: string; readonly shrunk?: string; readonly original?: string };
 
+/**
+ * The additional page data of a recorded history. Its `scenario` is the file, its hosts are lanes of processes, its
+ * events are the entries, and its explanation is the longest valid order or a cycle of transactions.
+ */
+export type PageHistory = {
+  readonly model: string;
+  /** False if the file has no usable times, so that the axis counts entries. */
+  readonly hasTimes: boolean;
+  /** The heading of the explanation's steps. */
+  readonly heading: string;
+  /** True if each step must precede the next, and the last must precede the first. */
+  readonly isCycle: boolean;
+};
+
 export type RunPage = {
   readonly page: "run";
   readonly scenario: string;
@@ -194,6 +214,7 @@ export type RunPage = {
   /** Present for a run against real servers. */
   readonly isLive?: true;
   readonly isShrunk?: true;
+  readonly history?: PageHistory;
   readonly links?: PageLinks;
   /** The command that replays the run. */
   readonly replay: string;

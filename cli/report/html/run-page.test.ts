@@ -6,7 +6,7 @@ import type { TraceRecord } from "../../../sim/trace.ts";
 import { RunModel } from "./page/model.ts";
 import { addressOf, recordAtAddress } from "./page/address.ts";
 import { Search } from "./page/search.ts";
-import { stepsIn } from "./page/selection.ts";
+import { failureOf, stepsIn } from "./page/selection.ts";
 import { type RunPageDocument, runPage } from "./run-data.ts";
 import { formatPage } from "./write-page.ts";
 
@@ -175,8 +175,28 @@ test.each([
   ['role "Leader"', "host.observe", 1],
   ["kill n1", "nemesis.strike", 5],
   ["client c1 read ->", "client.ok", 4],
+  ["lost", "net.drop", 6],
+  ["crash", "host.kill", 5],
+  ["down", "host.kill", 5],
+  ["#1", "host.observe", 1],
+  ["0.005", "host.observe", 1],
 ])("a search finds the words %s, which the page shows", (query, action, event) => {
   expect([...search.find(query)]).toEqual([indexOf(action, event)]);
+});
+
+test("the effects of a fault are its own, and not those of its event", () => {
+  const effect = (fault: number): TraceRecord => ({ ...TRACE[11]!, action: "nemesis.effect", data: { fault } });
+  const trace = TRACE.toSpliced(10, 0, effect(1)).toSpliced(12, 0, effect(0));
+  const own = modelOf(runPage({ ...outcome, trace }, { replay: "" }));
+  expect(own.faultEffectsOf(indexOf("nemesis.strike", 5)).map((i) => own.actionOf(i))).toEqual(["net.drop"]);
+});
+
+test("a check that names no operation is blamed on the entry with which it begins to fail", () => {
+  const evidence = { property: "own", lines: ["wrong"], proof: [] };
+  const verdicts = [{ name: "own", verdict: { kind: "invalid", checker: "own", operations: 1, evidence } }] as const;
+  const result = { ...RESULT, verdict: "failed", properties: [{ name: "own", verdict: "invalid", reason: "" }] };
+  const failed = { ...outcome, verdicts, result: result as unknown as RunResult };
+  expect(failureOf(modelOf(runPage(failed, { replay: "", wrongEntry: 1 })))).toBe(indexOf("client.ok", 4));
 });
 
 test("a host is down after the fault that kills it, and up after its boot", () => {

@@ -29,7 +29,7 @@ async function store(): Promise<CampaignReport> {
   const lines = (records: readonly unknown[]): string =>
     records.map((record) => `${JSON.stringify(record)}\n`).join("");
   fs.writeFileSync(path.join(failure, "repro.json"), JSON.stringify(repro));
-  const size = { faults: 1, operations: 3, clients: 2, nodes: 3, chaosUs: 1 };
+  const size = { faults: 1, operations: 1, closingCalls: 2, clients: 2, nodes: 3, chaosUs: 1 };
   const signatures = [{ property: "linearizable", anomaly: "two values" }];
   const shrunk = { signatures, attempts: 9, isComplete: true, before: size, after: size, tried: {} };
   fs.writeFileSync(path.join(failure, "shrunk.json"), JSON.stringify({ ...repro, shrunk }));

@@ -144,9 +144,15 @@ function smallestOf(
   const { after, reason, signatures = [] } = failure.shrunk()?.shrunk ?? {};
   if (after === undefined || !signatures.some((each) => each.property === property)) return null;
   const page = hasShrunkPage(failure) ? linkTo(failure.path("shrunkPage"), stored.folder) : null;
-  const { faults, messages = 0, operations } = after;
+  const { faults, messages = 0, operations, closingCalls = 0 } = after;
   const replay = replayOf(new StoredFailure(path.dirname(repro)).path("shrunk"));
-  return { faults: faults + messages, operations, replay, page, ...(reason && { reason, clients: after.clients }) };
+  return {
+    faults: faults + messages,
+    operations: operations + closingCalls,
+    replay,
+    page,
+    ...(reason && { reason, clients: after.clients }),
+  };
 }
 
 function sourceOf(failure: StoredFailure): PageSource {

@@ -12,12 +12,14 @@ import { EpisodesView } from "./episodes-view.tsx";
 
 export function CampaignView({ page }: { readonly page: CampaignPage }): JSX.Element {
   const { verdict, base, runs, wallMs, eventsPerSecond, findings, episodes, scenarios } = page;
+  const failed = scenarios.reduce((sum, each) => sum + each.failed, 0);
   return (
     <>
       <header>
         <h1>
           <span class={`verdict ${verdict}`}>{verdict}</span>{" "}
           {page.costLimit?.failure && `${page.costLimit.failure}, in `}
+          {failed > 0 && !page.costLimit?.failure && `${grouped(failed)} of `}
           {counted(runs, "run")}{" "}
           <small hidden={scenarios.length === 0}>
             {base === null ? "" : `base ${base}, `}
@@ -144,11 +146,11 @@ function Scenarios({ page }: { readonly page: CampaignPage }): JSX.Element {
     "failed operations",
     "operations with unknown outcome",
     "events",
-    "ms per run",
-    "completed per run",
+    "median ms per run",
+    "median completed per run",
     "invoked during faults",
     "faults with an effect",
-    "faults with an effect per run",
+    "median faults with an effect per run",
   ];
   return (
     <div class="wide">

@@ -4,8 +4,8 @@
  */
 import type { JSX } from "preact";
 import { STEP_ACTION } from "../page-data.ts";
-import { milliseconds, type RunModel } from "./model.ts";
-import { States, textOf } from "./states.tsx";
+import type { RunModel } from "./model.ts";
+import { type OpenHosts, States, textOf } from "./states.tsx";
 import { wordsOf } from "./words.ts";
 
 const EFFECTS_MAX = 12;
@@ -14,46 +14,69 @@ const LOGS = 5;
 
 type Props = { readonly model: RunModel; readonly selected: number; readonly onSelect: (i: number) => void };
 
-export function Details(props: Props & { readonly onPreviousChange: () => void }): JSX.Element {
+export function Details(props: Props & OpenHosts & { readonly onPreviousChange: () => void }): JSX.Element {
   const { model, selected, onSelect } = props;
-  const { service } = model.page;
+  const { service, history } = model.page;
   const chain = model.chainOf(selected).filter((i) => i !== selected && service?.noise[i] !== "packet");
   const action = model.actionOf(selected);
   const fields = Object.entries(model.dataOf(selected));
-  const effects = model.effectsOf(selected, EFFECTS_MAX);
+  const isFault = action === "nemesis.strike" || action === "nemesis.heal";
+  const effects = isFault ? model.faultEffectsOf(selected) : model.effectsOf(selected, EFFECTS_MAX);
   // A service's page already shows log lines in its table of requests.
   const logs = service === null ? logsAround(model, selected) : [];
+  const record = (
+    <section class="record">
+      <h2>
+        {model.hostOf(selected)} {wordsOf(model, selected)}
+      </h2>
+      <small>
+        {!history &&
+          `${action === STEP_ACTION ? "A step without a trace record" : action} on ${model.hostOf(selected)}, `}
+        {history ? "entry" : "event"} {model.event[selected]}
+        {model.hasTimes && `, ${model.timeText(model.timeUs[selected]!)}`}
+      </small>
+    </section>
+  );
+  const data = fields.length > 0 && (
+    <section class="fields">
+      <Fields fields={fields} />
+    </section>
+  );
+  const effectList = (
+    <section class="effects">
+      <h2>Effects of {isFault ? "this fault" : `event ${model.event[selected]}`}</h2>
+      {effects.length === 0 && <p>No recorded effects.</p>}
+      {effects.length > 0 && <Records model={model} records={effects} onSelect={onSelect} />}
+    </section>
+  );
+  const around = model.host[selected]! >= 0 && <Around model={model} selected={selected} onSelect={onSelect} />;
+  // A recorded history has neither states nor causes.
+  if (history)
+    return (
+      <div class="details">
+        <div class="pane">
+          {record}
+          {data}
+        </div>
+        <div class="pane">{around}</div>
+      </div>
+    );
   return (
     <div class="details">
       <div class="pane">
-        <section class="record">
-          <h2>
-            {model.hostOf(selected)} {wordsOf(model, selected)}
-          </h2>
-          <small>
-            {action === STEP_ACTION ? "A step without a trace record" : action} on {model.hostOf(selected)}, event{" "}
-            {model.event[selected]}, {milliseconds(model.timeUs[selected]!)}
-          </small>
-        </section>
+        {record}
         <States {...props} />
       </div>
       <div class="pane">
-        {fields.length > 0 && (
-          <section class="fields">
-            <Fields fields={fields} />
-          </section>
-        )}
+        {isFault && effectList}
+        {data}
         <section>
           <h2>Causes</h2>
           {chain.length === 0 && <p>Started directly by the scenario.</p>}
           {chain.length > 0 && <Records model={model} records={chain.slice(-EFFECTS_MAX)} onSelect={onSelect} />}
         </section>
-        <section>
-          <h2>Effects of event {model.event[selected]}</h2>
-          {effects.length === 0 && <p>No recorded effects.</p>}
-          {effects.length > 0 && <Records model={model} records={effects} onSelect={onSelect} />}
-        </section>
-        {model.host[selected]! >= 0 && <Around model={model} selected={selected} onSelect={onSelect} />}
+        {!isFault && effectList}
+        {around}
         {logs.length > 0 && (
           <section>
             <h2>Nearby log lines</h2>
@@ -74,7 +97,7 @@ function Around({ model, selected, onSelect }: Props): JSX.Element {
   const near = [...records.subarray(Math.max(0, place - AROUND), place + AROUND + 1)];
   return (
     <section>
-      <h2>Nearby records on {model.hostOf(selected)}</h2>
+      <h2>Nearby {model.page.history ? "entries in this lane" : `records on ${model.hostOf(selected)}`}</h2>
       <Records model={model} records={near} selected={selected} onSelect={onSelect} />
     </section>
   );
@@ -103,7 +126,7 @@ function Records(props: {
     <ol class="records">
       {records.map((i) => (
         <li key={i} class={i === selected ? "selected" : ""}>
-          <small>{milliseconds(model.timeUs[i]!)}</small>
+          <small>{model.timeText(model.timeUs[i]!)}</small>
           <span>{model.hostOf(i)}</span>
           <button type="button" class="link" onClick={() => onSelect(i)}>
             {wordsOf(model, i)}

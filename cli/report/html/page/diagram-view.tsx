@@ -9,12 +9,15 @@ import { colorsNow, useDark, useWidth, useWindowHeight } from "./canvas.ts";
 import { draw } from "./diagram.ts";
 import { nearestRecord } from "./draw-records.ts";
 import { reframed } from "./folds.ts";
-import { milliseconds, type RunModel } from "./model.ts";
-import { AXIS, CURVE, FAULT_ROW, faultsTop, GUTTER, headOf, LANE, shareAt, timeAt, type View } from "./picture.ts";
+import type { RunModel } from "./model.ts";
+import { AXIS, BAR, CURVE, FAULT_ROW, faultsTop, GUTTER, headOf, LANE, shareAt, timeAt, type View } from "./picture.ts";
+import { recordOf } from "./selection.ts";
 import { wordsOf } from "./words.ts";
 
 /** The diagram takes at most this share of the window's height, but always has room for `LANES_MIN` lanes. */
 const HEIGHT_SHARE = 0.4;
+/** The share for a recorded history, which needs no room for states. */
+const HISTORY_HEIGHT_SHARE = 0.58;
 const LANES_MIN = 3;
 const BORDERS = 2;
 /** A pointer that moves at most this many pixels while pressed makes a click, not a drag. */
@@ -41,7 +44,10 @@ export function DiagramView(props: {
   const whole = headOf(model) + model.page.hosts.length * LANE;
   const height = Math.min(
     whole,
-    Math.max(headOf(model) + LANES_MIN * LANE, Math.round(useWindowHeight() * HEIGHT_SHARE)),
+    Math.max(
+      headOf(model) + LANES_MIN * LANE,
+      Math.round(useWindowHeight() * (model.page.history ? HISTORY_HEIGHT_SHARE : HEIGHT_SHARE)),
+    ),
   );
   const chain = useMemo(
     () => (selected === null ? [] : model.chainOf(selected)).filter((i) => model.page.service === null || isShown[i]!),
@@ -109,13 +115,13 @@ export function DiagramView(props: {
       return;
     }
     const i = recordAt(event.offsetX, event.offsetY);
-    const at = milliseconds(
+    const at = model.timeText(
       Math.max(0, Math.round(i === null ? timeAt({ view, width }, event.offsetX) : model.timeUs[i]!)),
     );
     setHovered(i === null ? at : `${at}  ${model.hostOf(i)}  ${wordsOf(model, i)}`);
   };
-  const range = `${milliseconds(view.fromUs)} to ${milliseconds(view.toUs)}`;
-  const label = `Space-time diagram of ${model.page.hosts.length} hosts, ${range}. The same records can be read below, with j and k.`;
+  const range = `${model.timeText(view.fromUs)} to ${model.timeText(view.toUs)}`;
+  const label = `Space-time diagram of ${model.page.hosts.length} ${model.page.history ? "lanes" : "hosts"}, ${range}. The same records can be read below, with j and k.`;
   return (
     <>
       <div
@@ -138,7 +144,7 @@ export function DiagramView(props: {
         </div>
       </div>
       <p class="pointed" aria-hidden="true">
-        {hovered ?? "Drag to pan, Shift+wheel to zoom, click a record or a fault to select it."}
+        {hovered ?? "Drag to pan, Shift+wheel to zoom, click a record, an operation or a fault to select it."}
       </p>
     </>
   );
@@ -152,8 +158,8 @@ type Place = {
 };
 
 /**
- * Returns the record that a point in the diagram selects: the nearest record in that lane, the start of a fault, or an
- * event on the failure rate curve. Null if there is none.
+ * Returns the record that a point in the diagram selects: an operation's end, the nearest record in that lane, the start
+ * of a fault, or an event on the failure rate curve. Null if there is none.
  */
 function recordAtPoint(
   model: RunModel,
@@ -162,11 +168,17 @@ function recordAtPoint(
 ): number | null {
   const timeUs = timeAt(place, x);
   const reachUs = timeAt(place, x + REACH_PIXELS) - timeUs;
-  if (y >= headOf(model))
-    return nearestRecord(model, Math.floor((y - headOf(model) + place.scrollTop) / LANE), place.isShown, {
-      timeUs,
-      reachUs,
-    });
+  if (y >= headOf(model)) {
+    const depth = y - headOf(model) + place.scrollTop;
+    const lane = Math.floor(depth / LANE);
+    const isOnBars = depth % LANE <= LANE / 2 + BAR.top + BAR.height;
+    const operation = isOnBars
+      ? model.page.operations.findLastIndex(
+          ({ host, callUs, untilUs }) => host === lane && callUs <= timeUs && timeUs <= untilUs,
+        )
+      : -1;
+    return operation < 0 ? nearestRecord(model, lane, place.isShown, { timeUs, reachUs }) : recordOf(model, operation);
+  }
   if (y >= faultsTop(model)) {
     const row = Math.floor((y - faultsTop(model)) / FAULT_ROW);
     const distanceUs = ({ startUs, endUs }: PageFault): number =>

@@ -6,7 +6,7 @@ import { drawFolds, drawHead } from "./draw-head.ts";
 import { drawArrows, drawLosses, drawRecords, drawSelection } from "./draw-records.ts";
 import { drawSteps } from "./draw-steps.ts";
 import type { RunModel } from "./model.ts";
-import { band, type Colors, cutTo, GUTTER, LANE, type Painter, painterOf, type Picture } from "./picture.ts";
+import { BAR, band, type Colors, cutTo, GUTTER, LANE, type Painter, painterOf, type Picture } from "./picture.ts";
 
 export function draw(context: CanvasRenderingContext2D, model: RunModel, picture: Picture): void {
   const { width, height, colors } = picture;
@@ -23,12 +23,12 @@ export function draw(context: CanvasRenderingContext2D, model: RunModel, picture
   drawAffectedHosts(painter);
   drawOperations(painter);
   drawArrows(painter);
-  drawLosses(painter);
   drawRecords(painter);
   drawMissing(painter);
   drawFolds(painter, picture.height);
   drawDivergence(painter);
   drawSelection(painter);
+  drawLosses(painter);
   drawSteps(painter);
   context.restore();
   drawNames(painter);
@@ -70,7 +70,7 @@ function drawAffectedHosts(painter: Painter): void {
   const { context, model, picture, y, firstHost, lastHost } = painter;
   context.fillStyle = picture.colors.fault;
   for (const { startUs, endUs, hosts, effects } of model.page.faults) {
-    context.globalAlpha = effects > 0 ? 0.8 : 0.3;
+    context.globalAlpha = effects !== 0 ? 0.8 : 0.3;
     for (const host of hosts) {
       if (host >= firstHost && host < lastHost)
         band(painter, { fromUs: startUs, toUs: endUs ?? model.endUs }, y(host) + LANE / 2 - 3, 2);
@@ -79,21 +79,24 @@ function drawAffectedHosts(painter: Painter): void {
   context.globalAlpha = 1;
 }
 
-/** Draws each operation as a bar in its client's lane, with a tick at its linearization point. */
+/** Draws each operation as a bar in its client's lane, with a tick at its linearization point. The violation is red. */
 function drawOperations(painter: Painter): void {
   const { context, model, picture, x, y, firstHost, lastHost } = painter;
   const { colors, view, width } = picture;
-  for (const { host, callUs, untilUs, outcome, text, pointUs } of model.page.operations) {
+  const { operations, properties } = model.page;
+  const violation = operations[properties.find(({ verdict }) => verdict === "invalid")?.violation ?? -1];
+  for (const operation of operations) {
+    const { host, callUs, untilUs, outcome, text, pointUs } = operation;
     if (host < firstHost || host >= lastHost || callUs > view.toUs || untilUs < view.fromUs) continue;
-    const top = y(host) - 15;
-    context.fillStyle = colors[outcome];
+    const top = y(host) + BAR.top;
+    context.fillStyle = operation === violation ? colors.accent : colors[outcome];
     context.globalAlpha = 0.25;
-    band(painter, { fromUs: callUs, toUs: untilUs }, top, 13);
+    band(painter, { fromUs: callUs, toUs: untilUs }, top, BAR.height);
     context.globalAlpha = 1;
     const left = Math.max(x(callUs), GUTTER);
     const room = Math.min(x(untilUs), width) - left - 6;
     if (room < 20) continue;
-    if (pointUs !== null) context.fillRect(x(pointUs), top, 1, 13);
+    if (pointUs !== null) context.fillRect(x(pointUs), top, 1, BAR.height);
     context.fillStyle = colors.text;
     context.fillText(cutTo(text, room), left + 4, top + 7);
   }

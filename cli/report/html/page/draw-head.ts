@@ -1,4 +1,5 @@
 /** Draws the area above the diagram's lanes: the time axis, the failure rate curve, and the faults. */
+import { ENTRY_US } from "../page-data.ts";
 import { placeOf } from "./folds.ts";
 import { AXIS, band, CURVE, cutTo, FAULT_ROW, faultsTop, GUTTER, type Painter } from "./picture.ts";
 import { faultLabel } from "./words.ts";
@@ -25,7 +26,7 @@ function drawFaults(painter: Painter): void {
     const toUs = endUs ?? model.endUs;
     if (startUs > view.toUs || toUs < view.fromUs) return;
     const y = top + model.faultRows[i]! * FAULT_ROW;
-    context.globalAlpha = effects > 0 ? 0.32 : 0.12;
+    context.globalAlpha = effects !== 0 ? 0.32 : 0.12;
     context.fillStyle = colors.fault;
     if (fault.record !== null && fault.record === picture.selected) {
       context.globalAlpha = 0.5;
@@ -33,7 +34,7 @@ function drawFaults(painter: Painter): void {
     }
     band(painter, { fromUs: startUs, toUs }, y, FAULT_ROW - 2);
     context.globalAlpha = 1;
-    context.fillStyle = effects > 0 ? colors.text : colors.faint;
+    context.fillStyle = effects !== 0 ? colors.text : colors.faint;
     const left = Math.max(x(startUs), GUTTER);
     const room = Math.min(x(toUs), width) - left - 6;
     if (room < 20) return;
@@ -81,12 +82,12 @@ function drawCurve({ context, model, picture, x }: Painter): void {
   context.restore();
 }
 
-function drawAxis({ context, picture, x }: Painter): void {
+function drawAxis({ context, model, picture, x }: Painter): void {
   const { view, width, colors } = picture;
   const folded = view.folds?.spans ?? [];
-  const step = stepFor(
-    (placeOf(view, view.toUs) - placeOf(view, view.fromUs)) / Math.max(2, Math.floor((width - GUTTER) / 110)),
-  );
+  const least =
+    (placeOf(view, view.toUs) - placeOf(view, view.fromUs)) / Math.max(2, Math.floor((width - GUTTER) / 110));
+  const step = stepFor(model.hasTimes ? least : Math.max(least, ENTRY_US));
   // Draw ticks separately for each part of the axis between folds (compressed idle periods).
   for (let i = 0; i <= folded.length; i++) {
     const fromUs = Math.max(view.fromUs, folded[i - 1]?.toUs ?? view.fromUs);
@@ -95,7 +96,7 @@ function drawAxis({ context, picture, x }: Painter): void {
       context.fillStyle = colors.line;
       context.fillRect(x(at), AXIS - 5, 1, 5);
       context.fillStyle = colors.faint;
-      const label = `${(at / 1000).toFixed(step < 1000 ? 2 : 0)} ms`;
+      const label = model.hasTimes ? `${(at / 1000).toFixed(step < 1000 ? 2 : 0)} ms` : model.timeText(at);
       // Omit a tick's label right after a fold (a compressed idle period), because the fold's own label may overlap it.
       const isClear = i === 0 || x(at) > x(fromUs) + 10;
       if (isClear && x(at) + 56 < x(toUs)) context.fillText(label, x(at) + 4, AXIS / 2);
@@ -116,7 +117,8 @@ export function drawFolds(painter: Painter, height: number): void {
     const middle = (x(span.fromUs) + x(span.toUs)) / 2;
     const lengthMs = (span.toUs - span.fromUs) / 1000;
     const label = lengthMs < 10_000 ? `${Math.round(lengthMs)} ms` : `${Math.round(lengthMs / 1000)} s`;
-    if (middle > GUTTER) context.fillText(`+${label}`, middle, AXIS / 2);
+    const entries = Math.round((span.toUs - span.fromUs) / ENTRY_US);
+    if (middle > GUTTER) context.fillText(`+${painter.model.hasTimes ? label : entries}`, middle, AXIS / 2);
   }
   context.textAlign = "start";
 }

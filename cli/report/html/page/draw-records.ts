@@ -12,6 +12,8 @@ const DOTS_MAX = 20_000;
 const COLUMN = 2;
 const DENSITY_HEIGHT_MAX = 14;
 const DIMMED = 0.45;
+/** Up to this many lost messages in view are drawn in full colour, with a margin that clears the lines beneath them. */
+const CLEAR_LOSSES_MAX = 10;
 
 export function drawArrows(painter: Painter): void {
   const { context, model, picture, firstHost, lastHost } = painter;
@@ -47,8 +49,10 @@ export function drawLosses({ context, model, picture, x, y, firstHost, lastHost 
   const from = model.firstAt(view.fromUs, lost);
   const to = model.firstAt(view.toUs, lost);
   if (to - from > ARROWS_MAX || !isShown[lost[from]!]) return;
+  const isClear = to - from <= CLEAR_LOSSES_MAX;
   context.strokeStyle = colors.lost;
-  context.globalAlpha = opacityOf(to - from) * (selected === null ? 1 : DIMMED);
+  context.fillStyle = colors.background;
+  context.globalAlpha = isClear ? 1 : opacityOf(to - from) * (selected === null ? 1 : DIMMED);
   context.beginPath();
   for (let place = from; place < to; place++) {
     const sender = model.host[lost[place]!]!;
@@ -56,6 +60,7 @@ export function drawLosses({ context, model, picture, x, y, firstHost, lastHost 
     const left = x(model.timeUs[lost[place]!]!);
     const top = y(sender);
     const end = top + Math.sign(lostTo[place]! - sender) * 13;
+    if (isClear) context.fillRect(left - 3, end - 5, 10, 10);
     context.moveTo(left, top);
     context.lineTo(left + 2, end);
     context.moveTo(left - 1, end - 3);
@@ -68,7 +73,7 @@ export function drawLosses({ context, model, picture, x, y, firstHost, lastHost 
 }
 
 /** Adds a line from one record to another to the current path, with an arrowhead if it is long enough. */
-function arrow({ context, model, x, y }: Painter, from: number, to: number): void {
+export function arrow({ context, model, x, y }: Painter, from: number, to: number): void {
   const x1 = x(model.timeUs[from]!);
   const y1 = y(model.host[from]!);
   const x2 = x(model.timeUs[to]!);

@@ -2,17 +2,19 @@
 import type { JSX } from "preact";
 import { counted, grouped } from "../../../../runtime/text/numbers.ts";
 import { Command } from "./command.tsx";
-import { milliseconds, type RunModel } from "./model.ts";
+import type { RunModel } from "./model.ts";
 
 export function Header({ model }: { readonly model: RunModel }): JSX.Element {
   const { page } = model;
-  const { window, links, isShrunk } = page;
+  const { window, links, isShrunk, history } = page;
+  const isSimulated = !page.isLive && !history;
   return (
     <header class="top">
       <h1>
-        <span class={`verdict ${page.verdict}`}>{page.verdict}</span> {page.scenario}{" "}
+        <span class={`verdict ${page.verdict}`}>{history ? page.properties[0]!.verdict : page.verdict}</span>{" "}
+        {page.scenario}{" "}
         <small>
-          run {page.seed}
+          {history ? `model ${history.model}` : `run ${page.seed}`}
           {isShrunk ? ", shrunk" : links?.shrunk !== undefined && ", before shrinking"}
         </small>
       </h1>
@@ -25,15 +27,17 @@ export function Header({ model }: { readonly model: RunModel }): JSX.Element {
         <details>
           <summary>
             {[
-              counted(page.events, "event"),
-              `${(page.virtualUs / 1e6).toFixed(2)} ${page.isLive ? "s" : "virtual s"}`,
+              history ? counted(page.events, "entry", "entries") : counted(page.events, "event"),
+              ...(model.hasTimes ? [`${(page.virtualUs / 1e6).toFixed(2)} ${isSimulated ? "virtual s" : "s"}`] : []),
               counted(page.operations.length, "operation"),
-              ...(page.faults.length === 0 && page.messageFaults ? [] : [counted(page.faults.length, "fault")]),
+              ...(page.faults.length === 0 && (page.messageFaults || history)
+                ? []
+                : [counted(page.faults.length, "fault")]),
               ...(page.messageFaults ? [page.messageFaults] : []),
-              ...(page.isLive ? [] : [`trace digest ${page.digest ?? "none"}`]),
+              ...(isSimulated ? [`trace digest ${page.digest ?? "none"}`] : []),
             ].join(", ")}
           </summary>
-          {page.verdict === "failed" && !page.isLive && (
+          {page.verdict === "failed" && isSimulated && (
             <p>To stop in a debugger, add --break-at with an event's number to the command.</p>
           )}
           <p class="settings">
@@ -48,8 +52,9 @@ export function Header({ model }: { readonly model: RunModel }): JSX.Element {
       </div>
       {window !== null && (
         <p>
-          This page has {grouped(model.count)} of {grouped(window.records)} records, from {milliseconds(window.fromUs)}{" "}
-          to {milliseconds(window.toUs)}. <code>report --around EVENT</code> writes a page for another part.
+          This page has {grouped(model.count)} of {grouped(window.records)} records, from{" "}
+          {model.timeText(window.fromUs)} to {model.timeText(window.toUs)}. <code>report --around EVENT</code> writes a
+          page for another part.
         </p>
       )}
       {page.isLive && (

@@ -26,7 +26,9 @@ function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
 }
 
 async function showRun(page: RunPage): Promise<void> {
-  document.title = `${page.scenario} ${page.seed}: ${page.verdict}`;
+  document.title = page.history
+    ? `${page.scenario}: ${page.properties[0]!.verdict}`
+    : `${page.scenario} ${page.seed}: ${page.verdict}`;
   const model = new RunModel(page);
   const show = (read: number): void => render(<RunView model={model} read={read} />, root);
   show(0);

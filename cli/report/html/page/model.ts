@@ -3,7 +3,7 @@
  * need.
  */
 import { changesState, type HostStates } from "../host-states.ts";
-import type { PageRole, RunPage } from "../page-data.ts";
+import { ENTRY_US, type PageRole, type RunPage } from "../page-data.ts";
 import { RecordTexts, SLICE } from "../texts.ts";
 
 export type Span = { readonly fromUs: number; readonly toUs: number };
@@ -77,7 +77,20 @@ export class RunModel {
   }
 
   hostOf(i: number): string {
-    return this.host[i]! < 0 ? "nemesis" : this.page.hosts[this.host[i]!]!;
+    if (this.host[i]! < 0) return "nemesis";
+    // Several processes of a recorded history may share a lane.
+    const process = this.page.history && this.dataOf(i)["process"];
+    return process === undefined ? this.page.hosts[this.host[i]!]! : `process ${process}`;
+  }
+
+  /** False for a recorded history without times, whose axis counts entries. */
+  get hasTimes(): boolean {
+    return this.page.history?.hasTimes !== false;
+  }
+
+  /** Formats a position on the time axis. */
+  timeText(us: number): string {
+    return this.hasTimes ? milliseconds(us) : `entry ${Math.round(us / ENTRY_US)}`;
   }
 
   dataOf(i: number): { readonly [key: string]: unknown } {
@@ -122,6 +135,21 @@ export class RunModel {
   effectsOf(i: number, most: number): number[] {
     this.#effects ??= new Effects(this.event, this.cause);
     return this.#effects.of(i, most);
+  }
+
+  /** Returns the records of the effects of the fault that record `i` injects or ends, such as the messages that it dropped. */
+  faultEffectsOf(i: number): number[] {
+    const { fault } = this.dataOf(i);
+    const action = this.page.actions.indexOf("nemesis.effect");
+    const found: number[] = [];
+    for (let at = this.action.indexOf(action); at >= 0; at = this.action.indexOf(action, at + 1)) {
+      if (this.dataOf(at)["fault"] !== fault) continue;
+      let next = at;
+      while (this.action[next] === action) next++;
+      const isAffected = this.event[next] === this.event[at] && /^net\.(drop|hold|late)$/.test(this.actionOf(next));
+      found.push(isAffected ? next : at);
+    }
+    return found;
   }
 
   /**

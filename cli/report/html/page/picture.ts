@@ -44,6 +44,8 @@ export const COLOR_NAMES = [
 ] as const;
 
 export const LANE = 36;
+/** The bar of an operation. `top` is relative to the middle of its lane. */
+export const BAR = { top: -15, height: 13 } as const;
 export const GUTTER = 72;
 export const AXIS = 22;
 export const CURVE = 44;

@@ -56,6 +56,8 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
   const [view, setView] = useState<View>(() => revealing(model, firstView(model), selected));
   const [address, setAddress] = useState(location.hash);
   const [hidden, setHidden] = useState<ReadonlySet<Category>>(HIDDEN_AT_FIRST);
+  const [openHosts, setOpenHosts] = useState<ReadonlySet<number>>(new Set());
+  const [notice, setNotice] = useState("");
   const search = useSearch(model, read);
   const categories = useMemo(() => categoriesOf(model), [model]);
   const used = useMemo(() => (Object.keys(LABELS) as Category[]).filter((each) => categories.includes(each)), [model]);
@@ -65,6 +67,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
 
   const show = (i: number | null): void => {
     setSelected(i);
+    setNotice("");
     setAddress(location.hash);
     if (i !== null) model.texts.want(i);
     setView((now) => revealing(model, now, i));
@@ -97,8 +100,24 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
         : (records?.findLast((i) => i < (selected ?? Infinity)) ?? records?.at(-1));
     if (next !== undefined) select(next);
   };
-  const nextStep = (by: 1 | -1): void =>
-    nextAmong(Int32Array.from(steps.flatMap(({ record }) => record ?? [])).sort(), by);
+  /** Follows the numbers of the steps, which need not be in the order of their records. */
+  const nextStep = (by: 1 | -1): void => {
+    const records = [...new Set(steps.flatMap(({ record }) => record ?? []))];
+    const place = records.indexOf(selected ?? -1);
+    if (place < 0) nextAmong(Int32Array.from(records).sort(), by);
+    else select(records.at((place + by) % records.length)!);
+  };
+  const showFailure = (): void => {
+    const failure = failureOf(model);
+    if (failure !== null) select(failure);
+    else setNotice(model.page.verdict === "failed" ? "The failure is outside this page." : "There is no failure.");
+  };
+  /** Selects a record from a list. In a narrow window the diagram is below the lists, so the page scrolls to it. */
+  const selectListed = (i: number | null): void => {
+    select(i);
+    const [side, main] = [".side", ".main"].map((part) => document.querySelector(part)!.getBoundingClientRect());
+    if (main!.top >= side!.bottom) document.querySelector(".diagram")!.scrollIntoView();
+  };
   const zoom = (factor: number): void => setView((now) => zoomed(model, now, factor, selected));
   const previousChange = (): void => {
     const before = selected === null ? null : model.changeBefore(selected);
@@ -120,7 +139,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
     n: () => nextAmong(search.matches, 1),
     N: () => nextAmong(search.matches, -1),
     p: previousChange,
-    e: () => select(failureOf(model)),
+    e: showFailure,
     Escape: () => select(null),
     "/": () => document.getElementById("search")!.focus(),
   });
@@ -131,39 +150,42 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
     return () => removeEventListener("hashchange", follow);
   }, [model]);
 
-  const toggle = (category: Category): void => {
-    const next = new Set(hidden);
-    if (!next.delete(category)) next.add(category);
-    setHidden(next);
-  };
   const states = useMemo(() => legendOf(model), [model]);
   // Memoize the parts around the diagram, so that panning and zooming do not render them again.
   const header = useMemo(() => <Header model={model} />, [model]);
   const side = useMemo(() => {
-    const lists = { selected, onSelect: select };
+    const lists = { selected, onSelect: selectListed };
     return (
       <div class="side">
-        <Summary model={model} onSelect={select} />
+        <Summary model={model} onSelect={selectListed} />
         <div class="pane lists">
           {hasSteps(model) ? (
             <ServiceSteps service={service!} {...lists} />
           ) : (
             steps.length > 0 && <Steps model={model} {...lists} />
           )}
-          {comparison !== null && <Comparison model={model} comparison={comparison} onSelect={select} />}
+          {comparison !== null && <Comparison model={model} comparison={comparison} onSelect={selectListed} />}
           <Faults model={model} {...lists} />
         </div>
         {service !== null && <Activity service={service} hasPolling={!hidden.has("polling")} {...lists} />}
       </div>
     );
-  }, [model, selected, hidden]);
+  }, [model, selected, hidden, read]);
   const histograms = useMemo(() => <LatencyHistograms model={model} />, [model]);
   const details = useMemo(
     () =>
       selected !== null && (
-        <Details key={selected} model={model} selected={selected} onSelect={select} onPreviousChange={previousChange} />
+        <Details
+          key={selected}
+          model={model}
+          selected={selected}
+          onSelect={select}
+          onPreviousChange={previousChange}
+          openHosts={openHosts}
+          onToggleHost={(host) => setOpenHosts(toggled(openHosts, host))}
+        />
       ),
-    [model, selected, read],
+    [model, selected, read, openHosts],
   );
   return (
     <>
@@ -175,7 +197,11 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
             <span class="categories">
               {used.map((category) => (
                 <label key={category}>
-                  <input type="checkbox" checked={!hidden.has(category)} onChange={() => toggle(category)} />
+                  <input
+                    type="checkbox"
+                    checked={!hidden.has(category)}
+                    onChange={() => setHidden(toggled(hidden, category))}
+                  />
                   <i class={`dot ${category}`} /> {LABELS[category]}
                 </label>
               ))}
@@ -188,6 +214,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
               </span>
             </span>
             <SearchBox {...search} selected={selected} onNext={(by) => nextAmong(search.matches, by)} />
+            {notice !== "" && <span role="alert">{notice}</span>}
             <span class="zoom">
               {model.page.verdict === "failed" && (
                 <button type="button" onClick={() => setView(firstView(model))}>
@@ -195,7 +222,7 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
                 </button>
               )}
               <button type="button" onClick={showWhole}>
-                Whole run
+                Whole {model.page.history ? "history" : "run"}
               </button>
               <button type="button" onClick={() => zoom(0.5)} aria-label="Zoom in">
                 +
@@ -216,7 +243,11 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
           />
           {details ||
             (address === "" ? (
-              <p class="hint">Select a record to see its causes, its effects and the state of every host.</p>
+              <p class="hint">
+                {model.page.history
+                  ? "Select an operation to see its entry."
+                  : "Select a record to see its causes, its effects and the state of every host."}
+              </p>
             ) : (
               <p class="hint" role="alert">
                 This page has no record at <code>{address}</code>. Its records belong to the events {model.event[0]} to{" "}
@@ -232,12 +263,20 @@ export function RunView({ model, read }: { readonly model: RunModel; readonly re
           </p>
         </div>
       </div>
-      <div class="below">
-        <ChartsView model={model} view={view} />
-        {histograms}
-      </div>
+      {model.hasTimes && (
+        <div class="below">
+          <ChartsView model={model} view={view} />
+          {histograms}
+        </div>
+      )}
     </>
   );
+}
+
+function toggled<T>(set: ReadonlySet<T>, member: T): ReadonlySet<T> {
+  const next = new Set(set);
+  if (!next.delete(member)) next.add(member);
+  return next;
 }
 
 /** A hook that installs the page's keyboard shortcuts. They are disabled while the search box has the focus. */

@@ -1,5 +1,6 @@
 /** Chooses the record that is selected when a run's page opens, and the visible time range around it. */
-import type { PageActivity } from "../page-data.ts";
+import { STATUS_AFTER } from "../host-states.ts";
+import type { PageActivity, PageRole } from "../page-data.ts";
 import { recordAtAddress } from "./address.ts";
 import { foldedView, placeOf, reframed, timeOf, type View } from "./folds.ts";
 import type { RunModel } from "./model.ts";
@@ -17,6 +18,13 @@ export function recordOf(model: RunModel, operation: number): number | null {
     // A client may have several open operations, so also compare the process number if the record's data is unpacked.
     if (model.host[i] === host && isOwnEnd && (model.dataOf(i)["process"] ?? process) === process) return i;
   }
+  return null;
+}
+
+/** Returns the record with which a host took a role, went down or was paused. Null if the page lacks that record. */
+export function recordAt(model: RunModel, { host, role, fromUs }: PageRole): number | null {
+  for (let i = model.firstAt(fromUs); model.timeUs[i] === fromUs; i++)
+    if (model.host[i] === host && (STATUS_AFTER.get(model.actionOf(i)) ?? model.dataOf(i)["role"]) === role) return i;
   return null;
 }
 

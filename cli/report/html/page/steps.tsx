@@ -2,9 +2,9 @@
 import type { JSX, RefObject } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { counted } from "../../../../runtime/text/numbers.ts";
-import { milliseconds, type RunModel } from "./model.ts";
-import { stepsIn } from "./selection.ts";
-import { faultLabel } from "./words.ts";
+import type { RunModel } from "./model.ts";
+import { recordAt, stepsIn } from "./selection.ts";
+import { faultLabel, wordsOf } from "./words.ts";
 
 type Props = { readonly model: RunModel; readonly selected: number | null; readonly onSelect: (i: number) => void };
 
@@ -25,13 +25,13 @@ export function useSelectedInView<T extends HTMLElement>(selected: number | null
 export function Steps({ model, selected, onSelect }: Props): JSX.Element {
   return (
     <section class="steps" ref={useSelectedInView(selected)}>
-      <h2>Steps that led to it</h2>
+      <h2>{model.page.history?.heading ?? "Steps that led to it"}</h2>
       {stepsIn(model).map(({ record, timeUs, text, mark, source }, i) => (
         <p key={i} class={record !== null && record === selected ? "step selected" : "step"}>
           <span class="ordinal">
             <b class={mark === "" ? "" : mark === "fault" ? "fault" : "marked"}>{i + 1}</b>
           </span>
-          <small class="time">{milliseconds(timeUs)}</small>
+          <small class="time">{model.timeText(timeUs)}</small>
           <span>
             <button type="button" class="link" disabled={record === null} onClick={() => onSelect(record!)}>
               {text} {mark !== "" && <em>{mark}</em>} <small title={source}>{source?.split("/").at(-1)}</small>
@@ -43,24 +43,50 @@ export function Steps({ model, selected, onSelect }: Props): JSX.Element {
   );
 }
 
-/** Lists the faults, because the bar of a brief fault has no room for a label, and cannot be reached by keyboard. */
-export function Faults({ model, selected, onSelect }: Props): JSX.Element | null {
-  const { faults } = model.page;
-  if (faults.length === 0) return null;
+/**
+ * Lists the faults, because the bar of a brief fault has no room for a label, and cannot be reached by keyboard. A second
+ * list explains the other grey spans of the diagram, such as a restart by the scenario.
+ */
+export function Faults({ model, ...props }: Props): JSX.Element {
+  const { faults, away } = model.page;
+  const injected = faults.map((fault) => {
+    const effects = fault.endUs !== null && fault.effects !== null && counted(fault.effects, "effect");
+    const note = [fault.details, effects].filter(Boolean).join(", ");
+    return { record: fault.record, timeUs: fault.startUs, text: faultLabel(model, fault), note };
+  });
+  const others = away
+    .filter(({ host, fromUs }) => !faults.some(({ hosts, startUs }) => startUs === fromUs && hosts.includes(host)))
+    .map((span) => {
+      const record = recordAt(model, span);
+      const text = `${model.page.hosts[span.host]} ${record === null ? `is ${span.role}` : wordsOf(model, record)}`;
+      return { record, timeUs: span.fromUs, text, note: `${span.role} until ${model.timeText(span.toUs)}` };
+    })
+    .sort((x, y) => x.timeUs - y.timeUs);
+  return (
+    <>
+      <Rows model={model} heading="Faults" rows={injected} {...props} />
+      <Rows model={model} heading="Other downtime" rows={others} {...props} />
+    </>
+  );
+}
+
+type Row = { readonly record: number | null; readonly timeUs: number; readonly text: string; readonly note: string };
+
+function Rows(props: Props & { readonly heading: string; readonly rows: readonly Row[] }): JSX.Element | null {
+  const { model, selected, onSelect, heading, rows } = props;
+  if (rows.length === 0) return null;
   return (
     <section class="faults">
-      <h2>Faults</h2>
-      {faults.map((fault, i) => (
-        <p key={i} class={fault.record !== null && fault.record === selected ? "step selected" : "step"}>
+      <h2>{heading}</h2>
+      {rows.map(({ record, timeUs, text, note }, i) => (
+        <p key={i} class={record !== null && record === selected ? "step selected" : "step"}>
           <span />
-          <small class="time">{milliseconds(fault.startUs)}</small>
+          <small class="time">{model.timeText(timeUs)}</small>
           <span>
-            <button type="button" class="link" disabled={fault.record === null} onClick={() => onSelect(fault.record!)}>
-              {faultLabel(model, fault)}
+            <button type="button" class="link" disabled={record === null} onClick={() => onSelect(record!)}>
+              {text}
             </button>{" "}
-            <small>
-              {[fault.details, fault.endUs !== null && counted(fault.effects, "effect")].filter(Boolean).join(", ")}
-            </small>
+            <small>{note}</small>
           </span>
         </p>
       ))}

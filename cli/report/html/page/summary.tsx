@@ -5,16 +5,18 @@
 import type { JSX } from "preact";
 import { counted } from "../../../../runtime/text/numbers.ts";
 import type { PageComparison, PageProperty } from "../page-data.ts";
-import { milliseconds, type RunModel } from "./model.ts";
+import { Command } from "./command.tsx";
+import type { RunModel } from "./model.ts";
 import { recordOf } from "./selection.ts";
 import { operationLabel } from "./words.ts";
 
 const REASON_LINES_MAX = 4;
+const PROOF_ROWS_MAX = 6;
 
 type Props = { readonly model: RunModel; readonly onSelect: (i: number | null) => void };
 
 export function Summary({ model, onSelect }: Props): JSX.Element {
-  const { verdict, properties, explanation } = model.page;
+  const { verdict, properties, explanation, isLive, replay } = model.page;
   // For a failed run, show only the violated properties, since unknown ones add nothing.
   const broken = properties.filter((each) => each.verdict === (verdict === "failed" ? "invalid" : "unknown"));
   const held = properties.filter((each) => each.verdict === "valid" && !each.isIdle);
@@ -26,6 +28,12 @@ export function Summary({ model, onSelect }: Props): JSX.Element {
       {broken.map((property) => (
         <Property key={property.name} model={model} property={property} onSelect={onSelect} />
       ))}
+      {verdict === "failed" && explanation === null && !isLive && (
+        <section class="unexplained">
+          This page has no explanation. To see the steps that led to the failure, run{" "}
+          <Command text={replay.replace(" replay ", " explain ")} />
+        </section>
+      )}
       {remarks.length > 0 && (
         <section>
           <h2>Why it fails</h2>
@@ -36,6 +44,7 @@ export function Summary({ model, onSelect }: Props): JSX.Element {
         <section class="held">
           <h2>{counted(held.length, "property", "properties")} held</h2>
           <p>{held.map(({ name }) => name).join(", ")}</p>
+          {model.page.history && <p class="hint">{held[0]?.reason}</p>}
           {idle.length > 0 && <p class="hint">Nothing to check: {idle.map(({ name }) => name).join(", ")}</p>}
         </section>
       )}
@@ -49,33 +58,42 @@ export function hasSteps({ page }: RunModel): boolean {
 
 function Property(props: Props & { readonly property: PageProperty }): JSX.Element {
   const { model, property, onSelect } = props;
+  const rows = (hasSteps(model) ? [] : property.proof).map((place) => {
+    const { callUs, returnUs } = model.page.operations[place]!;
+    return (
+      <li key={place}>
+        <button type="button" class="link" onClick={() => onSelect(recordOf(model, place))}>
+          {operationLabel(model, place)}
+        </button>{" "}
+        {place === property.violation && <em>violation </em>}
+        <small>
+          {model.timeText(callUs)} to {returnUs === null ? "the end" : model.timeText(returnUs)}
+        </small>
+      </li>
+    );
+  });
+  // Fold the start of a long proof of a recorded history, so that the violation is visible.
+  const hidden =
+    model.page.history && rows.length > PROOF_ROWS_MAX
+      ? Math.max(0, property.proof.indexOf(property.violation ?? -1) - 3)
+      : 0;
   return (
     <section class="broken">
       <h2>{property.name}</h2>
       {property.reason
         .split("\n")
-        .slice(0, property.isInvariant ? undefined : REASON_LINES_MAX)
+        .slice(0, property.isInvariant || model.page.history ? undefined : REASON_LINES_MAX)
         .map((line) => (
           <p key={line}>{line}</p>
         ))}
       <Differences differences={property.differences ?? []} />
-      {property.proof.length > 0 && !hasSteps(model) && (
-        <ol>
-          {property.proof.map((place) => {
-            const { callUs, returnUs } = model.page.operations[place]!;
-            return (
-              <li key={place}>
-                <button type="button" class="link" onClick={() => onSelect(recordOf(model, place))}>
-                  {operationLabel(model, place)}
-                </button>{" "}
-                <small>
-                  {milliseconds(callUs)} to {returnUs === null ? "the end" : milliseconds(returnUs)}
-                </small>
-              </li>
-            );
-          })}
-        </ol>
+      {hidden > 0 && (
+        <details>
+          <summary>{counted(hidden, "earlier operation")}</summary>
+          <ol>{rows.slice(0, hidden)}</ol>
+        </details>
       )}
+      {rows.length > 0 && <ol start={hidden + 1}>{rows.slice(hidden)}</ol>}
     </section>
   );
 }
@@ -116,7 +134,7 @@ export function Comparison(props: Props & { readonly comparison: PageComparison 
         <button type="button" class="link" onClick={() => onSelect(model.firstOf(event))}>
           #{event}
         </button>
-        , {milliseconds(timeUs)}.
+        , {model.timeText(timeUs)}.
       </p>
       {others.length > 0 && (
         <table class="answers">

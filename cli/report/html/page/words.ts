@@ -1,6 +1,6 @@
 /** Describes trace records in words, as the terminal prints them, and labels operations and faults. */
 import { describeRecord } from "../../../../explain/trace/describe.ts";
-import { type PageFault, STEP_ACTION } from "../page-data.ts";
+import { NEMESIS_ACTION, type PageFault, STEP_ACTION } from "../page-data.ts";
 import type { RunModel } from "./model.ts";
 
 const WORDS_MAX = 140;
@@ -17,13 +17,14 @@ export function wholeWordsOf(model: RunModel, i: number): string {
   const event = model.event[i]!;
   const host = model.host[i]! < 0 ? null : model.hostOf(i);
   const data = model.dataOf(i);
+  if (action === NEMESIS_ACTION) return String(data["text"]);
   if (action === STEP_ACTION) return String(data["text"]).replace(host === null ? "" : `${host} `, "");
   return describeRecord({ timeUs, event, host, action, cause: 0, data: data as never });
 }
 
 export function operationLabel({ page }: RunModel, operation: number): string {
   const { process, host, text } = page.operations[operation]!;
-  return `${host < 0 ? `process ${process}` : `client ${page.hosts[host]}`} ${text}`;
+  return `${host < 0 || page.history ? `process ${process}` : `client ${page.hosts[host]}`} ${text}`;
 }
 
 export function faultLabel({ page }: RunModel, { kind, hosts }: PageFault): string {
