@@ -129,3 +129,30 @@ test("a server that resumes accepts the oldest connection first", async () => {
   expect(await orderOf({ settings })).toEqual([0, 1, 2, 3, 4, 5]);
   expect(await orderOf({ settings, workload: undefined })).toEqual([0, 1, 2, 3, 4, 5]);
 });
+
+test("a crash does not excuse two holders of a lock that needs no network", async () => {
+  // `shared` stands for a lock file. For half a second after its restart, a careless participant takes it from anyone.
+  const failuresOf = async (isCareless, seed) => {
+    const shared = { holder: null };
+    const participant = (host) => {
+      const bootUs = host.clock.monotonicUs();
+      if (shared.holder === host.name) shared.holder = null;
+      const steals = () => isCareless && host.boot.incarnation > 1 && host.clock.monotonicUs() - bootUs < 500_000;
+      return {
+        acquire: () => (shared.holder === null || steals()) && Boolean((shared.holder = host.name)),
+        release: () => void (shared.holder === host.name && (shared.holder = null)),
+      };
+    };
+    const plan = { format: 1, faults: [{ kind: "kill", hosts: ["n1"], atUs: 1_000_000, forUs: 1_000 }] };
+    const input = { seed, plan, settings: { chaosUs: 3_000_000 } };
+    const { properties } = await run(lock({ participant, overlapUs: 0, stress: false }), input);
+    return properties.flatMap(({ name, verdict }) => (verdict === "invalid" ? name : []));
+  };
+  const [careless, careful] = [[], []];
+  for (const seed of ["1", "2", "3", "4", "5", "6"]) {
+    careless.push(...(await failuresOf(true, seed)));
+    careful.push(...(await failuresOf(false, seed)));
+  }
+  expect(careless).toContain("one-holder");
+  expect(careful).toEqual([]);
+});
