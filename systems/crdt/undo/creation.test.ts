@@ -106,3 +106,41 @@ test("the claims of a key stop growing, however many sessions edit it", () => {
   });
   expect(sizes.at(-1)).toBeLessThan(sizes[1] - 10);
 });
+
+describe.each(["theirs", ""])("a key with the text %j that two users have added, and one has undone", (text) => {
+  test.each([
+    ["that user", "one step"],
+    ["that user", "three steps"],
+    ["the other user", "one step"],
+    ["the other user", "three steps"],
+  ])("stays when %s undoes a delete, a restore and an edit in %s", (user, steps) => {
+    const [a, b] = pair({ notes: crdtTable(textCodec, fugueText) });
+    const [mine, theirs] = [a, b].map((document) => new UndoHistory(document));
+    a.fields.notes.add("k");
+    b.fields.notes.add("k").push(text);
+    sync(a, b);
+    mine.undo();
+    sync(a, b);
+    const document = user === "that user" ? a : b;
+    const [history, { notes }] = [new UndoHistory(document, { origins: ["edit"] }), document.fields];
+    theirs.endStep();
+    for (const edit of [() => notes.delete("k"), () => notes.add("k"), () => notes.get("k").push("!")]) {
+      document.update(edit, { origin: "edit" });
+      if (steps !== "one step") history.endStep();
+    }
+    while (history.undo());
+    expect(notes.read()).toEqual({ k: text });
+    if (document === b) return;
+    sync(a, b);
+    expect([theirs.undo(), b.read().notes]).toEqual([true, {}]);
+  });
+});
+
+test("a user's own redone delete does not block the redo of the restore after it", () => {
+  const [a] = pair({ notes: crdtTable(textCodec, fugueText) }, ({ notes }) => notes.add("k").push("text"));
+  const history = new UndoHistory(a);
+  history.endStep(a.fields.notes.delete("k"));
+  a.fields.notes.add("k");
+  const results = [history.undo(), history.undo(), history.redo(), history.redo()];
+  expect([results, a.read().notes]).toEqual([[true, true, true, true], { k: "text" }]);
+});

@@ -7,7 +7,7 @@ import type { Place } from "../document/place.ts";
 import type { Content, ListShape } from "../document/shape.ts";
 import type { OriginList } from "../lists/origin-list.ts";
 import { rangesOf } from "../lists/origin-run.ts";
-import { type Cell, cellOf, isDelete } from "./cell.ts";
+import { type Cell, cellOf, isDelete, nameOf } from "./cell.ts";
 import { type CellEntry, type Entry, type ListEntry, liveParts, partOf, type Step } from "./step.ts";
 
 export type Direction = "undo" | "redo";
@@ -97,7 +97,7 @@ function isHiddenByPeer(step: Step, place: Place, direction: Direction): boolean
   if (entry === undefined) return true;
   const cell = cellOf(target);
   if (direction === "undo" || !showsItem(entry)) return entry.written === true || !hasOwnWrite(entry, cell);
-  return cell.entries.some(isDelete);
+  return cell.entries.some((write) => isDelete(write) && !entry.own.has(nameOf(write.dot)));
 }
 
 /** True if reverting the entry makes a key or an item present. */

@@ -8,6 +8,12 @@ import { Step } from "./step.ts";
 /** Maps the ids of old writes to new ones. `part` is the key of the affected entry in a `Step`. */
 export type Renaming = { readonly part: string; readonly from: readonly string[]; readonly to: readonly string[] };
 
+/**
+ * Stands for other users' updates of a map's key. Once an undo has restored those as this user's, the earlier steps
+ * must leave the key present.
+ */
+export const SHARED = "shared";
+
 /** Maps the ids of writes to the ids under which an undo restored them. `number` orders all renamings, from 1. */
 type Rewrite = { readonly number: number; readonly from: readonly string[]; readonly to: readonly string[] };
 /** The renamings in one value of the document, by the id of an old write. */
@@ -50,8 +56,11 @@ export class RenamedDots {
     (step.size < this.#parts.size ? step : this.#parts).forEach((_value, key) => {
       const entry = step.get(key);
       const part = this.#parts.get(key);
-      if (entry === undefined || part === undefined || entry.aspect === "key" || entry.aspect === "list") return;
-      if (entry.aspect !== "counter") addRewrites(entry.own, part, seen, "every");
+      if (entry === undefined || part === undefined || entry.aspect === "list") return;
+      if (entry.aspect === "key") {
+        if (entry.isShared && part.get(SHARED)!.at(-1)!.number > seen)
+          step.set(key, { aspect: "key", place: entry.place, wasPresent: true });
+      } else if (entry.aspect !== "counter") addRewrites(entry.own, part, seen, "every");
       else for (const { own } of entry.parts) addRewrites(own, part, seen, "some");
     });
   }

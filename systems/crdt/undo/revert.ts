@@ -11,9 +11,9 @@ import type { MvOp, MvStore } from "../types/mv-store.ts";
 import { CANCELS } from "../types/registers.ts";
 import { type Cell, cellOf, type Fallback, fallbackOf, isKept, KEPT, nameOf, ownClockOf } from "./cell.ts";
 import { type Direction, insertedNow, isBlocked, showsItem, type Task } from "./plan.ts";
-import type { Renaming } from "./renamed-dots.ts";
+import { type Renaming, SHARED } from "./renamed-dots.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Step } from "./step.ts";
-import { isCreatedBy, isEmptyItem, liveParts, netAdditions, ownAdditions, partOf } from "./step.ts";
+import { inPlaceOfHolders, isCreatedBy, isEmptyItem, liveParts, netAdditions, ownAdditions, partOf } from "./step.ts";
 
 /**
  * The result of reverting one entry of an undo step. True means that the undo counts as having an effect: the value
@@ -89,7 +89,7 @@ export function revert(
     for (const { part, entry } of plan) if (entry.aspect === "key" && !entry.wasPresent) rest.set(part, entry);
   if (isFallback) {
     if (reverted.some(({ entry }) => entry.aspect === "presence")) keepOthersWork(reverted, document);
-    for (const { place } of reverted) if (hideEmptied(place)) isEffective = true;
+    for (const { place } of reverted) if (hideEmptied(step, place)) isEffective = true;
   }
   // Ignore irreversible edits inside an item that this step created, because it has no earlier value. The item is
   // normally hidden now, but a peer may have kept it visible.
@@ -119,16 +119,17 @@ function keepOthersWork(reverted: readonly Task[], document: Pick<Internals, "is
 }
 
 /**
- * Hides the keys and items around `place` that were kept visible only for the edits in them, and are empty now.
- * Returns true if that changes the document's value.
+ * Hides the keys and items around `place` that were kept visible only for the edits in them, and are empty now, unless
+ * the step has found them so. Returns true if that changes the document's value.
  */
-function hideEmptied({ parent, key }: Place): boolean {
+function hideEmptied(step: Step, { parent, key }: Place): boolean {
   if (parent === null) return false;
   const { kind } = parent.shape;
-  const isEmptied = (kind === "table" || kind === "movable") && isKept(parent, key) && isEmptyItem(parent, key);
-  const isChanged =
-    isEmptied && cellOf({ aspect: "presence", place: parent, key }).write(false, "") && parent.isShown();
-  return hideEmptied(parent) || isChanged;
+  const target = { aspect: "presence", place: parent, key } as const;
+  const isEmpty = (kind === "table" || kind === "movable") && isKept(parent, key) && isEmptyItem(parent, key);
+  const isEmptied = isEmpty && !step.wasEmpty?.get(partOf(target));
+  const isChanged = isEmptied && cellOf(target).write(false, "") && parent.isShown();
+  return hideEmptied(step, parent) || isChanged;
 }
 
 function revertEntry(entry: Entry, site: Site): Outcome {
@@ -183,6 +184,7 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
   const adopted = sharesWrite ? [...copies, ...cell.fallbacks] : copies;
   const own = adopted.length === 0 ? entry.own : new Set([...entry.own, ...adopted]);
   let others = cell.writes.filter((name) => !own.has(name));
+  if (others.length === 0 && entry.holders !== undefined) return revertCell(inPlaceOfHolders(entry), site);
   // A redo shows its key or item next to what others have written meanwhile, like a concurrent creation. Any other
   // entry without a write of its own is a claim that was superseded, or an edit that a peer has made too.
   if (others.length === cell.writes.length && (isFallback || !showsItem(entry)))
@@ -260,7 +262,7 @@ function withdrawAdditions(place: Place): void {
   if (read({ entries }) === read(store)) place.removeFromMap(ownClockOf(place));
 }
 
-function revertKey({ wasPresent, isShared }: KeyEntry, { place }: Site): Outcome {
+function revertKey({ wasPresent, isShared, removesShared }: KeyEntry, { place, part, renamings }: Site): Outcome {
   const map = place.parent!;
   const { type } = map.shape as MapShape;
   const isThere = isPresent(place);
@@ -269,6 +271,7 @@ function revertKey({ wasPresent, isShared }: KeyEntry, { place }: Site): Outcome
     const updates = map.get<AnyMap>().entries.get(map.nameOf(place.key))?.updates;
     if (!isThere || (place.shape.kind !== "counter" && updates!.get(map.actor) === 0))
       map.emit(type.touch(map.seen(), map.actor, place.key));
+    if (removesShared) renamings.push({ part, from: [SHARED], to: [] });
     return !isThere;
   }
   if (!isThere) return false;

@@ -298,3 +298,18 @@ test("a step that repeats a peer's add does not wait for a peer after its own us
   for (const method of ["add", "delete"]) history.endStep(b.fields.it[method]("x"));
   expect([history.undo(), history.canUndo(), history.undo(), b.read().it]).toEqual([true, true, false, ["x"]]);
 });
+
+test("one undo takes back a step that adds and deletes a member that a peer had added", () => {
+  const [, b] = pair({ tags: crdt.orSet(textCodec) }, ({ tags }) => tags.add("x"));
+  const history = new UndoHistory(b);
+  b.update(({ tags }) => [tags.add("x"), tags.delete("x")]);
+  expect([history.undo(), b.read().tags, history.canUndo()]).toEqual([true, ["x"], false]);
+});
+
+test("a peer's empty map key stays when an edit in it and its delete are undone", () => {
+  const [, b] = pair({ sets }, (all) => [all.sets.at("k").add("x"), all.sets.at("k").delete("x")]);
+  const history = new UndoHistory(b);
+  history.endStep(b.fields.sets.at("k").add("y"));
+  b.fields.sets.delete("k");
+  expect([history.undo(), history.undo(), b.read().sets]).toEqual([true, true, { k: [] }]);
+});

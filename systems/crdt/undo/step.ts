@@ -39,6 +39,13 @@ export type CellEntry = CellTarget & {
   readonly value: unknown;
   /** The ordinary writes that `value` goes back to. */
   readonly originals: readonly string[];
+  /** The ids of the earlier writes that the step's first write has left in place. */
+  readonly kept: readonly string[];
+  /**
+   * Set if only the `kept` writes made the key or item present, so that `value` is false. A restore supersedes them, and
+   * an undo must then show the key or item in their place, with these originals.
+   */
+  readonly holders: readonly string[] | undefined;
   /** True if this user had an ordinary write that kept the key or item present: its creation, restore or claim. */
   readonly wasHeld: boolean;
   /** The value that this step's writes give the cell. */
@@ -76,6 +83,8 @@ export type KeyEntry = {
   readonly place: Place;
   readonly wasPresent: boolean;
   readonly isShared?: true;
+  /** True if the step has removed other users' updates of the key, so that its undo keeps the key present for them. */
+  readonly removesShared?: boolean;
 };
 export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
 
@@ -86,6 +95,11 @@ export type Entry = ListEntry | CellEntry | CounterEntry | KeyEntry;
 export class Step extends Map<string, Entry> {
   /** The number of the last renaming of dots (renamed-dots.ts) that this step already takes into account. */
   renamedThrough = 0;
+  /**
+   * For the edited keys and items whose creation had been undone before the step, whether they were visible and empty
+   * all the same. Undoing the step leaves those visible.
+   */
+  wasEmpty: Map<string, boolean> | null = null;
 }
 
 const NOTHING = (): void => {};
@@ -174,9 +188,22 @@ export function ownAdditions(place: Place): MvEntry<number>[] {
 
 function recordItem(step: Step, place: Place, { kind, key, op }: MovableOp<unknown>): () => void {
   if (isErasure({ kind, op })) return NOTHING;
+  recordEmptiness(step, place, key);
   if (kind === "update") return record(step, place.at(key), op);
   const isMove = kind === "place" && place.get<MovableList<unknown>>().slotOf(key) !== undefined;
   return recordCell(step, { aspect: isMove ? "slot" : "presence", place, key });
+}
+
+function recordEmptiness(step: Step, place: Place, key: unknown): void {
+  const entries = tableOf(place.get()).get(place.nameOf(key))?.presence.store.entries;
+  if (!entries?.some((it) => undoesCreation(it) || it.fallback?.includes(KEPT))) return;
+  const part = partOf({ aspect: "presence", place, key });
+  step.wasEmpty ??= new Map();
+  if (!step.wasEmpty.has(part)) step.wasEmpty.set(part, !place.at(key).isHidden() && isEmptyItem(place, key));
+}
+
+function undoesCreation({ value, fallback }: MvEntry<unknown>): boolean {
+  return !value && fallback !== undefined;
 }
 
 function recordKey(step: Step, place: Place, op: MapOp<unknown, unknown>): () => void {
@@ -199,6 +226,11 @@ function recordRemoval(step: Step, place: Place, clock: Clock): () => void {
   const { updates } = parent!.get<AnyMap>().entries.get(parent!.nameOf(place.key))!;
   if (!updates.some((actor, counter) => clock.has(actor, counter))) return NOTHING;
   recordPresence(step, place, true);
+  if (updates.some((actor, counter) => actor !== place.actor && clock.has(actor, counter))) {
+    const part = partOf({ aspect: "key", place });
+    const entry = step.get(part) as KeyEntry | undefined;
+    if (entry?.wasPresent) step.set(part, { ...entry, removesShared: true });
+  }
   if (shape.kind === "map")
     return all(shape.type.keys(place.get<AnyMap>()).map((key) => recordRemoval(step, place.at(key), clock)));
   if (shape.kind === "set")
@@ -243,13 +275,15 @@ function recordCell(step: Step, target: CellTarget): () => void {
     const own = new Set(added.length > 0 ? added : [...kept, ""]);
     const { aspect, place, key } = target;
     // A restore supersedes the undo of the item's creation, so remember that undo.
-    const isKept = aspect === "presence" && before.entries.some((it) => !it.value && it.fallback !== undefined);
+    const isKept = aspect === "presence" && before.entries.some(undoesCreation);
     if (earlier !== undefined && isContinued(earlier, before, replaced)) {
       // Keep the ids of the step's earlier writes, because a peer's undo can restore one of them.
       const all = earlier.own.has("") ? own : earlier.own;
       for (const name of own) all.add(name);
-      const originals = isKept && earlier.value === true ? [KEPT, ...earlier.originals] : earlier.originals;
-      step.set(part, { ...earlier, own: all, written, originals });
+      const superseded = earlier.kept.filter((name) => replaced.includes(name));
+      const base = superseded.length > 0 ? inPlaceOfHolders(earlier) : earlier;
+      const originals = isKept && base.value === true ? [KEPT, ...base.originals] : base.originals;
+      step.set(part, { ...base, own: all, written, originals, replaced: [...base.replaced, ...superseded] });
       return;
     }
     const wasHeld =
@@ -259,12 +293,15 @@ function recordCell(step: Step, target: CellTarget): () => void {
     const isShown = aspect === "presence" && before.value === true;
     const originals = originalsOf(before, value, isShown ? writes : replaced);
     if (isShown && isKept) originals.unshift(KEPT);
+    const holders = isShown && value === false ? [KEPT, ...originalsOf(before, true, kept)] : undefined;
     step.set(part, {
       aspect,
       place,
       key,
       value,
       originals,
+      kept,
+      holders,
       wasHeld,
       replaced,
       written,
@@ -276,14 +313,19 @@ function recordCell(step: Step, target: CellTarget): () => void {
   };
 }
 
+/** Returns the entry as it must be reverted once the writes that it has left in place are superseded. */
+export function inPlaceOfHolders(entry: CellEntry): CellEntry {
+  return entry.holders === undefined ? entry : { ...entry, value: true, originals: entry.holders, holders: undefined };
+}
+
 /**
  * True if a write that has replaced the writes `replaced` continues the step's `earlier` entry. If a peer has written
  * the cell in between, the write starts a new entry, so that an undo goes back only to the peer's value. In a
  * presence flag only a peer's delete counts, because the other writes of peers stay in place next to this user's.
  */
-function isContinued({ aspect, own }: CellEntry, before: Cell, replaced: readonly string[]): boolean {
+function isContinued({ aspect, own, kept }: CellEntry, before: Cell, replaced: readonly string[]): boolean {
   if (!replaced.some((name) => own.has(name))) return false;
-  if (aspect !== "presence") return replaced.every((name) => own.has(name));
+  if (aspect !== "presence") return replaced.every((name) => own.has(name) || kept.includes(name));
   const others = before.entries.filter(({ dot }) => !own.has(nameOf(dot)));
   return !others.some(isDelete);
 }
