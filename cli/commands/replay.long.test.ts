@@ -91,12 +91,14 @@ function copied(folder: string): string {
   return copy;
 }
 
-test("a copied project replays with the recorded digest and no difference, from any folder", async () => {
+test("a copied project replays with the recorded digest from any folder, and names a file that is elsewhere", async () => {
   const copy = copied(await project());
   for (const folder of [copy, path.join(copy, "test"), os.tmpdir()]) {
     process.chdir(folder);
     const { code, out, err } = await replay(path.join(copy, "results/repro.json"));
-    expect({ code, err }).toEqual({ code: 1, err: "" });
+    const used = path.relative(folder, path.join(copy, "mine.scenario.mjs"));
+    const notice = `differs: the scenario is loaded from ${used}, and was recorded as mine.scenario.mjs\n`;
+    expect({ code, err }).toEqual({ code: 1, err: folder === copy ? "" : notice });
     expect(out).toContain("= recorded");
   }
 });
@@ -114,12 +116,14 @@ test("an artifact alone finds the scenario by its file's name, or where --scenar
   expect(told.out).toMatch(/explain: .*repro\.json --scenario /);
 });
 
-test("of two files of one name the one that is as it was recorded is taken", async () => {
+test("of two files of one name the one in the working folder is taken, even if the other is as it was recorded", async () => {
   const copy = copied(await project());
   const elsewhere = folderOf();
   process.chdir(elsewhere);
   fs.writeFileSync("mine.scenario.mjs", "export default 1;");
-  expect((await replay(path.join(copy, "results/repro.json"))).code).toBe(1);
+  await expect(replay(path.join(copy, "results/repro.json"))).rejects.toThrow(
+    `${path.resolve("mine.scenario.mjs")} exports no scenario`,
+  );
 });
 
 test.each([
