@@ -135,7 +135,9 @@ class ComponentSearch {
       stepsMax: this.#limits.stepsMax,
       wanted: TRIES_MIN,
     });
-    if (isSingleWanted && single.closing.length > 0) this.#addShortest(single.closing, dependencies, true);
+    // Of equally short cycles, report that of the earliest reader. Later readers often only repeat its result.
+    const closing = single.closing.toSorted((left, right) => left.source - right.source);
+    if (isSingleWanted) this.#addShortest(closing, dependencies, true);
     if (!single.isComplete) this.#isComplete = false;
     if (this.#cycles.length > found) return; // G-single implies G-nonadjacent
     if (single.closing.length > 0) return;
