@@ -120,9 +120,19 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     !line.changes &&
     !line.loses &&
     !focus.values.some((each) => !focus.keys.includes(each) && hasName(line.data, each));
-  const candidates = lines.filter(
-    (line) => required.has(line) || ((line.sort !== "file" || hasValue(line)) && !isRefused(line)),
-  );
+  // Clients often read at the same time. During the read that misses a lost value, a step of another call that has the
+  // key but no written value only belongs to such a read.
+  const missing = evidence.named?.isLost ? focus.wrong[0] : undefined;
+  const isOfOtherRead = (line: Line): boolean =>
+    missing !== undefined &&
+    line.timeUs >= outcome.trace[missing.from]!.timeUs &&
+    callOf(line)?.from !== missing.from &&
+    !line.loses &&
+    focus.keys.some((key) => hasName(line.data, key)) &&
+    ![...focus.written.keys()].some((value) => hasName(line.data, value));
+  const isCandidate = (line: Line): boolean =>
+    (line.sort !== "file" || hasValue(line)) && !isRefused(line) && !isOfOtherRead(line);
+  const candidates = lines.filter((line) => required.has(line) || isCandidate(line));
   const merged =
     candidates.length <= STEPS_MAX
       ? candidates
