@@ -1,6 +1,6 @@
 /** Which result a failed `assert` is blamed on. */
 import { expect, test, vi } from "vitest";
-import { execute } from "../../run/execute.ts";
+import { execute, learnTiming } from "../../run/execute.ts";
 import { workload } from "../../workloads/index.ts";
 import { api, call, explained, list } from "./small.fixture.ts";
 
@@ -14,7 +14,10 @@ test("a failed assertion ends with the read that shows it, and has no idle traff
 
 test("a run without a trace calls a failing assertion only once", async () => {
   const assert = vi.fn(() => false);
-  const { result } = await execute(workload({ ...list, assert }), { seed: "1", workload: [call("add", "i70")] });
+  // The trial restarts are runs of their own, which call the assertion too.
+  const subject = await learnTiming(workload({ ...list, assert }));
+  assert.mockClear();
+  const { result } = await execute(subject, { seed: "1", workload: [call("add", "i70")] });
   expect(result.verdict).toBe("failed");
   expect(assert).toHaveBeenCalledOnce();
 });

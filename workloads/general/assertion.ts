@@ -20,6 +20,12 @@ type Failure = {
   readonly words: ReadonlySet<string>;
 };
 
+/** The arguments of one call of the user's `assert`. */
+type Round = Pick<Failure, "calls" | "finals">;
+
+/** What a failed `assert` has thrown, if anything, and the message to report. */
+type Thrown = { readonly message: string; readonly error?: unknown };
+
 export function asserting(assert: Assertion): Check {
   const name = "assert";
   const check: Check["check"] = ({ history, clients, witness, isTraced }) => {
@@ -36,10 +42,7 @@ export function asserting(assert: Assertion): Check {
     );
     // Omit reads that began after this history ends. The history is cut short if the run could not complete them.
     const spans = witness.filter(({ startUs }: FinalSpan) => startUs <= (history.at(-1)?.timeUs ?? 0));
-    const [failure] = roundsOf(all, spans).flatMap(({ calls, finals }) => {
-      const found = failureOf(assert, calls, finals);
-      return found === null ? [] : { ...found, calls, finals };
-    });
+    const failure = firstFailure(assert, roundsOf(all, spans));
     if (failure === undefined) return validVerdict(name, all.length);
     const { error, message, calls, finals } = failure;
     // A TypeError or ReferenceError is a bug in the assertion itself, not a failure of the system.
@@ -61,7 +64,7 @@ export function asserting(assert: Assertion): Check {
  * with those after each cold start and after the last writes. The rounds are separate because an assertion may add up
  * its final reads.
  */
-function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Pick<Failure, "calls" | "finals">[] {
+function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Round[] {
   if (spans.length === 0) return [{ calls: all, finals: [] }];
   const isIn = (call: RecordedCall, { startUs, endUs }: FinalSpan): boolean =>
     call.startUs >= startUs && call.startUs < endUs;
@@ -70,6 +73,14 @@ function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Pi
     calls: others.filter(({ startUs }) => startUs < span.startUs),
     finals: all.filter((call) => isIn(call, span)),
   }));
+}
+
+function firstFailure(assert: Assertion, rounds: readonly Round[]): (Round & Thrown) | undefined {
+  for (const round of rounds) {
+    const found = failureOf(assert, round.calls, round.finals);
+    if (found !== null) return { ...round, ...found };
+  }
+  return undefined;
 }
 
 /**
@@ -125,11 +136,7 @@ function wordsIn(text: string): string[] {
   return text.match(/\w{2,}/g) ?? [];
 }
 
-function failureOf(
-  assert: Assertion,
-  calls: readonly RecordedCall[],
-  finals: readonly RecordedCall[],
-): { readonly message: string; readonly error?: unknown } | null {
+function failureOf(assert: Assertion, calls: readonly RecordedCall[], finals: readonly RecordedCall[]): Thrown | null {
   try {
     const returned = assert([...calls], [...finals]);
     if (!isThenable(returned)) return returned === false ? { message: "assert returned false" } : null;
