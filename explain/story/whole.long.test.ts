@@ -42,7 +42,9 @@ test("each step has its contents, its parent and its operation, and periodic tra
   const [, request] = /#(\d+) +- +op2 +c1 to n1: add\("i71"\)/.exec(lines.join("\n"))!;
   expect(lines).toContainEqual(expect.stringMatching(`<#${request} +op2 +n1 appends "i71" to /journal`));
   expect(lines.findLast((line) => line.includes("ping("))).toMatch(/and \d\d more like it/);
-  expect(lines.length).toBeLessThan(25);
+  // The two given calls, a closing write, the final read, the last write and the repeated final read.
+  expect(lines.filter((line) => / op\d /.test(line))).toHaveLength(22);
+  expect(lines.filter((line) => !/ op\d /.test(line))).toHaveLength(3);
 });
 
 test("following takes a whole word or an operation", async () => {
