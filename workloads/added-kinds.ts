@@ -1,6 +1,6 @@
 /** Decides which faults each of the user's programs gets because of what it is, such as kills if it keeps data. */
 import { CLIENTS } from "../nemesis/draw/fitted/profile.ts";
-import type { FaultKind } from "../nemesis/kinds/registry.ts";
+import { type FaultKind, familyOf } from "../nemesis/kinds/registry.ts";
 import { type AddedKinds, isSpared } from "../nemesis/reach.ts";
 import type { FaultPolicy, RestartTrial } from "../run/definition/fault-policy.ts";
 import { type Definition, hasServers, namedKinds, nodesOf, PARTICIPANTS, type Server } from "./definition.ts";
@@ -54,6 +54,13 @@ export function durableProblem(definition: Faulted, { kinds, clientKinds, addedK
   if (spared.length === 0 || (durable === true && spared.length < named.length)) return null;
   const hosts = spared.map(({ host }) => (host === CLIENTS ? "the participants" : host)).join(", ");
   return `needs kills of ${hosts}, but the test's faults or its guarantee rule them out. Remove one of the two.`;
+}
+
+/** Returns the entry under `untested:` for a workload that gets no clock steps because its guarantee is about time. */
+export function unsteppedClocks({ faults = {}, clocks }: Faulted, { measuresTime }: Kills): { what: string }[] {
+  const decided = [...namedKinds(faults, "servers"), ...namedKinds(faults, "participants"), ...(faults.except ?? [])];
+  const isOpen = measuresTime && clocks === undefined && !decided.some((kind) => familyOf(kind) === "clock");
+  return isOpen ? [{ what: 'steps of the wall clock ("clock-step" in faults.also)' }] : [];
 }
 
 /** Returns the hosts that the field `durable` exempts from keeping their data. */

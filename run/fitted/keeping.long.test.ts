@@ -140,6 +140,14 @@ test("an exact list, an exception, declared clocks and a workload of leases leav
   expect((await addedTo(leases)).kinds).toEqual(["kill"]);
 });
 
+test("a workload about time lists clock steps as untested, unless the test has decided on them", () => {
+  const participant = () => ({ acquire: () => true, release() {} });
+  const isListed = (more) =>
+    lock({ overlapUs: 0, participant, ...more }).leftOut.some(({ what }) => /clock/.test(what));
+  const decided = [{ faults: { also: { participants: ["clock-step"] } } }, { faults: { except: ["clock-step"] } }];
+  expect([{}, ...decided].map(isListed)).toEqual([true, false, false]);
+});
+
 test("an added kind hits only the servers that get it", async () => {
   const servers = { cache: redisServer, memory: () => {}, other: () => {} };
   const { added } = await addedTo(testOf(store(""), { servers }));

@@ -199,7 +199,7 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
     const output = await project.expect(campaign);
     expect(output).toContain("held: 1 run");
     expect(output.match(/untested.*/g)).toEqual([
-      "untested: errors and hangs without faults (more seeds, or --set hasFaults=false)",
+      'untested: errors and hangs without faults (more seeds, or --set hasFaults=false); steps of the wall clock ("clock-step" in faults.also)',
     ]);
     for (const name of ["pub-sub", "rate-limit", "model"]) {
       await project.expect(`seedbed init ${name} --workload ${name}`);
