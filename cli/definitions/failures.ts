@@ -71,7 +71,7 @@ export const DEBUGGING: CommandGroup = {
     }),
     command({
       name: "report",
-      summary: "write an HTML report of a run, a campaign or a recorded history",
+      summary: "write an HTML report of a run, a campaign or a history",
       positionals: {
         target: optional(
           `${FAILURE}, a scenario with --seed, a history file, or a campaign's directory (default: the last campaign)`,
