@@ -145,7 +145,13 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const shown = withRepeats(
     merged.filter((line) => chosen.has(line) && (chosen.size <= TOTAL_MAX || !extras.has(line))),
     breaks,
-    (line) => !!required.get(line) || line.sort === "operation" || hasValue(line) || !!latenessOf(line, focus),
+    // A service's requests do not carry their text as data, so different ones would count as equal.
+    (line) =>
+      findings !== undefined ||
+      !!required.get(line) ||
+      line.sort === "operation" ||
+      hasValue(line) ||
+      !!latenessOf(line, focus),
   );
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, responders)];
   if (evidence.sort !== "safety" && !reportsState(failure))
