@@ -214,7 +214,12 @@ test("a job hangs only if the queue claims to survive that, and the summary name
       await run(jobs({}, options), { seed: "1", settings: settings && { ...settings, hasTwoNames: true } })
     ).happened.leftOut.join();
   expect(await leftOut({})).toMatch(/hasSilentConnections: true.*hasHangingJobs: true/);
-  const all = { hasSilentConnections: true, names: ["a", "b"], faults: { except: ["clock-step"] }, ...hanging };
+  const all = {
+    hasSilentConnections: true,
+    names: ["a", "b"],
+    faults: { servers: [], participants: ["kill"], except: ["clock-step"] },
+    ...hanging,
+  };
   const calm = { hasFaults: false, hasBursts: false };
   expect(await leftOut(all, calm)).toBe(`concurrent calls (more seeds, or --set hasBursts=true),${NO_JOB_KILL.what}`);
   expect(await leftOut({ ...all, stress: false }, { hasFaults: false })).toBe(
