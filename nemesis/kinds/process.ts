@@ -202,8 +202,7 @@ function pause(
 ): () => void {
   const paused = hosts.flatMap((name) => {
     const machine = control.host(name);
-    const peers = control.hosts.flatMap((each) => (each === machine ? [] : each.name));
-    const isOneGoroutine = machine.suspend(forUs, peers);
+    const isOneGoroutine = machine.suspend(forUs);
     if (!isOneGoroutine && !machine.pause()) return [];
     control.world.effect(active);
     return isOneGoroutine ? [] : [{ machine, incarnation: machine.incarnation }];

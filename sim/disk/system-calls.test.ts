@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../control.ts";
-import type { Host } from "../host.ts";
+import type { Codec, Host } from "../host.ts";
 import { systemCallsOf } from "./system-calls.ts";
 
 const write = (host: Host, path: string): number => {
@@ -46,6 +46,42 @@ test("a call that blocks is done at once; its time is the thread's, and what was
   expect(writtenUs).toBeGreaterThan(5_000);
   expect(timerUs).toBeGreaterThanOrEqual(writtenUs);
 });
+
+test.each(["datagram", "connection"])(
+  "a %s that follows a blocking call does not arrive before its end",
+  async (way) => {
+    const to = { host: "n2", port: 1 };
+    const codec: Codec<number> = { encode: (n) => Uint8Array.of(n), decode: (bytes) => bytes[0]!, typeOf: () => "n" };
+    let endUs = 0;
+    const arrivalsUs: number[] = [];
+    await run(
+      (host) =>
+        host.spawn("send", async () => {
+          await host.timers.sleep(1_000);
+          const connection = await host.net.connect(to, () => ({ onData() {} }));
+          for (let i = 0; i < 10_000; i++) write(host, "/x");
+          endUs = host.clock.monotonicUs();
+          if (way === "connection") connection.write(Uint8Array.of(1));
+          else host.net.open({ port: 1, codec, onMessage() {} }).send(to, 1);
+        }),
+      (control) => {
+        const arrive = () => void arrivalsUs.push(control.world.nowUs);
+        control.addHost({
+          name: "n2",
+          program(host) {
+            host.net.open({ port: 1, codec, onMessage: arrive });
+            host.net.listen(1, () => ({ onData: arrive }));
+          },
+        });
+        control.boot("n2");
+        return control.run(5_000_000);
+      },
+    );
+    expect(endUs).toBeGreaterThan(50_000);
+    expect(arrivalsUs).toHaveLength(1);
+    expect(arrivalsUs[0]).toBeGreaterThan(endUs);
+  },
+);
 
 test("a timer that is cancelled while it waits for the thread does not fire", async () => {
   let hasFired = false;

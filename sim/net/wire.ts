@@ -99,7 +99,7 @@ export class Wire {
   #transmit(packet: Packet): void {
     const { link } = packet.flow;
     const { effective } = link;
-    packet.sentUs = this.#kernel.nowUs;
+    packet.sentUs = this.#departureUs(link.from);
     const fate = this.#kernel.held(packet.flow.consumer, packet.ordinal, PURPOSE.netFate);
     if (fate !== null) {
       this.#transmitWithFate(packet, fate);
@@ -110,7 +110,17 @@ export class Wire {
       return;
     }
     if (link.inFlight.length >= effective.capacity && !this.#makeRoom(packet, effective)) return;
-    this.#depart(packet, this.#kernel.nowUs + this.#latencyUs(packet, effective, LATENCY), 0);
+    this.#depart(packet, packet.sentUs + this.#latencyUs(packet, effective, LATENCY), 0);
+  }
+
+  /**
+   * Returns the time at which a packet leaves its host. After a blocking call or a pause inside a callback, the program's
+   * clocks show the end of that wait, and a packet that left earlier could carry a time from the future. On a shared
+   * machine, `holds` has already delayed the packet.
+   */
+  #departureUs({ incarnation }: NetHost): number {
+    const { nowUs } = this.#kernel;
+    return incarnation?.holds === undefined ? Math.max(nowUs, incarnation?.busyUntilUs ?? 0) : nowUs;
   }
 
   /**
@@ -364,12 +374,12 @@ export class Wire {
 
   /** Queues a packet at the link's bandwidth, and returns the time at which its last byte has been transmitted. */
   #queue(packet: Packet, effective: Effective): number {
-    const { nowUs } = this.#kernel;
-    if (effective.bytesPerSecond === 0) return nowUs;
+    const { sentUs } = packet;
+    if (effective.bytesPerSecond === 0) return sentUs;
     const { link } = packet.flow;
     const ownUs = effective.ownBytesPerSecond === 0 ? 0 : transmitUs(packet.sizeBytes, effective.ownBytesPerSecond);
-    link.ownBusyUntilUs = Math.max(link.ownBusyUntilUs, nowUs) + ownUs;
-    link.busyUntilUs = Math.max(link.busyUntilUs, nowUs) + transmitUs(packet.sizeBytes, effective.bytesPerSecond);
+    link.ownBusyUntilUs = Math.max(link.ownBusyUntilUs, sentUs) + ownUs;
+    link.busyUntilUs = Math.max(link.busyUntilUs, sentUs) + transmitUs(packet.sizeBytes, effective.bytesPerSecond);
     if (effective.narrowing !== null && link.busyUntilUs > link.ownBusyUntilUs)
       credit(packet, effective.narrowing.fault);
     return link.busyUntilUs;
