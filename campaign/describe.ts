@@ -12,7 +12,7 @@ import { partsOf, specificationFolder } from "../run/specification/specification
 import { UsageError } from "../runtime/command/errors.ts";
 import { chaosEndsUs } from "./runs/given-plan.ts";
 import { demandSimulated } from "../run/real-time/real-time.ts";
-import { PATTERNS } from "../nemesis/draw/patterns.ts";
+import { patternsFor } from "../run/scenario-extension.ts";
 import { ScenarioError } from "../run/definition/scenario-error.ts";
 import { kindWarnings } from "../run/untestable-faults.ts";
 import { installGuards } from "../runtime/guards/guards.ts";
@@ -95,7 +95,9 @@ function drawnPatterns(scenario: Scenario): string[] {
   const removeGuards = installGuards();
   try {
     const drawn = new Set(Array.from({ length: PLANS }, (_, seed) => patternsOf(scenario, String(seed))).flat());
-    return PATTERNS.filter((pattern) => drawn.has(pattern)).map(({ name }) => name);
+    return patternsFor(scenario)
+      .filter((pattern) => drawn.has(pattern))
+      .map(({ name }) => name);
   } catch (error) {
     throw error instanceof ScenarioError
       ? new UsageError(`${scenario.name} cannot draw a plan: ${error.message}`)

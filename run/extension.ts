@@ -1,6 +1,6 @@
 /**
  * The hooks through which an optional feature takes part in a run. The core calls these hooks, and knows nothing else
- * of the feature. extensions.ts lists the features, and CONTRIBUTING.md shows how to add one.
+ * of the feature. extensions.ts lists the features of all runs, and a scenario may add its own (scenario-extension.ts).
  */
 import type { Verdict } from "../checkers/verdict.ts";
 import type { Undecided } from "../runtime/engine/undecided.ts";
@@ -67,6 +67,9 @@ export type Extension = {
   /** Wraps the step that decides the verdict and builds the outcome. */
   readonly outcome?: Around<RunOutcome>;
 };
+
+/** The places in the list of extensions.ts at which a scenario's own hooks can stand. */
+export type Rank = "realTime" | "declinedWrites" | "actions" | "episodes" | "calls" | "last";
 
 export type Execute = (scenario: Scenario, input: RunInput, options: RunOptions) => Promise<RunOutcome>;
 

@@ -12,14 +12,18 @@ export type Drawn = { readonly fault: Fault; readonly pattern: Pattern };
 
 /** Generates a plan. It only forks `random`, so other draws from that stream do not affect the plan. */
 export function generatePlan(random: Random, options: GenerateOptions): Plan {
-  return planOf(drawPatterns(random, options, PATTERNS));
+  return planOf(drawPatterns(random, options));
 }
 
 export function planOf(drawn: readonly Drawn[]): Plan {
   return { format: 1, faults: inOrder(drawn.map(({ fault }) => fault)) };
 }
 
-export function drawPatterns(random: Random, options: GenerateOptions, patterns: readonly Pattern[]): Drawn[] {
+export function drawPatterns(
+  random: Random,
+  options: GenerateOptions,
+  patterns: readonly Pattern[] = options.patterns ?? PATTERNS,
+): Drawn[] {
   const stage = stageOf(random, options);
   const groups = new Set<Pattern["group"]>();
   const bounded = (fault: Fault): Fault =>

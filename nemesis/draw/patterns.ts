@@ -191,6 +191,21 @@ export const PATTERNS: readonly Pattern[] = [
   ROLLOUT,
 ];
 
+/** A pattern that only some scenarios have. It stands before the row with the name `before`. Default: "last-loss". */
+export type AddedPattern = Pattern & { readonly before?: string };
+
+/** Returns the table with `added` in their places. A pattern that is added several times appears once. */
+export function patternsWith(added: readonly AddedPattern[]): readonly Pattern[] {
+  const table = [...PATTERNS];
+  for (const pattern of new Set(added)) {
+    const { name, before = "last-loss" } = pattern;
+    const place = table.findIndex((row) => row.name === before);
+    if (place < 0) throw new Error(`The pattern ${name} cannot stand before ${before}: there is no such pattern.`);
+    table.splice(place, 0, pattern);
+  }
+  return table;
+}
+
 function labelled(layer: string, draw: Draw): Draw {
   return (random, stage) => draw(random, stage).map((fault) => ({ ...fault, layer }));
 }

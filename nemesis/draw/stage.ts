@@ -12,11 +12,14 @@ import type { Endings } from "./cold-starts.ts";
 import type { Fitting } from "./fitted/fitted.ts";
 import { type Cluster, isWrite, profileOf } from "./fitted/hosts.ts";
 import { CLIENTS, type Profile } from "./fitted/profile.ts";
+import type { Pattern } from "./patterns.ts";
 import type { Versions } from "./rollout.ts";
 import type { Storm } from "./storms/storm.ts";
 import type { Timing } from "./timing.ts";
 
 export type GenerateOptions = {
+  /** @internal The table of patterns, if the scenario adds rows to the usual one. */
+  readonly patterns?: readonly Pattern[];
   /** The fault kinds that the scenario allows. */
   readonly kinds: readonly FaultKind[];
   readonly nodes: readonly string[];

@@ -8,7 +8,7 @@ import { onClients } from "./client-faults.ts";
 import { drawPatterns, generatePlan, planOf } from "./generate.ts";
 import { drawFault, type FaultKind, familyOf } from "../kinds/registry.ts";
 import type { Fault, Plan } from "../plan.ts";
-import { PATTERNS, type Pattern, ROLLOUT } from "./patterns.ts";
+import { type Pattern, ROLLOUT } from "./patterns.ts";
 import { type GenerateOptions, type Stage, stageOf } from "./stage.ts";
 import { pointsOf, triggerIn } from "./storms/rounds.ts";
 
@@ -54,7 +54,7 @@ export function whyDefault(strategy: Strategy, stage: Stage): string | null {
 function drawTargeted(random: Random, options: GenerateOptions): Plan {
   const stage = stageOf(random, options);
   const points = pointsOf(stage, stage.nodes).filter(({ isRare }) => !isRare);
-  const drawn = drawPatterns(random, { ...options, isAtPoints: true }, PATTERNS).map(({ fault, pattern }) => {
+  const drawn = drawPatterns(random, { ...options, isAtPoints: true }).map(({ fault, pattern }) => {
     const { atUs, ...untimed } = fault;
     const isMoved = stage.isLearned ? !pattern.isKept && !pattern.isRequired : fault.layer !== undefined;
     if (atUs === undefined || !isMoved || points.length === 0) return { fault, pattern };
