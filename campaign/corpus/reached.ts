@@ -33,8 +33,10 @@ export function messagesNamedIn({ plan }: RunInput): string[] {
 }
 
 /**
- * Returns the names (see `reachedIn`) that occurred in every recorded run of a failure, and occur in no run of its
- * entry today. `recorded` and `replayed` have one list per recorded run. `varied` has the names from all variations.
+ * Returns the fault kinds, message types and marks that a corpus entry has stopped reaching. An entry stores one or two
+ * failing runs. `recorded` lists what each of them reached when the entry was kept, and `replayed` what each reaches
+ * today. `varied` has what today's variations of those runs reach. A name is lost if every list of `recorded` has it,
+ * and neither `replayed` nor `varied` does.
  */
 export function lostOf(
   recorded: readonly (readonly string[])[],

@@ -45,7 +45,6 @@ export type GenerateOptions = {
   /** The fault kinds that are drawn for clients. Default: none. */
   readonly clientKinds?: readonly FaultKind[];
   readonly spared?: Spared;
-  /** If true, a failover of Redis may leave the old primary frozen, and faults of AWS may last long. Default: false. */
   /** Fault kinds that should be frequent: most plans get additional faults of these kinds. Default: none. */
   readonly favouredKinds?: readonly FaultKind[];
   /** If set, faults are drawn from this learned profile of the programs (see fitted.ts), instead of by the swarm. */

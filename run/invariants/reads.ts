@@ -75,8 +75,9 @@ export class Reads {
    */
   last(): Read[][] {
     const lastPath = this.#all.at(-1)?.path;
-    // Move the reads with the same path as the last read to the end, because the invariant probably compared the states
-    // at that path. An invariant that spreads a collection has made those reads much earlier.
+    // Only the newest reads of each state are kept. If the last read was of `log[5]`, the invariant probably compared it
+    // with `log[5]` of other states. It may have read those long before, as when it copies a log with `[...log]`. So
+    // append all reads of that path again, which makes them the newest.
     const ordered = [...this.#all, ...this.#all.filter(({ path }) => path === lastPath)];
     const isPassedOver = passedOverIn(this.#all);
     const byState = new Map<string, Map<string, Read>>();

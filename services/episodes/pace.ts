@@ -56,8 +56,9 @@ export type PaceLimits = {
   /** Maximum number of times that a reference execution is repeated to learn which values are noise. */
   readonly noiseRoundsMax: number;
   /**
-   * Maximum number of extra repetitions of the reference executions, such as the serial orders, to rule out that a
-   * difference from them is noise before it is confirmed as a finding.
+   * A race is a finding if its result differs from that of every serial order of its requests. Before a finding is
+   * reported, the serial orders are run again up to this many times. A value that varies between those runs is random,
+   * so the comparison then ignores it.
    */
   readonly confirmationRounds: number;
 };

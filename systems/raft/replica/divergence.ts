@@ -49,7 +49,11 @@ export class Divergence {
   doubtedAt = 0;
   /** The time at which `doubtedAt` was set. */
   #doubtedUs = 0;
-  /** The `doubtedAt` from before the restart. It is kept because the peer that differed may be down now. */
+  /**
+   * The `doubtedAt` that this member found on its disk when it started, or 0 once a quorum agrees with it. A restart
+   * forgets which peer differed, and that peer may be down now. Without this number, the member would see no difference,
+   * and serve a state that may be wrong.
+   */
   #earlierDoubtAt = 0;
   readonly #host: Host;
   readonly #settings: Settings;
