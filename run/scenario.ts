@@ -437,8 +437,6 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
    * message. If false, the run only prints a warning.
    */
   readonly hasProductionLimits?: boolean;
-  /** @internal This field is accepted and has no effect: servers are strict in every scenario. */
-  readonly hasStrictServers?: boolean;
   /**
    * The number of runs per million that copy datagrams and the data of file writes. Default: all. The other runs are
    * faster, but their hosts share memory, so the system must change no message that it has sent or received.

@@ -143,7 +143,6 @@ const application = z.strictObject({
   findsLostUpdates: z.boolean().optional(),
   faults: z.array(z.enum(KNOWN_KINDS)).optional(),
   timeouts: z.array(duration).max(20).optional(),
-  edition: z.literal("0.11").optional(),
   longOutages: z.boolean().optional(),
   aimsFaults: z.boolean().optional(),
   mustWrite: z.boolean().optional(),

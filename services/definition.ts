@@ -156,8 +156,6 @@ export type Job = {
 export type Application = {
   readonly name: string;
   readonly title?: string;
-  /** @internal This field is accepted and has no effect: every test has the same defaults. */
-  readonly edition?: "0.11";
   readonly hosts: { readonly [name: string]: ServerHost | ProgramHost };
   /**
    * Scripts and `.sql` files to run once, in order, before any program starts. Scripts get the `env` and

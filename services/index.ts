@@ -5,7 +5,6 @@
 export { application } from "./application.ts";
 export type {
   Application,
-  Application as ApplicationWithSteps, // the name that the manual of 0.11.0 gives to a definition with setup steps
   ApplicationUpgrade,
   FinalState,
   Invariant,

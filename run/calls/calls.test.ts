@@ -228,7 +228,7 @@ test("stress is the default, and some of the first runs have concurrency but no 
 });
 
 test.each([
-  [{ edition: "0.7" }, /edition: .*"0.9"/],
+  [{ edition: "0.11" }, /no field "edition"/],
   [{ mayWait: ["cal"] }, /mayWait: no function "cal". Did you mean "call"/],
   [{ expectedErrors: [""] }, /expectedErrors\[0\]: expected a regular expression/],
 ])("%j is refused", (more, message) => {

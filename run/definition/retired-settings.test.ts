@@ -1,4 +1,4 @@
-/** Stored inputs of earlier releases, and the fields that only those releases read. */
+/** Stored inputs of earlier releases. */
 import { expect, test } from "vitest";
 import { keyValue } from "../../workloads/index.ts";
 import { echo, outcomeOf } from "../calls/calls.fixture.ts";
@@ -52,17 +52,6 @@ test("a triggered failover begins before the time at which it took place, and ne
   const fault = { ...untimed, when: { on: "mark", name: "m" }, struck: { timeUs: 200 } };
   const { faults } = withEarlierFailovers({ format: 1, faults: [fault] }, { hasFixes010: true }, {});
   expect(faults).toEqual([{ ...untimed, atUs: 0, lagUs: 200, forUs: 700 }]);
-});
-
-test("edition changes no run, and only an older value gets a note", async () => {
-  const [plain, newest, older] = [
-    await outcomeOf(working()),
-    await outcomeOf(working({ edition: "0.11" })),
-    await outcomeOf(working({ edition: "0.8" })),
-  ];
-  expect([newest.digest, older.digest]).toEqual([plain.digest, plain.digest]);
-  expect(newest.warnings).toBeUndefined();
-  expect(older.warnings).toEqual([expect.stringContaining('edition "0.8" no longer selects older defaults')]);
 });
 
 test("a participant that forwards every function, with a state() that returns nothing, gets only a warning", async () => {

@@ -122,7 +122,6 @@ const scenarioSchema = z.strictObject({
     .optional(),
   uncaughtIsFailure: z.boolean().optional(),
   hasProductionLimits: z.boolean().optional(),
-  hasStrictServers: z.boolean().optional(),
   copyingRunsPerMillion: z.number().int().min(0).max(1_000_000).optional(),
   checksLeaks: z
     .union(
@@ -169,8 +168,6 @@ function complainAbout(issue: z.core.$ZodIssue, definition: unknown, complain: C
   switch (issue.code) {
     case "unrecognized_keys": {
       const key = issue.keys[0]!; // this kind of issue lists at least one key
-      if (key === "hasShares" || (key === "size" && issue.path[0] === "settings"))
-        return complain(path, `the field ${showValue(key)} is gone.`, "Remove it, or declare faults.classes instead.");
       return complain(
         path,
         `unknown field ${showValue(key)}.`,

@@ -62,22 +62,17 @@ export const PLANTED: { readonly [file: string]: readonly string[] } = {
 
 export type Project = { readonly folder: string; readonly main: string };
 
-/** Copies the systems. An older release needs its `edition` to have its best defaults, which replaces `stress`. */
-export function copySystems(folder: string, edition?: string): void {
+/** Copies the systems and their scenarios into `folder`. */
+export function copySystems(folder: string): void {
   fs.writeFileSync(path.join(folder, "package.json"), '{ "type": "module" }');
   for (const name of FOLDERS) fs.cpSync(new URL(name, import.meta.url), path.join(folder, name), { recursive: true });
-  if (edition === undefined) return;
-  const names = fs.readdirSync(folder, { recursive: true, encoding: "utf8" });
-  for (const file of names.filter((name) => name.includes(".scenario.")).map((name) => path.join(folder, name)))
-    fs.writeFileSync(file, fs.readFileSync(file, "utf8").replace("stress: true", `edition: "${edition}"`));
 }
 
-/** A temporary project with an installed package. Its scenarios have the `edition` of the package's README, if any. */
+/** A temporary project with an installed package. */
 export function projectWith(installed: string): Project {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-bench-"));
   process.once("exit", () => fs.rmSync(folder, { recursive: true, force: true }));
-  const readme = fs.readFileSync(path.join(installed, "README.md"), "utf8");
-  copySystems(folder, /edition: "(.*?)"/.exec(readme)?.[1]);
+  copySystems(folder);
   fs.mkdirSync(path.join(folder, "node_modules"));
   fs.symlinkSync(path.resolve(installed), path.join(folder, "node_modules/seedbed"));
   return { folder, main: path.resolve(installed, "dist/cli/main.js") };

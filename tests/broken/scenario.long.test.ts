@@ -164,7 +164,6 @@ const REFUSED: readonly (readonly [what: string, fields: { readonly [field: stri
     'unknown field "chekcs".\nDid you mean "checks"?',
   ],
   ["a misspelt field", { chekcs: [] }, 'scenario "sound": unknown field "chekcs".\nDid you mean "checks"?'],
-  ["a field of 0.11.0", { faults: { kinds: [], hasShares: true } }, "Remove it, or declare faults.classes instead."],
   ["a misspelt limit", { limits: { eventMax: 10 } }, 'limits: unknown field "eventMax".\nDid you mean "eventsMax"?'],
   ["no checks at all", { checks: [] }, "checks: is empty, and there is no watch: nothing would be checked."],
   ["a check that is a function", { checks: [() => true] }, "checks[0]: expected an object, found a function."],
