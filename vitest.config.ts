@@ -59,7 +59,7 @@ const others = [`{systems,checkers,scenarios,tests}/${OTHER_SYSTEMS}/**/*.test.t
 
 /** With the flags of a runner, a test that simulates in its own process takes a sixth less processor time. */
 const execArgv = [...engineFlags({ heapMbMax: HEAP_MB })];
-const sharing = { testTimeout: 120_000, isolate: false, execArgv };
+const sharing = { isolate: false, execArgv };
 /**
  * Most functions run only briefly in the quick tests, so optimizing them costs more than it saves. These flags make V8
  * optimize later and inline less. They were measured only on Node 20, and Node refuses an unknown flag.
@@ -94,6 +94,9 @@ const config: ViteUserConfig = defineConfig({
       forceRerunTriggers: [...configDefaults.forceRerunTriggers, `**/${folders}/**/!(*.test).{ts,mjs}`],
     }),
     pool: "forks",
+    // These limits end a test that hangs. A busy machine can take thirty times as long as an idle one.
+    testTimeout: 120_000,
+    hookTimeout: 120_000,
     reporters: ["default", new Audit(), ...(process.env["SEEDBED_TEST_RECORD"] === "1" ? [new CostRecorder()] : [])],
     maxWorkers: "100%",
     sequence: { sequencer: SlowestFirst },
@@ -130,7 +133,6 @@ const config: ViteUserConfig = defineConfig({
           name: "isolated",
           include: isolated,
           exclude: [foreign, long, ...guests],
-          testTimeout: 120_000,
         },
       },
       {

@@ -15,7 +15,8 @@ export type NetRig = {
 };
 
 const VIRTUAL_US_MAX = 60_000_000;
-const REAL_MS_MAX = 20_000;
+/** Just below the limit of a test, so that the error names what was awaited. */
+const REAL_MS_MAX = 100_000;
 
 export function makeSimulatedRig(seed: string): NetRig {
   const world = makeNetWorld({ seed });
