@@ -54,9 +54,10 @@ export function adoptingClosingCalls(
     if (failing.input.plan.faults.some(isAfterReads)) return [];
     if (!applies || closingCallsInProof(failing) === 0 || !isNeeded(failing)) return [];
     const all = closingCallsIn(failing);
-    // Some checks still make their own final reads. Moving copies of those reads into the input can then change the
-    // kind of failure, so also try moving only the writes.
-    return [all, all.filter(({ f }) => floors.writes!.includes(f))].map((calls) => adopted(failing, calls));
+    const needed = all.filter(({ timeUs }) => timeUs <= failedUs(failing));
+    // Further reads can change the kind of failure. So also try to move only the calls up to the violation, and only
+    // their writes, for a check that still makes its own final reads.
+    return [all, needed, needed.filter(({ f }) => floors.writes!.includes(f))].map((calls) => adopted(failing, calls));
   });
   return (failing, then) => adopt(failing, (left) => (left === failing ? then(left) : afterwards(left, then)));
 }

@@ -1,5 +1,6 @@
 /** Calls the checks of a scenario on the history of a run. */
 import type { HistoryEvent } from "../../checkers/history.ts";
+import type { Verdict } from "../../checkers/verdict.ts";
 import type { Limits, Scenario, ScenarioContext, Watch } from "../scenario.ts";
 import type { NamedVerdict } from "./claims.ts";
 import { catching, type RunError } from "./run-error.ts";
@@ -8,6 +9,8 @@ export type Checkable = {
   readonly scenario: Scenario;
   readonly context: ScenarioContext;
   readonly history: readonly HistoryEvent[];
+  /** In a run that repeats its final reads after further writes: the history before those writes. */
+  readonly earlier?: readonly HistoryEvent[] | null;
   readonly watch: Watch;
   readonly insight?: unknown;
   readonly limits: Pick<Limits, "checkerStepsMax">;
@@ -29,7 +32,8 @@ export type Checked = { readonly named: NamedVerdict[]; readonly skipped: string
 const BRIEF_SHARE = 0.1;
 
 export function checkHistory(checkable: Checkable): Checked {
-  const { scenario, context, history, watch, limits, soughtProperty, insight, lacksFinal, isBrief } = checkable;
+  const { scenario, context, history, earlier, watch, limits, soughtProperty, insight, lacksFinal, isBrief } =
+    checkable;
   const checked: Checked = { named: [], skipped: [], runErrors: [] };
   const stepsMax = Math.floor(limits.checkerStepsMax / scenario.checks.length);
   const witness = catching(checked.runErrors, () => watch.witness?.());
@@ -42,14 +46,21 @@ export function checkHistory(checkable: Checkable): Checked {
       continue;
     }
     // Give each check its own copy of the history, so that a check which sorts it in place does not disturb the next.
-    const within = (steps: number): ReturnType<typeof check> =>
-      check({ ...context, history: [...history], stepsMax: steps, ...optional });
+    const within = (steps: number, entries = history): Verdict =>
+      check({ ...context, history: [...entries], stepsMax: steps, ...optional });
     const brief = isBrief ? catching([], () => within(Math.ceil(BRIEF_SHARE * stepsMax))) : null;
     // Repeat a failed brief check with the full budget, because the evidence can depend on the budget, and a replay
     // must show the same.
     const verdict =
       brief !== null && brief.kind !== "invalid" ? brief : catching(checked.runErrors, () => within(stepsMax));
-    if (verdict !== null) checked.named.push({ name, verdict, monitor: false });
+    if (verdict === null) continue;
+    // Repeated reads only lengthen the proof of a violation that the first final reads show, so prefer that proof.
+    const first = earlier && reachesBeyond(verdict, earlier) ? catching([], () => within(stepsMax, earlier)) : null;
+    checked.named.push({ name, verdict: first?.kind === "invalid" ? first : verdict, monitor: false });
   }
   return checked;
+}
+
+function reachesBeyond(verdict: Verdict, prefix: readonly HistoryEvent[]): boolean {
+  return verdict.kind === "invalid" && verdict.evidence.proof.some(({ call }) => call > (prefix.at(-1)?.index ?? -1));
 }

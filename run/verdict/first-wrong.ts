@@ -27,26 +27,27 @@ export type FirstWrong = {
  */
 export function firstWrong(
   scenario: Scenario,
-  { result, history }: Pick<RunOutcome, "result" | "history">,
+  { result, history, verdicts }: Pick<RunOutcome, "result" | "history" | "verdicts">,
 ): FirstWrong | null {
   const removeGuards = installGuards();
   try {
     const checked = guarded(underGuards(scenario, result.seed));
-    const failed = result.properties.find(({ verdict }) => verdict === "invalid");
+    const failed = verdicts.find(({ verdict }) => verdict.kind === "invalid");
     const check = checked.checks.find(({ name }) => name === failed?.name);
-    if (check === undefined) return null;
+    if (check === undefined || failed?.verdict.kind !== "invalid") return null;
     const context = contextOf(result.input.settings as Settings, scenario);
     const known = check.needsInsight && { insight: insightOf(checked, context, result.input.plan) };
     const checkPrefix = (length: number): Verdict =>
       check.check({ ...context, ...known, history: history.slice(0, length), stepsMax: STEPS_MAX });
     const whole = checkPrefix(history.length);
     if (whole.kind !== "invalid") return null;
-    const operation = violatingOperation(whole.evidence);
+    const { evidence } = failed.verdict;
+    const operation = violatingOperation(evidence);
     if (operation !== undefined) {
       // The evidence of the prefix is more specific, such as that a value was missing which appeared later.
       const prefix = checkPrefix(history.findIndex(({ index }) => index === operation.return) + 1);
       const isSame = prefix.kind === "invalid" && violatingOperation(prefix.evidence)?.call === operation.call;
-      return { entry: operation.return, evidence: isSame ? prefix.evidence : whole.evidence };
+      return { entry: operation.return, evidence: isSame ? prefix.evidence : evidence };
     }
     const found = bisect(history, whole.evidence, checkPrefix);
     const isEarly = history.some(

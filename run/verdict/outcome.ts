@@ -60,22 +60,24 @@ function outcomeOf(run: Run): RunOutcome {
 
 /** Returns the inputs that the scenario's checks need for this history. */
 function checkableOf(run: Run, history: Ending["history"]): Checkable {
-  const { scenario, context, options, limits, checkedUntilUs } = run;
+  const { scenario, context, options, limits, lastWrites } = run;
   const startsUs = run.nemesis.windows({ hasActions: true }).map(({ startUs }) => startUs);
   // An entry of `input.choices` can lose or delay a message at any time, so it counts as a fault from the start.
   const firstFaultUs = run.input.choices.length > 0 ? 0 : Math.min(...startsUs);
+  const earlier = lastWrites && history.filter(({ timeUs }) => timeUs <= lastWrites.startUs);
   return {
     scenario,
     context,
-    history: checkedUntilUs === null ? history : history.filter(({ timeUs }) => timeUs <= checkedUntilUs),
+    // If the run has ended before its last writes were read, only the history before those writes is complete.
+    history: lastWrites?.isRead ? history : (earlier ?? history),
+    earlier,
     watch: run.watch,
     insight: run.order && insightOf(scenario, context, run.input.plan, { hints: run.order.hints(), firstFaultUs }),
     limits: { checkerStepsMax: Math.ceil(limits.checkerStepsMax * (options.stepsShare ?? 1)) },
     isBrief: options.isCheckedBriefly === true,
     isTraced: options.isTracing === true,
     soughtProperty: options.soughtProperty ?? null,
-    lacksFinal:
-      checkedUntilUs === null && !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
+    lacksFinal: lastWrites === null && !run.hasReadFinally && !run.isStopped && hasFinalOperations(scenario, context),
   };
 }
 
