@@ -151,7 +151,6 @@ export function pubSub(definition: PubSubDefinition): Scenario {
         const problemWith = (): Problem | null =>
           names.flatMap((name) => topics.deliveryProblem(running(control, context.clients), name) ?? [])[0] ?? null;
         const poll = { name: "subscribers-hear", ask, problemWith };
-        const eventually = [polled({ control, context, definition }, poll)];
         const allArrive = {
           name: "messages-arrive",
           withinUs,
@@ -162,7 +161,14 @@ export function pubSub(definition: PubSubDefinition): Scenario {
           excusedRepeats: topics.repeats,
           excusedLosses: mayLose ? [...topics.losses()].length : 0,
         });
-        return { monitors, counts, eventually, silently: mayLose ? [] : [allArrive] };
+        // The messages that are published after healing must arrive too, including the last ones.
+        const silently = mayLose ? [] : [allArrive];
+        return {
+          monitors,
+          counts,
+          silently,
+          eventually: [polled({ control, context, definition }, poll), ...silently],
+        };
       },
       sentences: () => ({
         message: ({ message, stage, topic }: Event, host) =>

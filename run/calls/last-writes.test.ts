@@ -1,7 +1,17 @@
 /** The writes that follow the final reads are in the history, and are read. */
 import { expect, test } from "vitest";
 import { compose } from "../compose/compose.ts";
-import { counter, keyValue, queue, replicas, set, transactions, uniqueIds, workload } from "../../workloads/index.ts";
+import {
+  counter,
+  keyValue,
+  pubSub,
+  queue,
+  replicas,
+  set,
+  transactions,
+  uniqueIds,
+  workload,
+} from "../../workloads/index.ts";
 import { callLogOf } from "./call-log.ts";
 import { never, outcomeOf, QUICK } from "./calls.fixture.ts";
 
@@ -30,6 +40,7 @@ const ofQueue = (enqueue, list, host) => ({
     for (;;) await (list.length > 0 ? handle(list.shift()) : host.timers.sleep(100_000));
   },
 });
+const ofTopic = (publish, list, host) => ({ publish, subscribe: ofQueue(publish, list, host).work });
 const CALLS = { writes: { add: (_, { unique }) => [unique] }, reads: { read: () => [] } };
 const model = { initial: () => [], add: (list, item) => void list.push(item), read: (list) => list };
 const assert = (calls, finals) =>
@@ -45,6 +56,7 @@ test.each([
   ["list-append", transactions, ofTransactions, { guarantee: "strict-serializable" }],
   ["replicas-converge", replicas, (edit, list) => ({ edit, read: () => list }), {}],
   ["jobs-finish", queue, ofQueue, {}],
+  ["messages-arrive", pubSub, ofTopic, { guarantee: "at-least-once" }],
   ["linearizable", workload, ofSet, { ...CALLS, model }],
   ["assert", workload, ofSet, { ...CALLS, assert }],
   ["set-full", composed, ofSet, {}],
