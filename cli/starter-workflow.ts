@@ -124,7 +124,7 @@ jobs:
       # Repros in corpus/${name}.jsonl run first. To add one: ${seedbed} keep path/to/repro.json [--known "reason"]
       # To compare costs, commit a baseline: ${seedbed} campaign ${scenario} --base main --save-baseline ${name}.baseline.json
       - run: ${installed} campaign ${scenario} --seeds unlimited --time-limit "\${NIGHT_LIMIT:-5m}" --base "\${NIGHT_BASE:-$GITHUB_SHA}" --max-failures 100 --out seedbed-results $([ -f ${name}.baseline.json ] && echo --baseline ${name}.baseline.json)${within(folder)}
-      # Each night, check that the entries of the corpus still fail with the patches of their bugs.
+      # Each night, bring each fixed bug back, and check that its regression test still fails.
       - run: test ! -d corpus/bugs || ${installed} corpus verify${within(folder)}
         if: \${{ github.event.schedule && !cancelled() }}
       - uses: actions/upload-artifact@v7

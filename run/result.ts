@@ -51,8 +51,8 @@ export type RunInput = {
    */
   readonly hasClosingCalls?: false;
   /**
-   * The hosts that restart after an uncaught error. Such an error on any other host ends the run. A run that has one
-   * keeps the list in its resolved input. Default: the hosts that may be killed, and those that keep no data.
+   * The hosts that restart after an uncaught error. Such an error on any other host ends the run. A run with an
+   * uncaught error keeps this list in its resolved input. Default: the hosts that may be killed, and those that keep no data.
    */
   readonly supervisedHosts?: readonly string[];
   /**
@@ -246,10 +246,10 @@ export type Remark = {
     | "postgres-engine"
     | "added-fault"
     | "undecided-crashes";
-  /** What the remark is about: functions, a timer, a message, a host, a field, an engine or a fault kind. */
+  /** The topic of the remark: functions, a timer, a message, a host, a field, an engine or a fault kind. */
   readonly subject: string;
   readonly remedy: string;
-  /** For "skipped-invariants": the `count` of checks that were left out, and the number `of` checks that were due. */
+  /** A "skipped-invariants" remark has the `count` of checks left out, and the number `of` checks that were due. */
   readonly share?: { readonly count: number; readonly of: number };
 };
 

@@ -4,19 +4,19 @@
 export type Anomaly =
   /** Both requests write one row, and one write is gone. */
   | "lostUpdate"
-  /** Both write one row, although a serial order refuses one of them. */
+  /** Both requests write one row, although a serial order refuses one of them. */
   | "staleCheck"
-  /** They write different rows, each after a read that the other's write invalidates. */
+  /** The requests write different rows, each after a read that the other's write invalidates. */
   | "writeSkew"
-  /** Both insert a row after finding none. */
+  /** Both requests insert a row after finding none. */
   | "duplicate"
-  /** Both make one transition, and its rows, token or outside call appear twice. */
+  /** Both requests make one transition, and its rows, token or outside call appear twice. */
   | "repeatedEffect"
   /** A row that one request deletes comes back. */
   | "revival"
-  /** Both give a row the same value, such as a position, where a serial order gives each its own. */
+  /** Both requests give a row the same value, such as a position, where a serial order gives each its own. */
   | "duplicateValue"
-  /** Both spend one stored token, such as that of a password reset. */
+  /** Both requests spend one stored token, such as that of a password reset. */
   | "spentToken";
 
 export type Advice = {

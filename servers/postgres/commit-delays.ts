@@ -11,7 +11,7 @@ import { mayWrite, UNKNOWN } from "../kit/statement.ts";
 import { postgres, WRAPPING } from "./decoder.ts";
 import { EXTENDED, Framer, PROTOCOL_3_0, STARTUP_BYTES_MAX, typeOf } from "./wire.ts";
 
-/** Returns the view of a host on which an engine listens. It sees the clients' data after what the front has done. */
+/** A front returns the view of a host on which an engine listens. It may change the clients' data on the way. */
 export type Front = (host: Host) => Host;
 
 type Accept = (connection: Connection) => ConnectionHandlers;
@@ -19,7 +19,7 @@ type Accept = (connection: Connection) => ConnectionHandlers;
 /** A statement that is wrapped, with the replies so far. `timer` sends the commit. */
 type Wrapped = { readonly text: string; readonly delayUs: number; readonly replies: Buffer[]; timer?: Timer };
 
-/** The share of the statements that are delayed, of which each boot draws one. */
+/** The possible shares of the statements that are delayed. Each boot of the server draws one share. */
 const RATES_PER_MILLION = [0, 250_000, 1_000_000];
 const DELAY_US = { min: 100, max: 20_000 };
 /**
@@ -49,7 +49,7 @@ export const delayingFront: Front = (host) => {
   return Object.create(plain, { net: { value: { ...plain.net, listen } } }) as Host;
 };
 
-/** Stands between one client and the engine, and wraps some of its statements. */
+/** The relay stands between one client and the engine, and wraps some of its statements. */
 class Relay {
   readonly handlers: ConnectionHandlers;
   readonly #host: Host;
@@ -61,12 +61,12 @@ class Relay {
   /** The client's bytes that the engine has not got yet, and the events with which the client then ended. */
   #input: Buffer = Buffer.alloc(0);
   readonly #endings: (() => unknown)[] = [];
-  /** "opaque" is for a client that cannot be followed, whose bytes pass unchanged. */
+  /** The phase is "opaque" once the relay cannot parse the client's bytes, which then pass unchanged. */
   #phase: "startup" | "requests" | "opaque" = "startup";
   /** The number of ReadyForQuery messages that the engine owes, and whether its last one showed no transaction. */
   #owed = 0;
   #isIdle = true;
-  /** Whether a Flush has sent a part of the next request ahead. Only a statement's description may precede a BEGIN. */
+  /** The part of the next request that a Flush has sent ahead. Only a statement's description may precede a BEGIN. */
   #sentAhead: "nothing" | "question" | "description" | "more" = "nothing";
   #wrapped: Wrapped | null = null;
 
@@ -170,7 +170,7 @@ class Relay {
     void this.#engine.onData(WRAPPING.commit);
   }
 
-  /** Called when the engine ends the session. A wrapped statement has not committed, so its client gets only errors. */
+  /** Handles the engine's end of the session. A wrapped statement has not committed, so its client gets only errors. */
   #abandon(): void {
     const wrapped = this.#wrapped;
     if (wrapped === null) return;
@@ -182,7 +182,7 @@ class Relay {
   }
 }
 
-/** True if a request can be wrapped, and may write. Without the catalogue, that is so for any call of a function. */
+/** True if a request can be wrapped, and may write. The relay has no catalogue, so any function call may write. */
 function isWorthDelaying(request: Request): boolean {
   const statement = decodedOr(request.statement, UNKNOWN);
   return statement.wrappable !== undefined && (mayWrite(statement) || statement.wrappable.hasCall);

@@ -23,7 +23,7 @@ type Failure = {
 /** The arguments of one call of the user's `assert`. */
 type Round = Pick<Failure, "calls" | "finals">;
 
-/** What a failed `assert` has thrown, if anything, and the message to report. */
+/** The failure of an `assert`: the message to report, and the error if the function has thrown one. */
 type Thrown = { readonly message: string; readonly error?: unknown };
 
 export function asserting(assert: Assertion): Check {

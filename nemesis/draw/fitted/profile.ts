@@ -40,15 +40,16 @@ export type HostProfile = {
   readonly codePoints?: readonly string[];
 };
 
-/** What the trial that restarts one program has left open (run/fitted/keeping.ts). */
+/** A question that remains open after the trial that restarts one program (run/fitted/keeping.ts). */
 export type TrialFinding = {
   /** The nodes that run the program, or `CLIENTS`. */
   readonly hosts: readonly string[];
   /**
-   * "untested": the hosts get no crashes, and a pass reports that. "undecided": the test must say whether they keep
-   * data. "stuck": the system did not recover, so every plan repeats the restart.
+   * With "untested", the hosts get no crashes, and a pass reports that. With "undecided", the test must say whether the
+   * hosts keep data. With "stuck", the system did not recover, so every plan repeats the restart.
    */
   readonly kind: "untested" | "undecided" | "stuck";
+  /** The words with which the campaign's summary reports this finding. */
   readonly text: string;
 };
 
