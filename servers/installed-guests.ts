@@ -33,5 +33,5 @@ function programOf(name: string, server: RealServer, { argv = [], ...others }: I
   refuseUnknown(name, others, { names: "argv" }, (text) => new UsageError(text));
   if (!Array.isArray(argv) || argv.some((flag) => typeof flag !== "string"))
     throw new UsageError(`${name}: argv must be a list of strings, not ${quoted(argv)}.`);
-  return keepingData(server.program(argv));
+  return Object.assign(keepingData(server.program(argv)), { serverKind: "database" });
 }

@@ -8,8 +8,8 @@ export function isProvided(server: Server | undefined): boolean {
 }
 
 /**
- * Returns the `serverKind` of each server from `seedbed/guests` that has its own default faults or environment
- * variables.
+ * Returns the `serverKind` of each server from `seedbed/guests` that has its own default faults, environment
+ * variables or limits.
  */
 export function serverKindsOf({ server, servers }: Pick<Definition<never>, "server" | "servers">): string[] {
   const all = typeof servers === "object" ? Object.values(servers) : [server];

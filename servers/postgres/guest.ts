@@ -35,7 +35,8 @@ export type PostgresGuestOptions = GuestOptions & {
 export function postgres({ engine, ...options }: PostgresGuestOptions = {}): Program {
   if (engine !== undefined && !POSTGRES_ENGINES.includes(engine))
     throw new UsageError(`postgres(): engine must be "pglite", "seedbed" or "installed", not ${quoted(engine)}.`);
-  return keepingData(onEngine({ engine }, (chosen) => PROGRAMS[chosen](options, delayingFront)));
+  const program = onEngine({ engine }, (chosen) => PROGRAMS[chosen](options, delayingFront));
+  return Object.assign(keepingData(program), { serverKind: "database" });
 }
 
 type ProgramOf = (options: GuestOptions, front: Front, image?: string) => Program;

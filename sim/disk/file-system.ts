@@ -66,6 +66,8 @@ export class FileSystem {
   recorder: ChangeRecorder | null = null;
   /** True if the crash checker uses this file system, and so rebuilds it from the recorded changes. */
   isRebuilt = false;
+  /** True once a program has appended to a file that has durable contents. */
+  hasAppended = false;
   /** Collects the paths that programs read. Null unless a service is being tested in episodes. */
   readPaths: Set<string> | null = null;
   /**
@@ -173,6 +175,7 @@ export class FileSystem {
     this.require(file, "write");
     requireRange("write", file.path, offset, bytes.length);
     const { data } = file.node;
+    if (data.stableSize > 0 && offset >= data.size) this.hasAppended = true;
     const { pageBytes } = this.space;
     const free = this.#pagesMax() - this.space.usedPages;
     if (Math.floor(bytes.length / pageBytes) + 2 > free && missingPages(data, offset, offset + bytes.length) > free) {
