@@ -1,6 +1,8 @@
 import assert from "node:assert";
 import { expect, test } from "vitest";
+import { USUAL_KINDS } from "../nemesis/kinds/registry.ts";
 import { run } from "../run/execute.ts";
+import { linearizable } from "../run/named-checks.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { application } from "./application.ts";
 
@@ -152,4 +154,41 @@ test("with Seedbed's SQL engine, all clients begin with the same write at once",
   expect([...new Set(first.map(({ f, afterUs }) => `${f} ${afterUs}`))]).toEqual([
     expect.stringMatching(/^POST \/. 200$/),
   ]);
+});
+
+test("an application gets every default fault of the ready workloads", () => {
+  expect(counter().faults.kinds).toEqual(expect.arrayContaining([...USUAL_KINDS, "reset", "clean-close"]));
+});
+
+test.each([
+  ["a correct expiry under a default clock step", {}, undefined, "valid"],
+  ["the same, if the test names clock steps", {}, ["clock-step"], "invalid"],
+  ["an early expiry before the step", { LIFE_MS: "100" }, undefined, "invalid"],
+])("a model with a deadline: %s", async (_name, env, faults, expected) => {
+  const model = {
+    initial: () => ({}),
+    touch(state) {
+      state.end = this.after(60_000_000);
+    },
+    isAlive(state) {
+      return !this.hasPassed(state.end);
+    },
+  };
+  const scenario = application({
+    name: "expiring",
+    hosts: { api: { entry: "./fixtures/expiring.cjs", port: 80, env } },
+    client: "./fixtures/expiring-client.cjs",
+    requests: { touch: {}, isAlive: {} },
+    checks: [linearizable(model)],
+    ...(faults && { faults }),
+  });
+  const workload = ["touch", "isAlive", "isAlive"].map((f) => ({ process: 0, afterUs: 1_000_000, f, value: null }));
+  const step = { kind: "clock-step", hosts: ["api"], byUs: 600_000_000, atUs: 2_700_000, forUs: 1_000_000 };
+  const { properties } = await run(scenario, {
+    seed: "1",
+    settings: SHORT,
+    workload,
+    plan: { format: 1, faults: [step] },
+  });
+  expect(properties.find(({ name }) => name === "linearizable")).toMatchObject({ verdict: expected });
 });

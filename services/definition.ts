@@ -3,7 +3,7 @@
  * servers (docs/services/services.md).
  */
 import type { PlainJson } from "../checkers/history.ts";
-import type { FaultKind } from "../nemesis/index.ts";
+import { type FaultKind, USUAL_KINDS } from "../nemesis/kinds/registry.ts";
 import type { OldVersion } from "../servers/index.ts";
 import type { ServerOptions } from "../servers/kind.ts";
 import { SERVER_NAMES, SERVERS, type ServerName } from "../servers/kinds.ts";
@@ -16,9 +16,14 @@ import type { AcceptableKind } from "./gaps.ts";
 import type { OutsideCall, OutsideOptions } from "./outside/call.ts";
 
 export const REPLICAS_MAX = 9;
+/** The faults of every ready workload, and those that any deployed service meets, whether or not it keeps data. */
 export const DEFAULT_FAULTS: readonly FaultKind[] = [
-  ...(["partition", "loss", "delay", "hold", "slow-link", "reorder"] as const),
-  ...(["kill", "stop", "power-loss", "pause", "clock-step"] as const),
+  ...USUAL_KINDS,
+  "slow-link",
+  "kill",
+  "stop",
+  "power-loss",
+  "clock-step",
 ];
 
 /** A duration with a unit, such as "500ms", "30s" or "2m". */
@@ -215,7 +220,7 @@ export type Application = {
   readonly comesToRest?: boolean;
   /** Set to false to turn off the check for lost updates, which is on if a server has `engine: "seedbed"`. */
   readonly findsLostUpdates?: boolean;
-  /** The fault kinds to inject. Default: network faults, crashes, pauses, clock steps, and kills of child processes. */
+  /** The fault kinds to inject. Default: those of ready workloads, "slow-link", "kill", "stop" and "power-loss". */
   readonly faults?: readonly FaultKind[];
   /** The application's timeouts and expiry times, which some faults should outlast. Default: "30s". */
   readonly timeouts?: readonly Duration[];

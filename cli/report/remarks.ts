@@ -36,8 +36,7 @@ const WORDINGS: { readonly [Kind in Remark["kind"]]: Wording } = {
       : null,
   "added-fault": (remark, { name }, alike) => {
     const kinds = alike.map(({ subject }) => subject).sort();
-    const remedy = remark.remedy.includes("except") ? "faults.except leaves a kind out" : "faults lists the kinds";
-    return remark === alike[0] ? `note: ${name} got ${kinds.join(", ")} by default (${remedy})` : null;
+    return remark === alike[0] ? `note: ${name} got ${kinds.join(", ")} by default (${remark.remedy})` : null;
   },
   // This remark makes the campaign unknown, so the verdict's reason already has it.
   "undecided-crashes": () => null,

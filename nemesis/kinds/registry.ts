@@ -177,3 +177,9 @@ export function breaksSomething(kind: string): boolean {
   const isOfDisk = isFaultKind(kind) && familyOf(kind) === "disk";
   return BREAKING_KINDS.includes(kind) || (isOfDisk && !SLOW_DISK_KINDS.includes(kind));
 }
+
+/** The default fault kinds of ready workloads and applications, which even a system without data should survive. */
+export const USUAL_KINDS: readonly FaultKind[] = [
+  ...(["partition", "pause", "delay", "loss", "duplicate", "reorder", "hold"] as const),
+  ...(["reset", "disk-slow", "clean-close"] as const),
+];

@@ -87,8 +87,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    */
   readonly learnsTiming?: boolean;
   /**
-   * The fault kinds that a ready workload enabled without the user naming them. Seedbed does not warn if these cannot
-   * be tested.
+   * The fault kinds that a ready workload or an application enabled without the user naming them. Seedbed does not
+   * warn if these cannot be tested.
    */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /**

@@ -33,14 +33,11 @@ function addedIn({ scenario, control, context, nemesis }: Run): Added[] {
   return all.filter(({ kind }, i) => all.findIndex((other) => other.kind === kind) === i);
 }
 
-function remedyOf({ service }: Scenario, kind: FaultKind): string {
-  return service === undefined ? `faults: { except: ["${kind}"] }` : `a list of faults without "${kind}"`;
-}
-
-function noteOf(scenario: Scenario, { kind, host, isOfTest }: Added): string {
+function noteOf({ service }: Scenario, { kind, host, isOfTest }: Added): string {
   if (isOfTest) return `${host} is killed, because the field durable of the test includes it.`;
   const why = REASONS[kind] === undefined ? "" : `, because ${REASONS[kind]}`;
-  return `${host} gets ${kind} by default${why}. If it need not survive that, give the test ${remedyOf(scenario, kind)}.`;
+  const field = service === undefined ? `faults: { except: ["${kind}"] }` : `a list of faults without "${kind}"`;
+  return `${host} gets ${kind} by default${why}. If it need not survive that, give the test ${field}.`;
 }
 
 /** Returns the remark by which a campaign learns that it must not pass (campaign/summary/gaps.ts), if there is a reason. */
@@ -53,6 +50,7 @@ function undecidedIn({ scenario, context }: Run): Remark[] {
 
 export function addedFaults(scenario: Scenario): Extension | null {
   if (scenario.faults.addedKinds === undefined) return null;
+  const remedy = scenario.service === undefined ? "faults.except leaves a kind out" : "faults lists the kinds";
   return {
     setUp({ control }) {
       for (const { kind, text } of findingsOf(scenario.faults))
@@ -61,7 +59,7 @@ export function addedFaults(scenario: Scenario): Extension | null {
     findings: (run) => ({ notes: addedIn(run).map((added) => noteOf(scenario, added)) }),
     remarks: (run) => [
       ...addedIn(run).flatMap(({ kind, isOfTest }): Remark | [] =>
-        isOfTest ? [] : { kind: "added-fault", subject: kind, remedy: remedyOf(scenario, kind) },
+        isOfTest ? [] : { kind: "added-fault", subject: kind, remedy },
       ),
       ...undecidedIn(run),
     ],

@@ -2,13 +2,14 @@
 import { expect, test } from "vitest";
 import { projects } from "../../runtime/guests/project.fixture.ts";
 import { redisServer } from "../../runtime/guests/emulators.ts";
+import { postgres } from "../../servers/index.ts";
 import { compose } from "../compose/compose.ts";
 import { keyValue, lock, uniqueIds, workload } from "../../workloads/index.ts";
 import { learnTiming, run } from "../execute.ts";
 import { resolveInput } from "../resolve.ts";
 
 const project = projects();
-const WATCHED = ["kill", "power-loss", "kill-child", "clock-step"];
+const WATCHED = ["kill", "power-loss", "clock-step"];
 
 /** A store in memory, with the code `start` at its top level, and `save` after each write. */
 const store = (start, save = "") =>
@@ -65,7 +66,6 @@ test.each([
     [],
     [gone("/tmp/log")],
   ],
-  ["a child", store('if (!process.send) require("node:child_process").fork(__filename);'), ["kill-child"], [LOSES]],
 ])("a host that keeps %s", async (_, participant, kinds, found) => {
   expect(await addedTo(testOf(participant))).toMatchObject({ kinds: [...kinds, "clock-step"], found });
 });
@@ -165,4 +165,41 @@ test("a failure that needs an added fault says how to leave it out, and replays 
   expect(properties.map(({ reason }) => reason).join()).toMatch(/n1 gets kill by default.*except: \["kill"\]/);
   expect(remarks).toContainEqual(expect.objectContaining({ kind: "added-fault", subject: "kill" }));
   expect((await run(forgetful(), input)).digest).toBe(digest);
+});
+
+test("only the side that starts children gets kill-child, even if it starts them late", async () => {
+  const fork = 'if (!process.send) setTimeout(() => require("node:child_process").fork(__filename), 500);';
+  const scenario = testOf(store(fork), { server: () => {}, durable: false });
+  const targets = [];
+  for (const seed of ["1", "2", "3", "4"]) {
+    const { input } = await run(scenario, { seed, settings: { hasFaults: true } });
+    targets.push(...input.plan.faults.flatMap(({ kind, hosts }) => (kind === "kill-child" ? hosts : [])));
+  }
+  expect(new Set(targets)).toEqual(new Set(["c1"]));
+});
+
+test("torn appends are listed as untested until a power loss has torn one", async () => {
+  const isListed = async (save, when, seed = "1") => {
+    const scenario = testOf(store("", save), { durable: true, faults: { participants: ["kill", "power-loss"] } });
+    const workload = [1, 2].map((i) => ({ process: 0, afterUs: 1000, f: "write", key: "k0", value: `v${i}` }));
+    const plan = { format: 1, faults: [{ kind: "power-loss", hosts: ["n1"], forUs: 1000, ...when }] };
+    const { happened, marks } = await run({ ...scenario, checks: [] }, { seed, workload, plan });
+    return [happened.leftOut.join().includes("has torn"), marks];
+  };
+  const append = 'fs.appendFileSync("/log", value, { flush: true }); fs.fsyncSync(fs.openSync("/", "r"));';
+  expect((await isListed(append, { atUs: 1_000_000 }))[0]).toBe(true);
+  expect((await isListed(replacing("{ flush: true }"), { atUs: 1_000_000 }))[0]).toBe(false);
+  const listed = new Set();
+  for (let seed = 0; seed < 12; seed++) {
+    const [is, marks] = await isListed(append, { when: { on: "disk", name: "sync", count: 3 } }, `${seed}`);
+    const isDamaged = marks["disk.sector-lost"] > 0 || marks["disk.torn-sector"] > 0;
+    expect(is).toBe(!isDamaged || marks["disk.length-lost"] > 0);
+    listed.add(is);
+  }
+  expect(listed.size).toBe(2);
+});
+
+test("a workload with a database lists failed statements as untested", () => {
+  const isListed = (db) => JSON.stringify(testOf(() => ({}), { servers: { db } }).leftOut).includes("failed database");
+  expect([postgres({ engine: "seedbed" }), redisServer].map(isListed)).toEqual([true, false]);
 });

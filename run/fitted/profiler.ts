@@ -18,7 +18,6 @@ import { STREAM_DEFAULT } from "../../sim/net/segment.ts";
 import { clientHostsOf } from "../resolve.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { drawableActions } from "../../nemesis/kinds/action.ts";
-import { CHILD_POINT } from "../../nemesis/kinds/children.ts";
 import { serverFaultsOn } from "../../nemesis/kinds/servers.ts";
 
 /**
@@ -162,7 +161,6 @@ export class Profiler {
     return {
       ...(actions.length > 0 && { actions }),
       ...(serverFaults.length > 0 && { serverFaults }),
-      ...(pointHits.has(`mark ${CHILD_POINT}`) && { needs: ["kill-child"] }),
       timeoutsUs: usualOfEachOctave(all),
       points: points
         .sort((x, y) => x.gapUs - y.gapUs)

@@ -11,6 +11,7 @@ import { Reordering } from "../../runtime/guests/machines/reordering.ts";
 import { unknownVerdict } from "../checks.ts";
 import { callScenario } from "../definition/checked-scenario.ts";
 import type { Extension } from "../extension.ts";
+import type { ChildOptions } from "../fitted/child-kills.ts";
 import type { Scenario } from "../scenario.ts";
 import { layoutOf, problemWithLayout } from "./layout.ts";
 import { type OrderOptions, tryOtherOrders } from "./other-order.ts";
@@ -38,12 +39,13 @@ export function machines(scenario: Scenario): Extension {
         wait ??= endless;
         stopEarly();
       };
-      const { reversed } = options as OrderOptions;
+      const { reversed, endsAtChild } = options as OrderOptions & ChildOptions;
       all = new Machines(control, layout, onEndlessWait, new Reordering(reversed, stopEarly));
-      childrenIn.set(
-        control,
-        watchChildren(control, all, (root) => control.world.point("mark", CHILD_POINT, root.incarnation)),
-      );
+      const children = watchChildren(control, all, (root) => {
+        control.world.point("mark", CHILD_POINT, root.incarnation);
+        if (endsAtChild?.(root.host.name, context)) stopEarly();
+      });
+      childrenIn.set(control, children);
     },
     sharesWith: (host) => all?.sharesWith(host),
     findings: ({ options }) => ({
