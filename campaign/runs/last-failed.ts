@@ -28,7 +28,7 @@ export function lastFailed(notice: (message: string) => void): {
   // another input.
   const failed = lines.map(
     (line): RunLine =>
-      line.origin === "baseline" ? { ...line, origin: "last-failure", seed: `${line.seed}~baseline` } : line,
+      line.origin === "baseline" ? { ...line, origin: "last-failed", seed: `${line.seed}~baseline` } : line,
   );
   return { folder, campaign, failed };
 }
@@ -63,10 +63,10 @@ export function compareFlags(
       "--last-failed: failures of a guided search run with the input of their repros. Remove --set, --plan, --nemesis and --strategy.",
     );
   }
-  const stored = new Set(failed.flatMap(({ origin, isCorpus }) => (isCorpus ? [] : origin)));
+  const stored = new Set(failed.map(({ origin }) => origin));
   const without = "use the input of their repros, without --set, --plan, --nemesis or --strategy";
   if (hasFlags && stored.has("aimed")) notice(`--last-failed: aimed runs ${without}.`);
-  if (hasFlags && stored.has("last-failure")) notice(`--last-failed: the runs of a baseline ${without}.`);
+  if (hasFlags && stored.has("last-failed")) notice(`--last-failed: the runs of a baseline ${without}.`);
   for (const flag of ["set", "plan", "nemesis", "strategy"] as const) {
     const then = quoted(campaign.flags[flag] ?? []);
     if (then !== "[]" && !given[flag])

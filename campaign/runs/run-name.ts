@@ -13,6 +13,7 @@ const LABELS = {
   baseline: "baseline run",
   corpus: "corpus run",
   "last-failure": "repro of",
+  "last-failed": "repro of",
 } as const;
 
 /** The reason why a run is part of a campaign (docs/reference/store.md). */
@@ -53,11 +54,18 @@ export function referenceTo(run: Named): { readonly seed: string; readonly isCor
   return { seed, ...(isCorpus && { isCorpus }), ...(isNeeded && { origin }) };
 }
 
+/** Returns today's origin of a stored result of any release, or undefined for an ordinary seed or a corpus entry. */
+export function storedOrigin(run: Named): Origin | undefined {
+  // Releases up to 0.12.0 stored the runs of `--last-failed` as "last-failure".
+  if (run.origin === "last-failure" && run.isCorpus !== true) return "last-failed";
+  return run.origin ?? originByName(run);
+}
+
 /**
  * Guesses a run's origin from its name. Use it only for results of 0.8.0 and earlier, which store no origin, because a
  * user's seed prefix can mislead it.
  */
-export function originByName({ seed, isCorpus }: Named): Origin | undefined {
+function originByName({ seed, isCorpus }: Named): Origin | undefined {
   if (isCorpus === true) return seed.endsWith("/again") ? "last-failure" : undefined;
   if (/\/(coverage|portfolio)\/\d+\/\d+$/.test(seed)) return "guided";
   if (/\/aimed\/\d+$/.test(seed)) return "aimed";
@@ -75,8 +83,7 @@ export function baseOf(run: Named): string | undefined {
 }
 
 /**
- * Returns true for a run that repeats an earlier failure, as from the previous `--watch` round. It is treated like a
- * corpus entry.
+ * Returns true for a run that repeats a failure of the previous `--watch` round. It is treated like a corpus entry.
  */
 export function isLastFailure({ origin }: RunOrigin): boolean {
   return origin === "last-failure";

@@ -241,12 +241,9 @@ export function nameOf(run: PlannedRun): RunName & { readonly origin: Origin } {
   };
 }
 
-/**
- * Returns true if the run replays or varies a corpus entry, or a failure of the previous `--watch` round. The origin
- * alone cannot tell, because `--last-failed` also gives "last-failure" to the ordinary repeat of a baseline's run.
- */
-export function isFromCorpus(run: PlannedRun): boolean {
-  return run.origin === "last-failure" ? run.kept !== undefined : run.origin === "corpus" || run.origin === "variation";
+/** Returns true if the run replays or varies a corpus entry, or a failure of the previous `--watch` round. */
+export function isFromCorpus({ origin }: PlannedRun): boolean {
+  return origin === "corpus" || origin === "last-failure" || origin === "variation";
 }
 
 /** Returns a seed's run with its `origin`: "aimed", "episodes" or "seed", depending on its input. */

@@ -18,7 +18,7 @@ import type { FaultCounts, OperationCounts, PropertyResult, RunResult, RunVerdic
 import type { StateVisit } from "../../run/states.ts";
 import type { ValidationResult } from "../../run/specification/validation.ts";
 import { RESULT_FIELDS } from "./result-fields.ts";
-import { type Origin, originByName, runLabel, type RunName } from "../runs/run-name.ts";
+import { type Origin, runLabel, type RunName, storedOrigin } from "../runs/run-name.ts";
 
 /** The result of one run: a line of results.jsonl. */
 export type RunLine = {
@@ -274,6 +274,6 @@ function parseLine(json: string, where: string): RunLine {
   demandVersion("results", value, where);
   demandDocument(lineSchema, value, where, next);
   const { format: _format, ...line } = value as RunLine & { readonly format?: number };
-  const origin = line.origin ?? originByName(line);
+  const origin = storedOrigin(line);
   return { ...line, ...(origin && { origin }) };
 }

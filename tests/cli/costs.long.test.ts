@@ -125,6 +125,7 @@ test("--last-failed counts the failed seed of a baseline", async () => {
   await campaign({ onPut: `host.always(!${await onlyIn("b/5")}, "it fits");` }, `--base other ${LIMITED} --no-shrink`);
   const { stdout } = await command("campaign store.scenario.mjs --last-failed --no-shrink -j 1 --json");
   expect(JSON.parse(stdout).totals).toMatchObject({ runs: 1, failed: 1 });
+  expect(JSON.parse(stdout).scenarios[0].failures).toMatchObject([{ origin: "last-failed" }]);
 });
 
 test("a slowdown of one seed fails the limit, and its campaign does not replace the baseline", async () => {
