@@ -27,8 +27,8 @@ export type ScenarioRef = { readonly name: string; readonly file: string | null 
 export type Cataloged = {
   readonly ref: ScenarioRef;
   readonly scenario: Scenario;
-  /** If `--nemesis` has removed fault kinds from `scenario`, the scenario with all its kinds, as workers load it. */
-  readonly unrestricted?: Scenario;
+  /** @internal With `--nemesis`, a copy of `scenario` that allows only the chosen fault kinds. See `forPlans`. */
+  readonly restricted?: Scenario;
 };
 
 export type Selection = {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { restrictKinds } from "../campaign/runs/directed-runs.ts";
+import { restrictKinds } from "../campaign/runs/chosen-kinds.ts";
 import { injectedFaults } from "../nemesis/execute/injected.ts";
 import { execute, run } from "../run/execute.ts";
 import { cluster, play } from "../run/script/play.fixture.ts";
@@ -31,7 +31,7 @@ test("seeds enable different actions, which a stored input repeats, and --nemesi
   expect(results.map(({ verdict }) => verdict)).toContain("held");
   for (const { tested } of failed) expect(tested.operations["actions.rewind"].succeeded).toBeGreaterThan(0);
   expect((await run(scenario, failed[0].input)).digest).toBe(failed[0].digest);
-  expect((await run(restrictKinds({ scenario }, ["pause"]).scenario, { seed: failed[0].seed })).verdict).toBe("held");
+  expect((await run(restrictKinds(scenario, ["pause"]), { seed: failed[0].seed })).verdict).toBe("held");
 });
 
 test("healing waits for an action, which runs alone and is no fault", async () => {

@@ -126,9 +126,7 @@ function isOwn({ ref }: Cataloged): boolean {
   return ref.file === null && isSeedbed(".");
 }
 
-function refusalOf(entry: Cataloged, { input, kept }: Repro, where: string): Pick<ReplayRun, "refusal"> {
-  // `--nemesis` restricts only generated plans. A stored plan may have any fault kind that the scenario allows.
-  const scenario = entry.unrestricted ?? entry.scenario;
+function refusalOf({ scenario }: Cataloged, { input, kept }: Repro, where: string): Pick<ReplayRun, "refusal"> {
   // Check the specification outside the `try`, so that an error in it is not blamed on the corpus entry.
   demandSpecification(scenario);
   try {

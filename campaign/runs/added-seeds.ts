@@ -31,6 +31,7 @@ import { numberedSeeds, type PlannedRun, type RunPlan, type RunSelection, type S
 import { isInShard, shardNumber } from "./shard.ts";
 import { CALLS_SUCCEED } from "../../run/calls/accounting.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
+import { forPlans } from "./chosen-kinds.ts";
 
 /**
  * Maximum number of seeds added per scenario to get a fault with an effect. If half of its runs have no fault, one
@@ -220,13 +221,13 @@ export function withAddedSeeds(plan: RunPlan, base: string, selection: Selection
       const entry = scenarios[columnOf(name)]!;
       const offset = shard.index + shard.count - shardNumber({ scenario: name, seed: seeds.at(0) }, shard.count);
       const rows = Array.from({ length: ADDED_SEEDS_MAX }, (_, i) => (offset % shard.count) + i * shard.count);
-      const wantsFaults = rows.some((row) => mayHaveFaults(entry, inputOf(entry, seeds.at(row))));
+      const wantsFaults = rows.some((row) => mayHaveFaults(forPlans(entry), inputOf(entry, seeds.at(row))));
       return wantsFaults ? rows.map((row) => indexOf(name, row)) : [];
     },
   };
 }
 
-function mayHaveFaults({ scenario }: Cataloged, input: RunInput): boolean {
+function mayHaveFaults(scenario: Scenario, input: RunInput): boolean {
   if (allKindsOf(scenario.faults).length === 0) return false;
   const setting = settingsSpec(scenario)["hasFaults"]!;
   const isAllowed =

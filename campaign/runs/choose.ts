@@ -18,7 +18,8 @@ import { orphansOf } from "../corpus/orphans.ts";
 import { type EpisodeChoice, episodeRuns } from "../summary/episodes.ts";
 import { planWarnings, seedsOfEachSize } from "./given-plan.ts";
 import { checkTheme } from "./given-theme.ts";
-import { directedRuns, narrowToKinds } from "./directed-runs.ts";
+import { forPlans, narrowToKinds } from "./chosen-kinds.ts";
+import { directedRuns } from "./directed-runs.ts";
 import { realTimeChoice } from "../workers/real-time.ts";
 import {
   isFromCorpus,
@@ -148,7 +149,8 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
   for (const entry of selected)
     await checkTheme(entry.scenario, choice.settings, seedList, (seed) => input(entry, seed), notice);
   const asked = { settings: choice.settings, plan: plan?.value, ...(strategy && !isGuided(strategy) && { strategy }) };
-  for (const { scenario, ref } of selected) {
+  for (const entry of selected) {
+    const [scenario, ref] = [forPlans(entry), entry.ref];
     for (const warning of strategyWarnings(scenario, asked)) notice(warning);
     // Warn only for users' scenarios, because a user cannot change the fault kinds of a built-in scenario.
     if (ref.file !== null) for (const warning of kindWarnings(scenario, asked)) notice(`${scenario.name}: ${warning}.`);
@@ -256,7 +258,7 @@ async function guidedRuns(
   return new GuidedPlan({
     ...selection,
     searchOf: (entry) =>
-      new GuidedSearch({ scenario: entry.scenario, strategy, base, fresh: (seed, drawn) => input(entry, seed, drawn) }),
+      new GuidedSearch({ scenario: forPlans(entry), strategy, base, fresh: (seed, drawn) => input(entry, seed, drawn) }),
   });
 }
 
@@ -301,7 +303,7 @@ export function inputOf({
 
 /** Validates a run's settings and plan, so that errors are reported before any worker starts. Throws UsageError. */
 export function demand(entry: Cataloged, input: RunInput, planFile: string | undefined): void {
-  demandInput(entry.scenario, input, { settings: "--set", plan: planFile ?? "plan.json" });
+  demandInput(forPlans(entry), input, { settings: "--set", plan: planFile ?? "plan.json" });
 }
 
 /**
@@ -310,7 +312,7 @@ export function demand(entry: Cataloged, input: RunInput, planFile: string | und
  */
 function drawnPlan(entry: Cataloged, open: RunInput): { readonly plan?: unknown } {
   try {
-    return { plan: resolvePlan(entry.scenario, open) };
+    return { plan: resolvePlan(forPlans(entry), open) };
   } catch (error) {
     if (error instanceof ScenarioError || error instanceof SettingError) return {};
     throw error;

@@ -17,6 +17,7 @@ import { type ShrinkProgress, shrink } from "./shrink.ts";
 import { knownLoopOf } from "../../run/stuck/hangs.ts";
 import type { Executor, BatchRunnerOptions } from "../workers/executor.ts";
 import { recordedAs } from "../workers/job.ts";
+import { forPlans } from "../runs/chosen-kinds.ts";
 
 export type ShrunkFailure = FailureKind & {
   readonly file: string;
@@ -110,7 +111,7 @@ export async function shrinkFailures(
         proofMs: nowMs() - startMs,
         untilMs,
         firstUntilMs,
-        pass: everyPass(entry.scenario),
+        pass: everyPass(forPlans(entry)),
         // Only the default budget, which counts processor time, ends early. A budget set by the user asks for a
         // thorough search.
         endsEarly: isProcessorTime === true,

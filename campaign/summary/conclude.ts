@@ -17,6 +17,7 @@ import type { Killed } from "../workers/pool.ts";
 import { type Share, withHigherShares } from "../corpus/known-shares.ts";
 import { withoutRepeatedFailures } from "./repeated-failures.ts";
 import type { CampaignReport, LeftOut, StopReason } from "./campaign-report.ts";
+import { forPlans } from "../runs/chosen-kinds.ts";
 
 export type Conclusion = {
   readonly base: string | null;
@@ -177,8 +178,9 @@ function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioRe
  * user has explicitly listed in the workload's `faults`.
  */
 function withDeclared(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
-  const { faults, title: description } = entries?.find(({ scenario }) => scenario.name === report.name)?.scenario ?? {};
-  if (faults === undefined) return report;
+  const entry = entries?.find(({ scenario }) => scenario.name === report.name);
+  if (entry === undefined) return report;
+  const { faults, title: description } = forPlans(entry);
   const allowedKinds = [...new Set([...faults.kinds, ...(faults.clientKinds ?? [])])];
   const declared = { ...report, ...(description && { description }), allowedKinds };
   if (faults.impliedKinds === undefined) return declared;

@@ -25,6 +25,7 @@ import { runLabel, type RunOrigin } from "../runs/run-name.ts";
 import { isWarnedOf, kindWarnings } from "../../run/untestable-faults.ts";
 import { ACTION_ROW } from "../../run/actions/actions.ts";
 import type { Conclusion } from "./conclude.ts";
+import { forPlans } from "../runs/chosen-kinds.ts";
 
 type Account = ScenarioReport & {
   readonly tested: TestedReport;
@@ -69,7 +70,8 @@ const RULES = {
 };
 
 export function gapsOf(report: ScenarioReport, conclusion: Conclusion): Gap[] {
-  const { scenario, ref } = conclusion.plan.entries?.find((each) => each.scenario.name === report.name) ?? {};
+  const entry = conclusion.plan.entries?.find((each) => each.scenario.name === report.name);
+  const [scenario, ref] = [entry && forPlans(entry), entry?.ref];
   const gaps = RULES.always.flatMap((rule) => rule(report, conclusion, scenario));
   const { tested, failed, unknownRuns } = report;
   // The remaining rules do not apply to a service, which has its route report instead.
