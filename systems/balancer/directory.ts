@@ -17,7 +17,7 @@ import { BALANCER_DEFAULTS } from "./options.ts";
 import { Publisher } from "./publisher.ts";
 import { Sweeper } from "./sweeper.ts";
 import type { Task } from "./tasks.ts";
-import { usableOnly } from "./usable.ts";
+import { backendFilter } from "./usable.ts";
 import { backendText, readBackend, readVipLabel } from "./vip.ts";
 
 export type { PublishedBackend };
@@ -107,10 +107,9 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
   if (claimsOn(kv).has(VIP_PREFIX))
     throw new RangeError("This node already has a directory. List all services in its `own`.");
   claimsOn(kv).add(VIP_PREFIX);
-  const usable = usableOnly(host, flawOf);
+  const { usable } = backendFilter(host, flawOf);
   // Escape the node's name, which may contain characters that are separators in a backend's text form.
   const agent = { ...host, name: encodeURIComponent(host.name) };
-  const valid = (all: Registration[]): Registration[] => usable(() => all);
   const isLeft = (node: string): boolean => hasLeft(gm?.record(node));
   const publisherOf = (entry: string): string => nodeOf(entry.slice(0, entry.indexOf("/")));
   const sweeper = new Sweeper({ host, kv, routes, nodeOf: publisherOf, hasLeft: isLeft });
@@ -121,7 +120,7 @@ export function startDirectory(host: Host, { membership, own, pollUs = 200_000, 
     sweeper.poll();
     if (isRetired()) return [];
     // Accept a port given as a string, since it is published as text anyway.
-    const registrations = valid(own().map((it) => ({ ...it, port: Number(it?.port) })));
+    const registrations = usable(own().map((it) => ({ ...it, port: Number(it?.port) })));
     // Check again, because `own` may have called `withdraw` or `leave`.
     return isRetired() ? [] : registrations.map(taskOf);
   };

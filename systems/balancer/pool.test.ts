@@ -12,6 +12,11 @@ const [A, B] = [
   { host: "b", port: 1 },
 ];
 
+function leaseOf(pool: Pool, backends: readonly ProxyBackend[], tried: readonly ProxyBackend[]) {
+  pool.setBackends(backends);
+  return pool.lease(tried);
+}
+
 function makePool() {
   const random = seedrandom("pool");
   const time = { nowUs: 0 };
@@ -19,7 +24,7 @@ function makePool() {
   const pool = new Pool(host as Host, PROXY_DEFAULTS);
   /** Opens connections and keeps them. Returns how many went to A. */
   const open = (backends: readonly ProxyBackend[], count: number): number =>
-    Array.from({ length: count }, () => pool.lease(backends, [])!).filter(({ backend }) => backend.host === "a").length;
+    Array.from({ length: count }, () => leaseOf(pool, backends, [])!).filter(({ backend }) => backend.host === "a").length;
   return { pool, time, open };
 }
 
@@ -35,11 +40,11 @@ test.each([
   ["none while it is busy", 0, 5, 0],
 ])("a light backend gets %s", (_, tookUs, held, count) => {
   const { pool, time } = makePool();
-  const leases = Array.from({ length: held }, () => pool.lease([B], [])!);
+  const leases = Array.from({ length: held }, () => leaseOf(pool, [B], [])!);
   time.nowUs += tookUs;
   leases[0]?.connected();
   const hosts = Array.from({ length: 300 }, () => {
-    const lease = pool.lease([{ ...A, weight: 9 }, B], [])!;
+    const lease = leaseOf(pool, [{ ...A, weight: 9 }, B], [])!;
     lease.release();
     return lease.backend.host;
   });
@@ -69,8 +74,8 @@ test("an unreachable backend is the last resort", () => {
   const { pool, open } = makePool();
   const backends = [{ ...A, isReachable: false }, B];
   expect(open(backends, 20)).toBe(0);
-  expect(pool.lease(backends, [B])?.backend).toEqual(A);
-  expect(pool.lease(backends, [A, B])).toBeNull();
+  expect(leaseOf(pool, backends, [B])?.backend).toEqual(A);
+  expect(leaseOf(pool, backends, [A, B])).toBeNull();
 });
 
 test.each([
@@ -78,7 +83,7 @@ test.each([
   [200_000, 0],
 ])("a backend that took %i us to connect gets %i of 20 connections", (tookUs, count) => {
   const { pool, time, open } = makePool();
-  const lease = pool.lease([A], [])!;
+  const lease = leaseOf(pool, [A], [])!;
   time.nowUs += tookUs;
   lease.connected();
   lease.release();
@@ -88,13 +93,13 @@ test.each([
 test("an open breaker allows one probe after the backoff, and only an answer closes it", () => {
   const { pool, time, open } = makePool();
   for (let i = 0; i < PROXY_DEFAULTS.failuresMax; i++) {
-    const lease = pool.lease([A], [])!;
+    const lease = leaseOf(pool, [A], [])!;
     lease.failed();
     lease.release();
   }
   expect(open([A, B], 10)).toBe(0);
   time.nowUs += PROXY_DEFAULTS.backoffUs;
-  const probe = pool.lease([A, B], [])!;
+  const probe = leaseOf(pool, [A, B], [])!;
   probe.connected();
   expect([probe.backend, open([A, B], 10)]).toEqual([A, 0]);
   expect(pool.statusOf(A)).toEqual({ connections: 1, isBreakerOpen: true });

@@ -58,7 +58,7 @@ export class Pool {
   readonly #host: Host;
   readonly #options: ProxyOptions;
   readonly #statsByBackend: Map<string, BackendStats> = new Map();
-  /** The backends that were last passed to `lease`. `#candidates` is derived from this array. */
+  /** The backends that were last passed to `setBackends`. `#candidates` is derived from this array. */
   #listed: readonly ProxyBackend[] = [];
   #candidates: readonly Candidate[] = [];
 
@@ -74,11 +74,10 @@ export class Pool {
 
   /**
    * Chooses a backend that has a positive weight and is not in `tried`, and counts a connection to it. Returns null if
-   * there is none. The candidates are cached for as long as `backends` is the same array.
+   * there is none.
    */
-  lease(backends: readonly ProxyBackend[], tried: readonly Address[]): Lease | null {
-    this.#forgetAllBut(backends);
-    if (backends !== this.#listed) this.#prepare(backends);
+  lease(tried: readonly Address[]): Lease | null {
+    this.#forgetAllBut(this.#listed);
     const isUntried = ({ host, port }: Address): boolean =>
       !tried.some((one) => one.host === host && one.port === port);
     const candidates = tried.length === 0 ? this.#candidates : this.#candidates.filter(isUntried);
@@ -95,7 +94,8 @@ export class Pool {
     return choice === null ? null : this.#begin(candidates[choice.index]!, nowUs);
   }
 
-  #prepare(backends: readonly ProxyBackend[]): void {
+  /** Replaces the backends from which `lease` chooses. A backend that stays in the list keeps its statistics. */
+  setBackends(backends: readonly ProxyBackend[]): void {
     this.#listed = backends;
     // An address that is listed twice has one set of statistics.
     const stats = new Map(backends.map((backend) => [addressText(backend), this.#statsOf(backend)]));

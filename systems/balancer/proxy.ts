@@ -4,11 +4,11 @@
 import { refuseUnknown } from "../../sim/unknown-options.ts";
 import type { Address, Connection, ConnectionHandlers, Host } from "../../sim/host.ts";
 import { demandLike, mismatch } from "../kit/demands.ts";
+import { followBackends } from "./backend-changes.ts";
 import { type BackendStatus, Pool, type ProxyBackend, weightOf } from "./pool.ts";
 import { PROXY_DEFAULTS, type ProxyOptions, proxyOptions } from "./proxy-options.ts";
 import { Relay, type RelayParts } from "./relay.ts";
-import { steadyList } from "./steady-list.ts";
-import { usableOnly } from "./usable.ts";
+import { backendFilter } from "./usable.ts";
 
 /** The argument of `startProxy`. */
 export type ProxyParts = {
@@ -56,20 +56,23 @@ export type TcpProxy = {
  */
 export function startProxy(host: Host, { port, backends, options: overrides = {}, ...rest }: ProxyParts): TcpProxy {
   demandLike("proxy", { port, backends }, { port: 0, backends: Function });
-  const usable = usableOnly<ProxyBackend>(host, (backend) =>
+  const filter = backendFilter<ProxyBackend>(host, (backend) =>
     Number.isFinite(weightOf(backend)) ? null : mismatch("weight", "a finite number", backend.weight),
   );
   const options = proxyOptions(overrides);
   refuseUnknown("startProxy", rest, { names: "port backends options" });
   refuseUnknown("The proxy", options, { defaults: PROXY_DEFAULTS });
   const pool = new Pool(host, options);
-  const current = steadyList(backends);
+  const refresh = followBackends(backends, filter, (valid) => pool.setBackends(valid));
   const relays = new Set<Relay>();
   const onEmpty: (() => void)[] = [];
   const parts: RelayParts = {
     host,
     options,
-    lease: (tried) => pool.lease(usable(current), tried),
+    lease: (tried) => {
+      refresh();
+      return pool.lease(tried);
+    },
     onDone: (relay) => {
       relays.delete(relay);
       if (relays.size === 0) for (const done of onEmpty.splice(0)) done();

@@ -3,38 +3,29 @@
  * error to, and one bad entry must not affect the others.
  */
 import type { Address, Host } from "../../sim/host.ts";
-import { demand, discardPromise, isPort, mismatch } from "../kit/demands.ts";
+import { isPort, mismatch } from "../kit/demands.ts";
 
-/**
- * Returns a filter that drops backends with a bad address or another flaw, and logs the flaws when they change. For the
- * same array as in the previous call, it returns the same result without checking it again.
- */
-export function usableOnly<T extends Address>(
-  host: Host,
-  flawOf: (backend: T) => string | null,
-): (list: () => readonly T[]) => T[] {
+export type BackendFilter<T> = {
+  /** Returns the backends that have no flaw, and reports the flaws of the others. */
+  usable(all: readonly T[]): T[];
+  /** Logs why backends are left out, unless the previous report had the same text. */
+  report(text: string): void;
+};
+
+/** Returns a filter that drops backends with a bad address, or with a flaw that `flawOf` describes. */
+export function backendFilter<T extends Address>(host: Host, flawOf: (backend: T) => string | null): BackendFilter<T> {
   let logged = "";
-  let last: { readonly all: readonly T[]; readonly usable: T[] } | null = null;
   const report = (text: string): void => {
     if (text !== logged && text !== "") host.log(`Invalid backends are left out. ${text}`, undefined, "warn");
     logged = text;
   };
-  return (list) => {
-    try {
-      const all = list();
-      if (last !== null && all === last.all) return last.usable;
-      demand(!discardPromise(all) && Array.isArray(all), "backends()", "an array", all);
-      const flaws = all.map((it) => {
-        if (typeof it?.host !== "string" || it.host === "") return mismatch("host", "a name or an address", it?.host);
-        return isPort(it.port) ? flawOf(it) : mismatch("port", "an integer from 1 to 65535", it.port);
-      });
-      report(flaws.filter((flaw) => flaw !== null).join(" "));
-      last = { all, usable: all.filter((_, i) => flaws[i] === null) };
-      return last.usable;
-    } catch (error) {
-      last = null;
-      report(String(error));
-      return [];
-    }
+  const usable = (all: readonly T[]): T[] => {
+    const flaws = all.map((it) => {
+      if (typeof it.host !== "string" || it.host === "") return mismatch("host", "a name or an address", it.host);
+      return isPort(it.port) ? flawOf(it) : mismatch("port", "an integer from 1 to 65535", it.port);
+    });
+    report(flaws.filter((flaw) => flaw !== null).join(" "));
+    return all.filter((_, i) => flaws[i] === null);
   };
+  return { usable, report };
 }
