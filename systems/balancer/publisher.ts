@@ -9,8 +9,8 @@
 import type { Host } from "../../sim/host.ts";
 import { compareText } from "../kit/text.ts";
 import { isClosed } from "../membership/kv/kv.ts";
-import type { OwnedWrites } from "../membership/kv/owner.ts";
-import type { KvUpdate, MembershipKv } from "../membership/membership.ts";
+import { writeOwned } from "../membership/kv/owner.ts";
+import type { KvResult, KvUpdate, MembershipKv } from "../membership/membership.ts";
 import { diffSorted } from "./diff.ts";
 import { backendsIn, BACKENDS_FIELD, keyOfVip, VIP_PREFIX, vipOfKey } from "./entries.ts";
 import type { PublishRecord } from "../../checkers/balancer/record.ts";
@@ -19,7 +19,7 @@ import { entriesOf, entryText, splitEntry, type TaskSource } from "./tasks.ts";
 
 export class Publisher {
   readonly #host: Host;
-  readonly #kv: OwnedWrites & MembershipKv;
+  readonly #kv: MembershipKv;
   readonly #tasks: TaskSource;
   readonly #options: BalancerOptions;
   readonly #owner: string | undefined;
@@ -92,13 +92,18 @@ export class Publisher {
     for (const [vip, updates] of updatesByVip(written, removed)) {
       if (isClosed(this.#kv)) return false;
       this.writtenKeys.add(keyOfVip(vip));
-      const result = await this.#kv.requestOp(keyOfVip(vip), null, updates, this.#owner);
+      const result = await this.#write(keyOfVip(vip), updates);
       if (result.kind !== "error") continue;
       if (this.#failures === 0)
         this.#host.log(`The backends of ${vip} could not be published: ${result.error}`, undefined, "warn");
       isWritten = false;
     }
     return isWritten;
+  }
+
+  #write(key: string, updates: readonly KvUpdate[]): Promise<KvResult> {
+    const owner = this.#owner;
+    return owner === undefined ? this.#kv.requestOp(key, null, updates) : writeOwned(this.#kv, key, owner, updates);
   }
 
   /** Returns the map entries that name this node as their agent, sorted. */

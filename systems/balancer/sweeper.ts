@@ -8,13 +8,12 @@
  */
 import type { Host } from "../../sim/host.ts";
 import { isClosed } from "../membership/kv/kv.ts";
-import type { OwnedWrites } from "../membership/kv/owner.ts";
+import { writeOwned } from "../membership/kv/owner.ts";
 import type { Membership } from "../membership/membership.ts";
 import { BACKENDS_FIELD, backendsIn, VIP_PREFIX } from "./entries.ts";
 
 export type SweeperParts = Pick<Membership, "kv" | "routes"> & {
   readonly host: Host;
-  readonly kv: OwnedWrites;
   /** Returns the name of the node that published a map entry. */
   readonly nodeOf: (entry: string) => string;
   readonly hasLeft: (node: string) => boolean;
@@ -72,7 +71,7 @@ export class Sweeper {
       for (const { key, node } of stale) {
         if (isClosed(kv) || !this.isGone(node)) continue;
         const members = backendsIn(kv.read(key).value).filter((entry) => nodeOf(entry) === node);
-        await kv.requestOp(key, null, [{ kind: "remove", field: BACKENDS_FIELD, members }], node);
+        await writeOwned(kv, key, node, [{ kind: "remove", field: BACKENDS_FIELD, members }]);
       }
       this.#isWriting = false;
     });

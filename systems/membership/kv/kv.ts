@@ -168,12 +168,15 @@ class KvStore implements MembershipKv, OwnedWrites, Receipts, Closable {
     await this.#lastWrite;
   }
 
-  async requestOp(
-    key: string,
-    context: KvContext | null,
-    updates: readonly KvUpdate[],
-    owner?: string,
-  ): Promise<KvResult> {
+  requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[]): Promise<KvResult> {
+    return this.#write(key, context, updates);
+  }
+
+  requestOwnedOp(key: string, owner: string, updates: readonly KvUpdate[]): Promise<KvResult> {
+    return this.#write(key, null, updates, owner);
+  }
+
+  async #write(key: string, context: KvContext | null, updates: readonly KvUpdate[], owner?: string): Promise<KvResult> {
     if (this.isClosed) throw new Error("requestOp: this membership was stopped, so nothing was changed.");
     if (typeof key !== "string") refuse("key", "a string", key);
     if (context !== null && typeof context?.equals !== "function")

@@ -11,17 +11,28 @@
 import type { Host } from "../../../sim/host.ts";
 import { Clock } from "../../crdt/causal/clock.ts";
 import { bootIdOf } from "../../kit/boot-ids.ts";
-import type { KvContext, KvResult, KvUpdate } from "../membership.ts";
+import type { KvResult, KvUpdate, MembershipKv } from "../membership.ts";
 import { applyUpdates, type KvState, kvMap, plainValue } from "./value.ts";
 
-/**
- * An internal form of the map's `requestOp`. With `owner`, the write replaces that node's earlier writes to the key.
- * `updates` must add every set member that the owner publishes, and remove those that it has withdrawn, so that a map
- * which ignores `owner` gets the same value. A node other than the owner may only remove members.
- */
+/** The part of the replicated map that takes an owner's writes. It is not part of the public API. */
 export type OwnedWrites = {
-  requestOp(key: string, context: KvContext | null, updates: readonly KvUpdate[], owner?: string): Promise<KvResult>;
+  /** Like `requestOp` without a context, but replaces the earlier writes of `owner` to the key. */
+  requestOwnedOp(key: string, owner: string, updates: readonly KvUpdate[]): Promise<KvResult>;
 };
+
+/**
+ * Replaces the earlier writes of `owner` to a key. A user's own implementation of the map gets an ordinary write. So
+ * `updates` must add every set member that the owner publishes, and remove those that it has withdrawn. A node other
+ * than the owner may only remove members.
+ */
+export function writeOwned(
+  kv: MembershipKv & Partial<OwnedWrites>,
+  key: string,
+  owner: string,
+  updates: readonly KvUpdate[],
+): Promise<KvResult> {
+  return kv.requestOwnedOp?.(key, owner, updates) ?? kv.requestOp(key, null, updates);
+}
 
 const STEP_MAX = 1_000;
 
@@ -35,9 +46,9 @@ function firstCounterOf(bootId: number): number {
 
 /**
  * Applies a write that replaces the earlier writes of `owner`, changing the key's clock and state in place. Returns
- * true if the write also removes a set member that another actor has added, such as a boot of release 0.11.0. The
- * caller must then record an ordinary write too, because the owner's counter does not show whether a value includes
- * that removal.
+ * true if the write also removes a set member that another actor has added by an ordinary write. The caller
+ * must then record an ordinary write too, because the owner's counter does not show whether a value includes that
+ * removal.
  */
 export function applyOwned(
   host: Host,
