@@ -258,7 +258,12 @@ async function guidedRuns(
   return new GuidedPlan({
     ...selection,
     searchOf: (entry) =>
-      new GuidedSearch({ scenario: forPlans(entry), strategy, base, fresh: (seed, drawn) => input(entry, seed, drawn) }),
+      new GuidedSearch({
+        scenario: forPlans(entry),
+        strategy,
+        base,
+        fresh: (seed, drawn) => input(entry, seed, drawn),
+      }),
   });
 }
 

@@ -65,7 +65,7 @@ export function storedOrigin(run: Named): Origin | undefined {
  * Guesses a run's origin from its name. Use it only for results of 0.8.0 and earlier, which store no origin, because a
  * user's seed prefix can mislead it.
  */
-function originByName({ seed, isCorpus }: Named): Origin | undefined {
+export function originByName({ seed, isCorpus }: Named): Origin | undefined {
   if (isCorpus === true) return seed.endsWith("/again") ? "last-failure" : undefined;
   if (/\/(coverage|portfolio)\/\d+\/\d+$/.test(seed)) return "guided";
   if (/\/aimed\/\d+$/.test(seed)) return "aimed";

@@ -35,6 +35,12 @@ function results(...lines: readonly string[]): string {
   return file;
 }
 
+test("a run of --last-failed that 0.12.0 has stored gets its own origin, and a run of --watch keeps its own", () => {
+  const stored = [false, true].map((isCorpus) => formatLine(line({ origin: "last-failure", isCorpus })));
+  const { lines } = readLines(results(...stored), () => {});
+  expect(lines.map(({ origin }) => origin)).toEqual(["last-failed", "last-failure"]);
+});
+
 test("what is written is read again, and a torn last line is dropped with a notice", () => {
   const notices: string[] = [];
   const file = results(formatLine(line()), formatLine(line({ seed: "2" })).slice(0, 50));

@@ -179,8 +179,8 @@ function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioRe
  */
 function withDeclared(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
   const entry = entries?.find(({ scenario }) => scenario.name === report.name);
-  if (entry === undefined) return report;
-  const { faults, title: description } = forPlans(entry);
+  const { faults, title: description } = entry === undefined ? {} : forPlans(entry);
+  if (faults === undefined) return report;
   const allowedKinds = [...new Set([...faults.kinds, ...(faults.clientKinds ?? [])])];
   const declared = { ...report, ...(description && { description }), allowedKinds };
   if (faults.impliedKinds === undefined) return declared;

@@ -24,7 +24,8 @@ function makePool() {
   const pool = new Pool(host as Host, PROXY_DEFAULTS);
   /** Opens connections and keeps them. Returns how many went to A. */
   const open = (backends: readonly ProxyBackend[], count: number): number =>
-    Array.from({ length: count }, () => leaseOf(pool, backends, [])!).filter(({ backend }) => backend.host === "a").length;
+    Array.from({ length: count }, () => leaseOf(pool, backends, [])!).filter(({ backend }) => backend.host === "a")
+      .length;
   return { pool, time, open };
 }
 

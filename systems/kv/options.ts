@@ -47,8 +47,8 @@ export type KvSettings = Required<Omit<KvOptions, "founders" | "restore" | "raft
 };
 
 /**
- * A value that is XORed into the cluster id of Raft's messages, so that these servers and those of release 0.11.0
- * ignore each other. That release cannot read the current log format.
+ * A value that is XORed into the cluster id of Raft's messages. It is part of the wire format: with another value,
+ * these servers and those of the last release would ignore each other during a rolling upgrade.
  */
 const CLUSTER_MASK = 0x4b56_0000;
 

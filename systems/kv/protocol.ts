@@ -1,7 +1,6 @@
 /**
  * The messages between KV clients and servers. Their encoding, with sizes in bytes, is the CRC-32 of the rest (4), the
- * version (1), the kind (1), and the fields of that kind. Requests and replies keep the format of release 0.11.0, so
- * that clients can be upgraded after the servers.
+ * version (1), the kind (1), and the fields of that kind.
  */
 import type { Address, Codec } from "../../sim/host.ts";
 import { BLOB32, TEXT32, U16, U48 } from "../kit/fixed-shapes.ts";

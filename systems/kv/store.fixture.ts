@@ -12,16 +12,20 @@ export const OK = { type: "ok", value: null };
 /** Runs a program on a new client host, and returns its result. */
 type Run = <T>(program: (host: Host) => Promise<T>) => Promise<T>;
 
-/** `prepare` is called before each start of a server, and may return other options for it. */
+/**
+ * `prepare` is called before each start of a server, and may return other options for it. `serverOf` may return the
+ * `kvServer` of another release.
+ */
 export function withStore(
   options: KvOptions,
   body: (run: Run, control: Control) => Promise<void>,
   prepare: (host: Host) => Promise<KvOptions | undefined> = async () => undefined,
+  serverOf: (host: Host) => typeof kvServer = () => kvServer,
 ): Promise<void> {
   return withNodeEngine({ isCheckingClaims: true }, async (engine) => {
     const control = new Control({ seed: "library", engine });
     control.isSupervising = false;
-    const program = async (host: Host) => kvServer((await prepare(host)) ?? options)(host);
+    const program = async (host: Host) => serverOf(host)((await prepare(host)) ?? options)(host);
     for (const name of options.members) control.addHost({ name, program });
     for (const name of options.members) control.boot(name, true);
     let clients = 0;

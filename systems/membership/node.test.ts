@@ -122,6 +122,13 @@ it.each([
   }),
 );
 
+it("ignores a fourth argument of requestOp, which therefore replaces no earlier write", () =>
+  inProgram(async (host) => {
+    const { kv } = await startMembership(host, ALONE);
+    for (const it of ["a", "b"]) await kv.requestOp("k", null, [{ kind: "add", field: "f", members: [it] }], host.name);
+    expect(kv.read("k").value.sets.get("f")).toEqual(["a", "b"]);
+  }));
+
 it("reads a stored value that cannot be decoded as empty, and replaces it", () =>
   inProgram(async (host) => {
     const { bytes } = makeEntry("k", Clock.of([{ actor: "old", counter: 1 }]), kvMap.create());

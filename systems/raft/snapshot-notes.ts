@@ -2,7 +2,7 @@
  * Defines notes: the control messages with which members coordinate large snapshots (snapshot-turns.ts,
  * snapshot-limit.ts). Safety never depends on a note, so any of them may be lost.
  *
- * A note travels as a forwarded command of term 0. No leader has that term, so earlier releases ignore it.
+ * A note travels as a forwarded command of term 0. No leader has that term, so it is never taken for a command.
  */
 import { DecodeError } from "../kit/decode-error.ts";
 import { U48 } from "../kit/fixed-shapes.ts";

@@ -24,7 +24,7 @@ export type Transport = {
   close(): void;
 };
 
-/** Replies on the connection on which a message has arrived. Releases up to 0.11.0 ignore such a reply. */
+/** Replies on the connection on which a message has arrived. */
 export type SendBack = (message: Message, group?: GroupId) => void;
 
 export type TransportInit = {

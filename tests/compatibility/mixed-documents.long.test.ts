@@ -1,4 +1,7 @@
-/** CRDT documents of 0.11.0, loaded from the repository's history, work together with today's. */
+/**
+ * Today's CRDT documents work together with devices of the last release, and load whatever 0.11.0 has stored in either
+ * format. Both releases come from the repository's history.
+ */
 import * as fs from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
@@ -10,19 +13,21 @@ import { librariesOf } from "./releases.ts";
 
 const folder = temporaryFolder();
 afterAll(() => fs.rmSync(folder, { recursive: true }));
-const released = await librariesOf("c91bbcab", folder)("crdt");
+const released = await librariesOf("0bfc2dcf", folder)("crdt");
+/** The last release that wrote format 1. */
+const ofFormat1 = await librariesOf("c91bbcab", folder)("crdt");
 
 function editUndoably(editors, random: Random): void {
   const { fields } = sampleRecordOf(crdt).fields.drawn;
   for (const name of ["cards", "table", "sets", "registers"]) editRandomly(fields[name], editors[name], random);
 }
 
-test("devices of 0.11.0, in either format, exchange all their bytes with today's", () => {
+test("devices of 0.12.0 exchange all their bytes with today's", () => {
   const [record, oldRecord] = [sampleRecordOf(crdt), sampleRecordOf(released)];
   for (let seed = 0; seed < 20; seed++) {
     const random = new Random(String(seed), "mixed documents");
     const options = { logBytesMax: random.pick([0, 2000, 65_536]), random };
-    const olds = [1, 1, 2].map((format) => new released.CrdtDocument(oldRecord, { ...options, format }));
+    const olds = [0, 1, 2].map(() => new released.CrdtDocument(oldRecord, options));
     const news = [0, 1].map(() => new crdt.CrdtDocument(record, options));
     const devices = [...olds, ...news];
     const [stored, empty] = [[], news[0].version()];
@@ -46,6 +51,31 @@ test("devices of 0.11.0, in either format, exchange all their bytes with today's
   }
 }, 600_000);
 
+test("the saves and updates of 0.11.0 load, in either format", () => {
+  const [record, oldRecord] = [sampleRecordOf(crdt), sampleRecordOf(ofFormat1)];
+  for (let seed = 0; seed < 20; seed++) {
+    const random = new Random(String(seed), "stored documents");
+    const options = { logBytesMax: random.pick([0, 2000, 65_536]), random };
+    const devices = [1, 1, random.pick([1, 2])].map(
+      (format) => new ofFormat1.CrdtDocument(oldRecord, { ...options, format }),
+    );
+    const updates = [];
+    for (const device of devices) device.subscribe(({ changes }) => updates.push(changes));
+    for (let step = 0; step < 20; step++) {
+      const [device, other] = random.shuffle([...devices]);
+      if (random.below(3) === 0) sync(device, other);
+      else editSample(device, record, random);
+    }
+    const saves = devices.map((device) => device.save());
+    for (const other of devices) sync(devices[0], other);
+    for (const stored of [saves, updates.toReversed()]) {
+      const document = new crdt.CrdtDocument(record);
+      for (const bytes of stored) document.receive(bytes);
+      expect(canonical(document.read()), `seed ${seed}`).toEqual(canonical(devices[0].read()));
+    }
+  }
+}, 600_000);
+
 /**
  * Returns a function that loads a save of format 1 from before the fields were added. Each of its arguments selects the
  * fields that one record of the option `earlier` lacks.
@@ -54,7 +84,7 @@ function afterAdding(count: number, isAdded: (index: number) => boolean) {
   const names = Array.from({ length: count }, (_, i) => `field${i}`);
   const without = ({ crdtRecord, pnCounter }, isLeftOut) =>
     crdtRecord(Object.fromEntries(names.flatMap((name, i) => (isLeftOut(i) ? [] : [[name, pnCounter]]))));
-  const [document, type] = [new released.CrdtDocument(without(released, isAdded)), without(crdt, () => false)];
+  const [document, type] = [new ofFormat1.CrdtDocument(without(ofFormat1, isAdded)), without(crdt, () => false)];
   for (const [i, field] of Object.values(document.fields).entries()) field.add(i + 1);
   return (...listed: ((index: number) => boolean)[]) => {
     const earlier = listed.map((isLeftOut) => without(crdt, isLeftOut));
@@ -79,7 +109,7 @@ test.each([100, 300, undefined])("a save of format 1 loads with a custom codec w
   const codec = { ...crdt.integerCodec, name: "custom", tag };
   for (const list of ["fugueList", "rgaList", "identifierList"]) {
     const recordOf = (library) => library.crdtRecord({ rows: library.crdtTable(codec, library[list](codec)) });
-    const writer = new released.CrdtDocument(recordOf(released));
+    const writer = new ofFormat1.CrdtDocument(recordOf(ofFormat1));
     writer.fields.rows.add(1).insert(0, [70_000, 1]);
     const server = crdt.CrdtDocument.open(writer.save(), { codecs: [codec], earlier: [recordOf(crdt)] });
     expect(crdt.CrdtDocument.load(recordOf(crdt), server.save()).read()).toEqual(writer.read());

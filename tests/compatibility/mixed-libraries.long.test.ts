@@ -3,6 +3,8 @@ import * as fs from "node:fs";
 import { afterAll, expect, test } from "vitest";
 import { cluster, play } from "../../run/script/play.fixture.ts";
 import * as crdt from "../../systems/crdt/index.ts";
+import * as kv from "../../systems/kv/index.ts";
+import { OK, STORE, withStore } from "../../systems/kv/store.fixture.ts";
 import { SECOND, withCluster } from "../../systems/membership/cluster.fixture.ts";
 import { startMembership } from "../../systems/membership/node.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
@@ -13,8 +15,13 @@ import { librariesOf } from "./releases.ts";
 const folder = temporaryFolder();
 afterAll(() => fs.rmSync(folder, { recursive: true }));
 
-const load = librariesOf("c91bbcab", folder);
-const RELEASED = { raft: await load("raft"), membership: await load("membership"), crdt: await load("crdt") };
+const load = librariesOf("0bfc2dcf", folder);
+const RELEASED = {
+  raft: await load("raft"),
+  membership: await load("membership"),
+  crdt: await load("crdt"),
+  kv: await load("kv"),
+};
 
 const SETUPS = [
   ["connections, no snapshot", {}],
@@ -22,7 +29,7 @@ const SETUPS = [
   ["connections, snapshots of many blocks", { chunkBytes: 16, snapshotThresholdEntries: 2, snapshotKeepEntries: 0 }],
 ] as const;
 
-test.each(SETUPS)("a group of 0.11.0 on %s is upgraded, rolled back and changed member by member", (_, raft) =>
+test.each(SETUPS)("a group of 0.12.0 on %s is upgraded, rolled back and changed member by member", (_, raft) =>
   withHosts({ raft, canChange: true }, async (hosts) => {
     const start = RELEASED.raft.startReplica;
     let total = 0;
@@ -59,7 +66,33 @@ test.each(SETUPS)("a group of 0.11.0 on %s is upgraded, rolled back and changed 
   }),
 );
 
-test("nodes of 0.11.0 and of today exchange tags and a leave", () => {
+test("a KV store of 0.12.0 is upgraded server by server, with snapshots, and serves clients of both releases", () => {
+  const store = { ...STORE, raft: { snapshotThresholdEntries: 2, snapshotKeepEntries: 0 } };
+  const upgraded = new Set<string>();
+  const written = new Map<string, string>();
+  const body = async (run, control) => {
+    for (const name of [...store.members, null]) {
+      await control.run(control.nowUs + 3 * SECOND);
+      // This server misses the writes, so it needs a snapshot. It may come from a server of the other release.
+      if (name !== null) control.kill(name);
+      for (const { createKvClient } of [RELEASED.kv, kv]) {
+        const invoke = (operation) => run((host) => createKvClient(host, store).invoke(operation));
+        for (const text of ["a", "\ufeffé", "語😀"]) {
+          const [key, value] = [`${text}${written.size}`, text.repeat(1 + 50 * written.size)];
+          expect(await invoke({ f: "put", key, value })).toEqual(OK);
+          written.set(key, value);
+        }
+        for (const [key, value] of written) expect(await invoke({ f: "get", key })).toEqual({ type: "ok", value });
+      }
+      if (name === null) return;
+      upgraded.add(name);
+      control.boot(name);
+    }
+  };
+  return withStore(store, body, undefined, ({ name }) => (upgraded.has(name) ? kv : RELEASED.kv).kvServer);
+});
+
+test("nodes of 0.12.0 and of today exchange tags and a leave", () => {
   const start = (host, options) =>
     (["n1", "n2"].includes(host.name) ? RELEASED.membership : { startMembership }).startMembership(host, {
       ...options,
@@ -97,7 +130,7 @@ async function startCounter(kind: string, host, peers: readonly string[], isOld:
 }
 
 test.each(["Replica", "OpReplica", "KeyedReplica", "membership"])(
-  "%s is upgraded from 0.11.0 node by node, with its files, and with boots that are named by the clock",
+  "%s is upgraded from 0.12.0 node by node, with its files, and with boots that are named by the clock",
   (kind) => {
     const upgraded = new Set<string>();
     const program = (host, { nodes }) => {

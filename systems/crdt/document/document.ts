@@ -122,9 +122,7 @@ const FEW_UPDATES = 16;
  */
 const TINY_BYTES = 512;
 const NO_RECORD = crdtRecord({});
-const ONLY_FORMAT_2 =
-  "Documents write only format 2, and still load stored bytes of format 1. Bring all devices to Seedbed 0.11.0 or " +
-  "later, because earlier releases cannot read format 2, and then remove this option.";
+const ONLY_FORMAT_2 = "Remove it: documents write only format 2, and still load stored bytes of format 1.";
 const ASYNC_UPDATE = "An update cannot be an async function or return a promise. Await first, and then update.";
 
 /**

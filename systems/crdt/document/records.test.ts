@@ -57,7 +57,7 @@ test("the option format accepts only 2, and its error names the upgrade step", (
   expect([open(OLD).format, open(OLD, { format: 2 }).save()[4]]).toEqual([2, 2]);
   for (const format of [1, 3, "2"]) {
     expect(errorOf(() => open(OLD, { format }))).toBeInstanceOf(TypeError);
-    expect(() => open(OLD, { format })).toThrow("Bring all devices to Seedbed 0.11.0");
+    expect(() => open(OLD, { format })).toThrow("Remove it: documents write only format 2");
   }
 });
 

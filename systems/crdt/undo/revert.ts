@@ -103,8 +103,8 @@ export function revert(
 
 /**
  * Makes a key or item visible again if undoing its creation has hidden other users' edits in it. Normally those users
- * keep it visible by a write to its presence flag (claims.ts). But a peer with release 0.11.0 makes no such write, and
- * a user's own undo may have withdrawn it.
+ * keep it visible by a write to its presence flag (claims.ts). But a user's own undo may have withdrawn that write,
+ * and the stored edits of release 0.11.0 have none.
  */
 function keepOthersWork(reverted: readonly Task[], document: Pick<Internals, "isChangedByOthers">): void {
   // Go through the entries backwards, to handle nested items before the item that contains them.

@@ -176,7 +176,12 @@ class KvStore implements MembershipKv, OwnedWrites, Receipts, Closable {
     return this.#write(key, null, updates, owner);
   }
 
-  async #write(key: string, context: KvContext | null, updates: readonly KvUpdate[], owner?: string): Promise<KvResult> {
+  async #write(
+    key: string,
+    context: KvContext | null,
+    updates: readonly KvUpdate[],
+    owner?: string,
+  ): Promise<KvResult> {
     if (this.isClosed) throw new Error("requestOp: this membership was stopped, so nothing was changed.");
     if (typeof key !== "string") refuse("key", "a string", key);
     if (context !== null && typeof context?.equals !== "function")

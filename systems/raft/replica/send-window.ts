@@ -6,7 +6,7 @@
  * commits within a target delay, at the rate that the member has measured during its latest command. By Little's law, a
  * command then takes about that delay, whether a link, a disk or a processor limits the throughput. While commands take
  * less time, the window doubles with each round trip. Every member sees all applied commands, so the members divide the
- * throughput without any message, and a leader of an earlier release needs to know nothing about it.
+ * throughput without any message.
  */
 import type { Host } from "../../../sim/host.ts";
 import type { NodeId } from "../message.ts";
