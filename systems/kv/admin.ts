@@ -65,8 +65,6 @@ type Answer<T> = {
 
 /** While it looks for the leader, the client pauses this long after each server that turns out not to lead. */
 const PAUSE_US = 20_000;
-const CHANGE_IS_GONE =
-  "admin.change no longer exists. Call addMember, removeMember or replaceMember with the name of a server.";
 
 /**
  * Creates an operator's client of the KV store. It holds a connection only during a call.
@@ -92,7 +90,7 @@ export function createKvAdmin(host: Host, options: KvOptions): KvAdmin {
       demandMember(settings, "server", server);
       return await untilHostEnds(host, () => call(server), throwEnded);
     };
-  const admin: KvAdmin = {
+  return {
     status: named((server) => remote.inspect<ReplicaStatus>(server, "status")),
     health: named((server) => remote.inspect<ReplicaHealth>(server, "health")),
     group: named((server) => remote.inspect<GroupView>(server, "group")),
@@ -102,7 +100,6 @@ export function createKvAdmin(host: Host, options: KvOptions): KvAdmin {
     transferLeadership: named((server) => remote.atLeader<boolean>("transferLeadership", server)),
     backup: named((server) => remote.backup(server)),
   };
-  return Object.defineProperty(admin, "change", { value: () => Promise.reject(new TypeError(CHANGE_IS_GONE)) });
 }
 
 function throwEnded(hasBegun: boolean): never {

@@ -85,11 +85,11 @@ test("servers are added and removed by name, and invalid requests are refused", 
       const admin = createKvAdmin(host, FOUR);
       await admin.addMember("n4");
       await admin.removeMember("n1");
-      const calls = [admin.status("n9"), admin.addMember("n4"), admin.replaceMember("n2"), admin.change("n2", {})];
+      const calls = [admin.status("n9"), admin.addMember("n4"), admin.replaceMember("n2")];
       const errors = await Promise.all(calls.map((call) => call.catch((error) => error.code ?? error.name)));
       return [...errors, (await admin.health("n4")).members.map(({ name }) => name)];
     });
-    expect(outcomes).toEqual(["RangeError", "refused", "refused", "TypeError", ["n2", "n3", "n4"]]);
+    expect(outcomes).toEqual(["RangeError", "refused", "refused", ["n2", "n3", "n4"]]);
   }));
 
 test.each(["a running server", "a stopped server"])("a backup of %s founds a new store", (source) => {
