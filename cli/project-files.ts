@@ -1,6 +1,7 @@
 /** Helpers for reading and finding files in the user's project. */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { foldersUpTo } from "../runtime/files/find-file.ts";
 
 /** Returns the text of a file, or an empty string if it does not exist. */
 export function textIn(folder: string, name: string): string {
@@ -10,7 +11,5 @@ export function textIn(folder: string, name: string): string {
 
 /** Returns the nearest directory, from `folder` upwards, that contains `name`, or null if there is none. */
 export function nearestWith(name: string, folder: string): string | null {
-  if (fs.existsSync(path.join(folder, name))) return folder;
-  const parent = path.dirname(folder);
-  return parent === folder ? null : nearestWith(name, parent);
+  return foldersUpTo([name], folder)?.at(-1) ?? null;
 }

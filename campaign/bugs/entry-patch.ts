@@ -5,6 +5,7 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { foldersUpTo, isFile } from "../../runtime/files/find-file.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { ancestorsOf, isWithin } from "../../runtime/files/paths.ts";
 import { readTextFile } from "../../runtime/files/text-file.ts";
@@ -177,10 +178,6 @@ function namesOf({ from, to }: Pick<FilePatch, "from" | "to">): string[] {
   return [to, from].filter((name) => name !== NO_FILE);
 }
 
-function isFile(place: string): boolean {
-  return fs.existsSync(place) && fs.statSync(place).isFile();
-}
-
 /** Resolves the symbolic links in a path, whose last parts need not exist. */
 function realPathOf(place: string): string {
   return fs.existsSync(place)
@@ -198,7 +195,6 @@ function noSuchFile(name: string): PatchError {
  */
 function foldersUpToRoot(home: string): string[] {
   const all = ancestorsOf(home);
-  const repository = all.findIndex((folder) => fs.existsSync(path.join(folder, ".git")));
   const outermost = all.findLastIndex((folder) => fs.existsSync(path.join(folder, "package.json")));
-  return all.slice(0, 1 + (repository >= 0 ? repository : Math.max(0, outermost)));
+  return foldersUpTo([".git"], home) ?? all.slice(0, 1 + Math.max(0, outermost));
 }

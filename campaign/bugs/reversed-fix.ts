@@ -41,7 +41,8 @@ export function reversedFix(
 ): ReversedFix | null {
   const git = (...words: string[]): string => {
     const { status, stdout } = spawnSync("git", words, { cwd: folder, encoding: "utf8", maxBuffer: 64 * MIB });
-    return status === 0 ? stdout : "";
+    // With --no-index, git diff reports a difference by the status 1.
+    return status === 0 || status === 1 ? stdout : "";
   };
   const root = path.resolve(folder, git("rev-parse", "--show-cdup").trim());
   const failedHashes = failures.flatMap(({ sources }) => Object.values(sources));
@@ -67,7 +68,7 @@ export function reversedFix(
     const literal = tracked.map((name) => `:(top,literal)${name}`);
     const patch = [
       ...(tracked.length === 0 ? [] : [git("diff", "-R", ...PLAIN, ...PREFIXES, ...revisions, "--", ...literal)]),
-      ...untracked.map((name) => deletionOf(name, fs.readFileSync(path.join(root, name), "utf8"))),
+      ...untracked.map((name) => git("-C", root, "diff", "--no-index", ...PLAIN, ...PREFIXES, "--", name, "/dev/null")),
     ].join("");
     const changed = new Set(changedLinesOf(patch));
     const isTaken = patches
@@ -86,15 +87,6 @@ export function reversedFix(
   if (commits.length === 0) return null;
   const commit = latest(...commits, "--");
   return reverseOf(`commit ${commit}`, `${commit}~`, commit);
-}
-
-/** Returns the patch that deletes the file `name` with this text. */
-function deletionOf(name: string, text: string): string {
-  const lines = text
-    .replace(/\n$/, "")
-    .split("\n")
-    .map((line) => `-${line}\n`);
-  return `diff --git a/${name} b/${name}\n--- a/${name}\n+++ /dev/null\n@@ -1,${lines.length} +0,0 @@\n${lines.join("")}`;
 }
 
 /** Returns the lines that a patch adds or removes, each with its sign and without its indentation. */

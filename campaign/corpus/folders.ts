@@ -1,6 +1,7 @@
 /** Finds the corpus folders of a project. A project's root is the nearest folder with a package.json or a .git. */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { entriesOf, foldersUpTo } from "../../runtime/files/find-file.ts";
 import { packageRoot } from "../../runtime/sources/version.ts";
 import { CORPUS_FOLDER, corpusFilesOf, entriesIn, hasRepros } from "./file.ts";
 
@@ -60,7 +61,8 @@ export function allCorpusFolders(): string[] {
  * there for entries that a moved scenario left behind.
  */
 export function reachableCorpusFolders(start: string): string[] {
-  return [...new Set([...allCorpusFolders(), ...withOthers(upTo([".git"], path.resolve(start)))])];
+  const home = path.resolve(start);
+  return [...new Set([...allCorpusFolders(), ...withOthers(foldersUpTo([".git"], home) ?? [home])])];
 }
 
 /** The folders of the project around `start`, breadth first, with the names of their files. */
@@ -88,23 +90,5 @@ function withOthers(parents: readonly string[]): string[] {
 }
 
 function upToProject(start: string): string[] {
-  return upTo(["package.json", ".git"], start);
-}
-
-/** Returns the folders from `start` up to the first that contains one of `names`, or only `start` if none does. */
-function upTo(names: readonly string[], start: string): string[] {
-  const folders = [start];
-  for (let at = start; !names.some((name) => fs.existsSync(path.join(at, name))); folders.push(at)) {
-    if (at === path.dirname(at)) return [start];
-    at = path.dirname(at);
-  }
-  return folders;
-}
-
-function entriesOf(folder: string): fs.Dirent[] {
-  try {
-    return fs.readdirSync(folder, { withFileTypes: true });
-  } catch {
-    return [];
-  }
+  return foldersUpTo(["package.json", ".git"], start) ?? [start];
 }

@@ -2,8 +2,8 @@
  * Finds the current location of a repro's scenario file. A repro stores the path relative to the project in which it
  * was recorded, so that it also works in a copy, on another machine, and from another folder of the project.
  */
+import { foldersUpTo, isFile } from "../../runtime/files/find-file.ts";
 import { toolVersion } from "../../runtime/sources/version.ts";
-import * as fs from "node:fs";
 import * as path from "node:path";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { ancestorsOf, isWithin } from "../../runtime/files/paths.ts";
@@ -56,18 +56,6 @@ function shortened(place: string): string {
   return plain.length > PLACE_MAX ? `${plain.slice(0, PLACE_MAX - 1)}…` : plain;
 }
 
-/**
- * Returns true if `place` is a file. An invalid path (too long, or with a zero byte) gives false, since a repro may
- * contain any text.
- */
-function isFile(place: string): boolean {
-  try {
-    return fs.statSync(place).isFile();
-  } catch {
-    return false;
-  }
-}
-
 function at(file: string): ScenarioLocation {
   return { file, sources: hashUserFile(file), elsewhere: [] };
 }
@@ -80,9 +68,8 @@ function at(file: string): ScenarioLocation {
 function candidates(recorded: string, reproFile: string, from: string): string[] {
   const project = projectOf(from);
   const isInProject = (place: string): boolean => isWithin(place, project);
-  const above = ancestorsOf(path.dirname(path.resolve(reproFile)));
-  const checkout = above.findIndex((folder) => fs.existsSync(path.join(folder, ".git")));
-  const roots = [...ancestorsOf(from).filter(isInProject), ...(checkout < 0 ? above : above.slice(0, checkout + 1))];
+  const home = path.dirname(path.resolve(reproFile));
+  const roots = [...ancestorsOf(from).filter(isInProject), ...(foldersUpTo([".git"], home) ?? ancestorsOf(home))];
   const byPath = roots.map((root) => path.resolve(root, recorded));
   const byName = roots.map((root) => path.resolve(root, recorded.split(/[\\/]/).at(-1)!));
   return [...new Set([...byPath.filter(isInProject), byPath[0]!, ...byName.filter(isInProject), ...byPath, ...byName])];

@@ -1,6 +1,7 @@
 /** Finds and reads the source files that `--files` selects for mutation. */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { isFile } from "../../runtime/files/find-file.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { portable } from "../../runtime/sources/sources.ts";
 import { MIB, readTextFile } from "../../runtime/files/text-file.ts";
@@ -41,8 +42,7 @@ export async function findFiles(patterns: readonly string[]): Promise<string[]> 
  * name contains glob characters.
  */
 function matching(pattern: string, excluded: readonly string[], globSync: Glob): string[] {
-  const isFile = fs.existsSync(pattern) && fs.statSync(pattern).isFile();
-  if (isFile) {
+  if (isFile(pattern)) {
     const isExcluded =
       excluded.length > 0 && globSync(excluded, { absolute: true }).includes(portable(path.resolve(pattern)));
     return CODE.test(pattern) && !isExcluded ? [pattern] : [];

@@ -33,8 +33,6 @@ const SEED = "profile";
  */
 const LENGTH_US = { min: 4_000_000, afterWorkload: 2_000_000, max: 10_000_000, slow: 60_000_000 };
 const EVENTS_MAX = 30_000;
-/** Limits a trial that restarts a program. Only a system that stays busy without recovering needs that many events. */
-const TRIAL_EVENTS_MAX = 200_000;
 /**
  * Budgets of extra events: `busy` for the later profiling runs, beyond the first run's events, and `load` for what a
  * higher load may add to an ordinary run.
@@ -112,7 +110,7 @@ async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Pr
     if (!calm.hasWorked || scenario.faults.addedKinds === undefined) return profile;
     const context = contextOf(calm.result.input.settings as Settings, scenario);
     const files = [calm.files, busyFiles, acting?.files].filter((each) => each !== undefined);
-    const usual = { seed: SEED, context, workload, startUs: profile.startUs, eventsMax: TRIAL_EVENTS_MAX };
+    const usual = { seed: SEED, context, workload, startUs: profile.startUs };
     return withCrashes(scenario.faults, { profile, context, files }, (roles, { wipes }) =>
       tryRestart(scenario, usual, { roles, wipes }, execute),
     );

@@ -13,6 +13,8 @@ import { hostsOfRoles, restartOf } from "./restarts.ts";
 
 /** Each participant makes at most `callsMax` calls, within `workUs`. The system then gets `quietUs` to save its data. */
 const TRIAL = { callsMax: 12, workUs: 1_000_000, quietUs: 2_000_000 };
+/** Only a system that stays busy without recovering needs that many events. */
+const EVENTS_MAX = 200_000;
 /** The properties whose failure means that the system no longer serves its clients. */
 const SERVING: readonly string[] = [...PROGRESS, CALLS_RETURN, WRITES_ANSWER];
 
@@ -33,7 +35,6 @@ export type Usual = {
   readonly context: ScenarioContext;
   readonly workload: readonly PlannedOperation[];
   readonly startUs: number;
-  readonly eventsMax: number;
 };
 
 export async function tryRestart(
@@ -66,7 +67,7 @@ export async function tryRestart(
   };
   const plan = { format: 1, faults: [restartOf(scenario, roles, context)] };
   const input = { seed: usual.seed, settings, plan, workload: firstCalls(usual.workload) };
-  const outcome = await execute(tried, input, { eventsMax: usual.eventsMax, isValidating: false });
+  const outcome = await execute(tried, input, { eventsMax: EVENTS_MAX, isValidating: false });
   return { ...seenIn(scenario, outcome), files };
 }
 

@@ -13,7 +13,7 @@ import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
 import { MINORITY_DOWN } from "../minority.ts";
 import { coveredSettings } from "../settings.ts";
-import { hasTornAppend, TORN_APPENDS } from "../power-loss/torn-appends.ts";
+import { TORN_APPENDS } from "../power-loss/torn-appends.ts";
 import type { Run } from "../run.ts";
 import { readData } from "./read-data.ts";
 import { countErrors, errorRows, thrownErrors } from "./error-rows.ts";
@@ -243,7 +243,7 @@ function leftOutParts(run: Run, { verdicts, counts, findings }: Facts): Happened
         (counts[unless] ?? 0) > 0 ||
         (unless === ASSERTIONS && (properties.hasAssertions || properties.agreement.compared > 0)) ||
         (unless === MINORITY_DOWN && keptDown !== null) ||
-        (unless === TORN_APPENDS && hasTornAppend(control)) ||
+        (unless === TORN_APPENDS && control.hosts.some(({ disk }) => disk.losses.tornAppends > 0)) ||
         watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
         verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
   const untested = leftOut.filter(({ unless = "" }) => !findings.covered.includes(unless) && !isTested(unless));

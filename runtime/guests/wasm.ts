@@ -36,10 +36,9 @@ function moduleOf(source: ArrayBuffer | ArrayBufferView): object {
 /** Reads a response, or a promise of one. Throws the TypeError of Node for one that cannot be compiled as a stream. */
 async function bodyOf(source: unknown): Promise<ArrayBuffer> {
   const response = (await source) as Response;
-  const refuse = (message: string, code: string): never => {
+  const refuse = (message: string, code = "ERR_WEBASSEMBLY_RESPONSE"): never => {
     throw Object.assign(new TypeError(message), { code });
   };
-  const refuseResponse = (why: string): never => refuse(`WebAssembly response ${why}`, "ERR_WEBASSEMBLY_RESPONSE");
   // Each boot has a `Response` class of its own, so instanceof cannot be used.
   if (Object(response)[Symbol.toStringTag] !== "Response")
     refuse(
@@ -47,9 +46,9 @@ async function bodyOf(source: unknown): Promise<ArrayBuffer> {
       "ERR_INVALID_ARG_TYPE",
     );
   const type = response.headers.get("Content-Type");
-  if (type !== "application/wasm") refuseResponse(`has unsupported MIME type '${type}'`);
-  if (!response.ok) refuseResponse(`has status code ${response.status}`);
-  if (response.bodyUsed) refuseResponse("body has already been used");
+  if (type !== "application/wasm") refuse(`WebAssembly response has unsupported MIME type '${type}'`);
+  if (!response.ok) refuse(`WebAssembly response has status code ${response.status}`);
+  if (response.bodyUsed) refuse("WebAssembly response body has already been used");
   return response.arrayBuffer();
 }
 

@@ -9,6 +9,7 @@
 import * as fs from "node:fs";
 import { builtinModules, createRequire } from "node:module";
 import * as path from "node:path";
+import { isFile } from "../files/find-file.ts";
 import { specifiersOf } from "./imports-lexer.ts";
 import { ENTRY_POINTS } from "../sources/layers.ts";
 
@@ -151,12 +152,4 @@ function codeIn(folder: string): string[] {
     else if (entry.isFile() && CODE.test(entry.name)) files.push(full);
   }
   return files.sort();
-}
-
-function isFile(file: string): boolean {
-  try {
-    return fs.statSync(file).isFile();
-  } catch {
-    return false;
-  }
 }

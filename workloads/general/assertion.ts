@@ -22,9 +22,8 @@ type Failure = {
 
 /** The arguments of one call of the user's `assert`. */
 type Round = Pick<Failure, "calls" | "finals">;
-
-/** The failure of an `assert`: the message to report, and the error if the function has thrown one. */
-type Thrown = { readonly message: string; readonly error?: unknown };
+/** A call of `assert` that has failed, with the message to report, and the error if the function has thrown one. */
+type Failed = Round & { readonly message: string; readonly error?: unknown };
 
 export function asserting(assert: Assertion): Check {
   const name = "assert";
@@ -42,8 +41,9 @@ export function asserting(assert: Assertion): Check {
     );
     // Omit reads that began after this history ends. The history is cut short if the run could not complete them.
     const spans = witness.filter(({ startUs }: FinalSpan) => startUs <= (history.at(-1)?.timeUs ?? 0));
-    const failure = firstFailure(assert, roundsOf(all, spans));
-    if (failure === undefined) return validVerdict(name, all.length);
+    let failure: Failed | null = null;
+    for (const { calls, finals } of roundsOf(all, spans)) failure ??= failureOf(assert, calls, finals);
+    if (failure === null) return validVerdict(name, all.length);
     const { error, message, calls, finals } = failure;
     // A TypeError or ReferenceError is a bug in the assertion itself, not a failure of the system.
     if (error instanceof TypeError || error instanceof ReferenceError) throw error;
@@ -73,14 +73,6 @@ function roundsOf(all: readonly RecordedCall[], spans: readonly FinalSpan[]): Ro
     calls: others.filter(({ startUs }) => startUs < span.startUs),
     finals: all.filter((call) => isIn(call, span)),
   }));
-}
-
-function firstFailure(assert: Assertion, rounds: readonly Round[]): (Round & Thrown) | undefined {
-  for (const round of rounds) {
-    const found = failureOf(assert, round.calls, round.finals);
-    if (found !== null) return { ...round, ...found };
-  }
-  return undefined;
 }
 
 /**
@@ -136,13 +128,13 @@ function wordsIn(text: string): string[] {
   return text.match(/\w{2,}/g) ?? [];
 }
 
-function failureOf(assert: Assertion, calls: readonly RecordedCall[], finals: readonly RecordedCall[]): Thrown | null {
+function failureOf(assert: Assertion, calls: readonly RecordedCall[], finals: readonly RecordedCall[]): Failed | null {
   try {
     const returned = assert([...calls], [...finals]);
-    if (!isThenable(returned)) return returned === false ? { message: "assert returned false" } : null;
+    if (!isThenable(returned)) return returned === false ? { calls, finals, message: "assert returned false" } : null;
     returned.then(undefined, () => {});
     throw new TypeError("assert must be synchronous.");
   } catch (error) {
-    return { message: Object(error).message || String(error), error };
+    return { calls, finals, message: Object(error).message || String(error), error };
   }
 }

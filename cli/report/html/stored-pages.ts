@@ -5,6 +5,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { isFile } from "../../../runtime/files/find-file.ts";
 import { writeWhole } from "../../../campaign/store/store.ts";
 import { StoredCampaign, type StoredReport } from "../../../campaign/store/stored-campaign.ts";
 import { StoredFailure } from "../../../campaign/store/stored-failure.ts";
@@ -110,10 +111,6 @@ export async function writePages(
 function hasShrunkPage(failure: StoredFailure): boolean {
   const shrunk = failure.has("shrunkPage") ? failure.shrunk() : null;
   return shrunk !== null && contains(failure.path("shrunkPage"), explainedMarker(shrunk.digest));
-}
-
-function isFile(file: string): boolean {
-  return fs.statSync(file, { throwIfNoEntry: false })?.isFile() === true;
 }
 
 function contains(file: string, marker: string): boolean {
