@@ -38,6 +38,11 @@ it("a set explains a lost element in one line", () => {
   ]);
 });
 
+it("a set blames the first of the reads that never return an element again", () => {
+  const [line] = explain("set-full", [add(7), read(), read(7), read(), read()]);
+  expect(line).toContain("the read that started at entry 6 did not return it");
+});
+
 it("a set distinguishes a stale read from a lost element", () => {
   expect(explain("set-full", [add(7), read(), read(7)], { linearizable: true })[0]).toMatch(/^stale read: 7 was in/);
 });

@@ -106,15 +106,17 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
   for (const read of reads) noteSeen(elements, read);
   const lost: PlainJson[] = [];
   const stale: PlainJson[] = [];
+  const byStart = reads.toSorted((x, y) => x.invoke.index - y.invoke.index);
   let stable = 0;
   for (const element of elements.values()) {
     if (isLost(element)) {
       lost.push(element.value);
-      const sentence = `lost element: ${describeMiss(element, element.lastAbsent!)}, and neither did any later read.`;
+      const miss = firstMissOf(element, byStart);
+      const sentence = `lost element: ${describeMiss(element, miss)}, and neither did any later read.`;
       violations.push({
         kind: "lost element",
         sentence,
-        calls: [element.add, element.lastAbsent!],
+        calls: [element.add, miss],
         lost: element.add.invoke.value,
       });
     } else if (element.lastPresent !== undefined) {
@@ -130,6 +132,12 @@ function checkSetFull(calls: readonly Call[], isLinearizable: boolean): Verdict 
   const unknown = stable === 0 ? "no read returned an added element, so there is nothing to check" : undefined;
   const details = { attempts: elements.size, stable, neverRead, lost, stale };
   return conclude({ checker: "set-full", property: "a growing set", calls, violations, unknown, details });
+}
+
+/** Returns the first read from which on a lost element is missing. `reads` are in the order of their invocations. */
+function firstMissOf(element: Element, reads: readonly Call[]): Call {
+  const presentAt = Math.max(knownAt(element), element.lastPresent?.invoke.index ?? -1);
+  return reads.find(({ invoke }) => invoke.index > presentAt)!; // `lastAbsent` is such a read.
 }
 
 /**
