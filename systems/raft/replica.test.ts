@@ -158,3 +158,19 @@ test("only the leader transfers its leadership, and only to another member", () 
     expect(await on(leader, (log) => ["n9", leader, other].map(log.transferLeadership))).toEqual([false, false, true]);
     expect(await on(leader, (log) => log.submit("a").then(log.leader))).toBe(other);
   }));
+
+test("a trace names the kind of each note between members", () =>
+  withNodeEngine({}, async (engine) => {
+    const control = new Control({ seed: "notes", engine, isTracing: true });
+    const options = { ...ALONE, members: MEMBERS, raft: { transport: "datagrams" } } as const;
+    for (const name of MEMBERS) {
+      control.addHost({ name, program: async (host) => void (await startReplica(host, options)) });
+      control.boot(name, true);
+    }
+    await control.run(500_000);
+    const types = control.world.traceRecords.flatMap(({ action, data }) =>
+      action === "net.send" ? data!["type"] : [],
+    );
+    expect(types).toContain("hello-note");
+    expect(types).not.toContain("forward");
+  }));

@@ -34,6 +34,8 @@ export type TransportInit = {
   readonly port: number;
   /** The time between a leader's heartbeats. */
   readonly heartbeatUs: number;
+  /** Returns the name that traces show in place of a message's kind, or undefined to show that kind. */
+  readonly nameOf?: (message: Message) => string | undefined;
   /** Returns a member's address, or undefined if it is unknown. */
   readonly addressOf: (id: NodeId) => Address | undefined;
   /**
@@ -55,10 +57,10 @@ export function receive({ host, cluster, onMessage }: TransportInit, envelope: E
 
 /** Opens a transport that sends each message in one datagram. Throws NetError if the port is in use. */
 export function datagramTransport(init: TransportInit): Transport {
-  const { cluster, port, addressOf } = init;
+  const { cluster, port, addressOf, nameOf } = init;
   const socket = init.host.net.open<Envelope>({
     port,
-    codec: raftCodec,
+    codec: nameOf ? { ...raftCodec, describe: ({ message }) => ({ name: nameOf(message) }) } : raftCodec,
     onMessage: (envelope) => receive(init, envelope),
     sync: true,
   });
