@@ -90,6 +90,5 @@ async function explained(
   options: CommandOptions,
 ): Promise<ExplainResult | null> {
   const result = await explainAs(name, file, options);
-  const lines = [...shrunkLines(record), "With --no-shrink, the original run is explained."];
-  return result.kind === "explained" ? { ...result, lines: [...lines, ...result.lines] } : null;
+  return result.kind === "explained" ? { ...result, lines: [...shrunkLines(record), ...result.lines] } : null;
 }

@@ -3,6 +3,7 @@
  * type allows any action, because programs build and read their own records. docs/reference/trace.md describes each
  * field.
  */
+import type { LostChange } from "./disk/lost-changes.ts";
 import type { PlainData } from "./host.ts";
 import type { DropReason } from "./net/wire.ts";
 import type { TraceRecord } from "./trace.ts";
@@ -74,7 +75,9 @@ type OfHosts = { [A in DiskAction]: { path: string; to?: string; length: number;
   "net.late": Packet & { to: string; ordinal: number; afterUs: number };
   "net.hold": { to: string; ordinal: number };
   "disk.interrupted": { operation: string; path: string };
-  "disk.power-loss": { [name in `sectors${"Kept" | "Lost" | "Torn"}` | "lengthsLost" | "namesLost"]: number };
+  "disk.power-loss": { [name in `sectors${"Kept" | "Lost" | "Torn"}` | "lengthsLost" | "namesLost"]: number } & {
+    lost: readonly LostChange[];
+  };
   "disk.harm": { kind: string; path: string; what: string };
   "nemesis.quarantine": undefined;
 };

@@ -2,10 +2,10 @@
  * Finds the types of cycle anomaly in one strongly connected component, and a short cycle of each type.
  *
  * Existence is decided for each type, the most severe first, by computing strongly connected components:
- * - G0 and G1c: of the graph restricted to dependency edges.
- * - G-single and G-nonadjacent: of a product graph with the nodes (transaction, whether the last edge was an
+ * - G0 and G1c use the graph restricted to dependency edges.
+ * - G-single and G-nonadjacent use a product graph with the nodes (transaction, whether the last edge was an
  *   anti-dependency), in which no path has two consecutive anti-dependencies.
- * - G2: of the graph with all edges.
+ * - G2 uses the graph with all edges.
  *
  * Only then is a cycle searched for, through an edge that is known to lie on one. Each step takes linear time, except
  * for distinguishing G-single from G-nonadjacent (single-search.ts), which has a budget.
@@ -135,7 +135,8 @@ class ComponentSearch {
       stepsMax: this.#limits.stepsMax,
       wanted: TRIES_MIN,
     });
-    // Of equally short cycles, report that of the earliest reader. Later readers often only repeat its result.
+    // Among equally short cycles, the search reports the one with the earliest reading transaction. Later transactions
+    // often only repeat the same wrong read.
     const closing = single.closing.toSorted((left, right) => left.source - right.source);
     if (isSingleWanted) this.#addShortest(closing, dependencies, true);
     if (!single.isComplete) this.#isComplete = false;
@@ -146,8 +147,8 @@ class ComponentSearch {
   }
 
   /**
-   * Returns the anti-dependency edges that lie on a closed walk without two consecutive anti-dependencies. These are
-   * the ones within a strongly connected component of the product graph.
+   * Returns the anti-dependency edges that lie on a closed walk without two consecutive anti-dependencies. Such edges
+   * lie within a strongly connected component of the product graph.
    */
   #nonadjacentEdges(dependencies: number, anti: number): readonly Candidate[] {
     const product = productGraph(this.#graph, dependencies, anti);

@@ -85,7 +85,7 @@ test("a stall: what is repeated, and where each node stands", async () => {
         301.004 ms  #7   n2 gets copy from n1: counter (count 1→2)
         350.005 ms  #8   n1: counter (count 2→3)
         350.005 ms  #8   n1 sends {"type":"copy","count":3} to n2
-        351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)  <- last progress
+        351.005 ms  #9   n2 gets copy from n1: counter (count 2→3)  <- last progress of n2
         390.000 ms  #10  partition of n2 until 410.000 ms  <- fault
         400.005 ms  #11  n1: counter (count 3→4)
         400.005 ms  #11  n1 sends {"type":"copy","count":4} to n2 (never arrives: partition)
@@ -97,8 +97,9 @@ test("a stall: what is repeated, and where each node stands", async () => {
         550.007 ms  #17  n1: counter (count 6→7)
         550.007 ms  #17  n1 sends {"type":"copy","count":7} to n2
         600.008 ms  #19  n1: counter (count 7→8)
-    One round of what repeats until the end:
-       1700.021 ms  #63  n1 sends {"type":"copy","count":8} to n2 (24 times since 600.008 ms)
+    Steps that repeat until the end:
+       1700.021 ms  #63  n1 sends {"type":"copy","count":8} to n2 (24 times since 600.008 ms; n2 sends
+                           nothing on receiving them)
        1701.021 ms  #64  n2 gets copy from n1: copy-out-of-order (27 times since 451.006 ms)
     At the end of the run:
       n2: count 3

@@ -7,6 +7,8 @@ import type { Operation } from "../../checkers/history.ts";
 import { readable } from "../../checkers/marked-values.ts";
 import { brief } from "../../explain/story/lines/brief.ts";
 import type { Evidence } from "../../checkers/verdict.ts";
+import { BY_DEFAULT } from "../../run/fitted/added-faults.ts";
+import { LOST_CHANGE_NOTE } from "../../run/power-loss/lost-changes.ts";
 import type { RunOutcome } from "../../run/result.ts";
 import { type ClientNames, clientsOf, withClientNames } from "../../run/clients/client-names.ts";
 import { noResultText, noteLines, describeOperation, timesText } from "./failure.ts";
@@ -23,7 +25,7 @@ const TIME_WIDTH = 14;
 /** The headings that are printed above the parts of an explanation. */
 export const HEADINGS: { readonly [part in StoryLine["part"]]?: string } = {
   step: "Steps that led to it:",
-  loop: "One round of what repeats until the end:",
+  loop: "Steps that repeat until the end:",
   end: "At the end of the run:",
 };
 
@@ -35,12 +37,16 @@ export function explanationLines({ story = [] }: Pick<Explanation, "story">, out
   // Print the evidence's remaining lines if they list the values that an invariant read, or if the first sentence ends
   // with a colon and so introduces them.
   const hasDetails = invariantIn(evidence) || sentenceOf(evidence).endsWith(":");
+  // Omit the run's notes on its faults, which rest on no rerun. The story says which faults the failure needs.
+  const notes = noteLines(outcome.result).filter(
+    (line) => !line.startsWith(LOST_CHANGE_NOTE) && !line.includes(` ${BY_DEFAULT}`),
+  );
   return [
     ...paragraph("", withClientNames(`${name} fails: ${sentenceOf(evidence)}`, clients)),
     ...(evidence.differences ?? []).flatMap(({ text }) => wrapped("  ", text, WIDTH_MAX, "    ")),
     ...(hasDetails ? evidence.lines.slice(1) : []).flatMap((line) => paragraph("  ", line)),
     ...shownProof(evidence).flatMap((each) => operationParagraph(each, clients, evidence.named?.values ?? [])),
-    ...noteLines(outcome.result).flatMap((line) => paragraph("", line)),
+    ...notes.flatMap((line) => paragraph("", line)),
     ...story.flatMap((line, i) => {
       const heading = line.part === story[i - 1]?.part ? undefined : HEADINGS[line.part];
       return [...(heading === undefined ? [] : [heading]), ...printed(line, story, eventWidth)];

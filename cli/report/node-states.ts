@@ -53,7 +53,7 @@ function observedIn(records: readonly TraceRecord[]): NodeReport["observed"] {
   for (const { action, timeUs, data } of records) {
     if (action === "host.boot") observed = {};
     if (action !== "host.observe") continue;
-    const { observed: kind, $removed, ...changed } = data!; // every observation record has data that names its kind
+    const { observed: kind, $removed, $sinceUs: _, ...changed } = data!; // Every observation record has data.
     const name = String(kind);
     // For a host's exposed state, skip the nested values, which the trace records as one field per path. `withNested`
     // adds them in a shorter form.

@@ -21,7 +21,7 @@ export function fieldsOf(value: unknown): Fields {
     const entries =
       each instanceof Map && each.size > 0 ? [...each] : isPlainObject(each) ? Object.entries(each) : null;
     if (entries !== null && depth < 3) {
-      for (const [key, inner] of entries) add(name === "" ? `${key}` : `${name}.${key}`, inner, depth + 1);
+      for (const [key, inner] of entries) add(pathOf(name, `${key}`), inner, depth + 1);
       return;
     }
     const text = textOf(each, depth);
@@ -29,6 +29,16 @@ export function fieldsOf(value: unknown): Fields {
   };
   if (value !== null) add("", value, 0);
   return Object.fromEntries(fields);
+}
+
+function pathOf(outer: string, key: string): string {
+  if (outer === "") return key;
+  return /[.[]/.test(key) ? `${outer}[${JSON.stringify(key)}]` : `${outer}.${key}`;
+}
+
+/** Splits a path such as `log[2].term` into `log`, `[2]` and `.term`. */
+export function partsOf(path: string): string[] {
+  return path.match(/\["(?:[^"\\]|\\.)*"\]|[.[]?[^.[]+|./g) ?? [];
 }
 
 function textOf(value: unknown, depth: number): string | null {

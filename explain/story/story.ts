@@ -9,7 +9,6 @@ import type { Scenario } from "../../run/scenario.ts";
 import { failsLike } from "../../run/script/records.ts";
 import type { Settings } from "../../run/settings.ts";
 import { type FirstWrong, firstWrong } from "../../run/verdict/first-wrong.ts";
-import { counted } from "../../runtime/text/numbers.ts";
 import { GO_PROGRAM, SQLITE_STATEMENT, WITHOUT_DISK } from "../../runtime/engine/undecided.ts";
 import { recordsOf, typed } from "../../sim/trace-records.ts";
 import type { Explanation, StoryLine } from "../reruns/explain.ts";
@@ -57,7 +56,7 @@ export function storyOf(
   if (ofService !== null) return [...ofFaults, ...ofService];
   const isGo = Object.keys(result.programs ?? {}).some((name) => name.startsWith(GO_PROGRAM));
   const isSilent = recording.reports.length === 0 && !isGo && !recording.journal?.length;
-  return [...ofFaults, ...stepsTo(failure), ...part("note", [...effortNotes(explanation), isSilent ? ADVICE : null])];
+  return [...ofFaults, ...stepsTo(failure), ...part("note", [isSilent ? ADVICE : null])];
 }
 
 /**
@@ -135,19 +134,4 @@ function isNeeded({ suspect, recording }: Contrast, explanation: Explanation, ou
   // A failed run has an invalid property.
   const original = outcome.result.properties.find(({ verdict }) => verdict === "invalid")!;
   return !broken.some((each) => failsLike(original, each) || each.name === "bounded");
-}
-
-/**
- * Returns a note if the budget left some measurement without any reruns. Other measurements state their own number of
- * reruns.
- */
-function effortNotes({ effort, whole, faults, messages }: Explanation): readonly string[] {
-  const open = faults.filter(({ failsWithout }) => failsWithout === undefined);
-  const shares = [whole, ...[...open, ...(messages === undefined ? [] : [messages])].map(({ without }) => without)];
-  if (effort?.isCutShort !== true || shares.every(({ of }) => of > 0)) return [];
-  const what =
-    effort.reruns === 0
-      ? "This run is too long for reruns"
-      : `The reruns were cut short after ${counted(effort.reruns, "run")}`;
-  return [`${what}, to bound the time. A smaller run allows more.`];
 }

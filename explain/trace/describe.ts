@@ -51,6 +51,7 @@ const WORDS: { readonly [A in Action]?: (data: DataOf<A>, host: string | null, l
   "disk.truncate": (data) => `truncates ${fileIn(data)}`,
   "disk.unlink": (data) => `removes ${fileIn(data)}`,
   "disk.interrupted": ({ operation, path }) => `crashes before its ${operation} of ${path} has completed`,
+  "disk.power-loss": ({ lost: _, ...counts }) => `disk.power-loss${rest(counts)}`,
   "disk.harm": ({ kind, what }) => `has disk fault ${kind}: ${what}`,
   "client.invoke": (data, _, length) => `invokes ${operation(data, length)}`,
   "client.ok": (data, _, length) =>

@@ -17,6 +17,9 @@ const REASONS: { readonly [kind in FaultKind]?: string } = {
   "kill-child": "it starts child processes",
 };
 
+/** The words that every note on such a fault has. */
+export const BY_DEFAULT = "by default";
+
 const TO_DECIDE = "Give the test durable: true if the data must survive a restart, and otherwise durable: false";
 
 type Added = { readonly kind: FaultKind; readonly host: string; readonly isOfTest: boolean };
@@ -34,10 +37,10 @@ function addedIn({ scenario, control, context, nemesis }: Run): Added[] {
 }
 
 function noteOf({ service }: Scenario, { kind, host, isOfTest }: Added): string {
-  if (isOfTest) return `${host} is killed, because the field durable of the test includes it.`;
+  if (isOfTest) return `${host} gets ${kind} ${BY_DEFAULT}, because the field durable of the test includes it.`;
   const why = REASONS[kind] === undefined ? "" : `, because ${REASONS[kind]}`;
   const field = service === undefined ? `faults: { except: ["${kind}"] }` : `a list of faults without "${kind}"`;
-  return `${host} gets ${kind} by default${why}. If it need not survive that, give the test ${field}.`;
+  return `${host} gets ${kind} ${BY_DEFAULT}${why}. If it need not survive that, give the test ${field}.`;
 }
 
 /** Returns the remark by which a campaign learns that it must not pass (campaign/summary/gaps.ts), if there is a reason. */

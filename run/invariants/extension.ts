@@ -50,11 +50,7 @@ export function invariants({ invariants = {} }: Scenario): Extension {
       control.world.onObservation(STATE_RESET, () => checkerOf(null).reset());
       followCalls(run, checkers);
     },
-    findings: (run) =>
-      findingsOf(
-        [...checkers.values()].filter(({ invariants }) => invariants.length > 0),
-        run,
-      ),
+    findings: (run) => findingsOf([...checkers.values()], run),
     remarks: () => [...checkers.values()].flatMap(leftOutChecks),
   };
 }
@@ -97,7 +93,9 @@ function findingsOf(checkers: readonly InvariantChecker[], run: Run): Findings {
   const untested: Verdict[] = [];
   const idle: { [name: string]: string | null } = {};
   for (const checker of checkers) {
+    // Without invariants, a checker only brings the trace up to date.
     checker.finish();
+    if (checker.invariants.length === 0) continue;
     const { failure, states } = checker;
     if (failure !== null) verdicts.push(failure);
     const [unread = states.latest.size === 0 ? NO_STATE : null] = states.startErrors.values();

@@ -19,7 +19,12 @@ type Reader = {
   read: unknown;
   /** True once `read` has returned a state. Until then it may throw, because the program is still starting. */
   hasState: boolean;
+  /** The boot's first event that no copy of its state reflects, and the first that no whole copy does. */
+  unread?: Moment | undefined;
+  uncopied?: Moment | undefined;
 };
+
+type Moment = { readonly event: number; readonly timeUs: number };
 
 export class HostStates {
   readonly copier: Copier = new Copier();
@@ -67,6 +72,11 @@ export class HostStates {
     const reader = this.#readers.get(boot.hostName);
     if (reader?.boot !== boot) return false;
     this.#stale.add(reader);
+    const { world } = this.#control;
+    if (world.isTracing) {
+      reader.unread ??= { event: world.eventCount, timeUs: world.nowUs };
+      reader.uncopied ??= reader.unread;
+    }
     return !reader.hasState;
   }
 
@@ -140,6 +150,9 @@ export class HostStates {
     const { boot, globals, read, hasState } = reader;
     const host = boot.hostName;
     const before = this.latest.get(host);
+    const since = (this.copier.isPartial && reader.unread) || reader.uncopied;
+    reader.unread = undefined;
+    if (!this.copier.isPartial) reader.uncopied = undefined;
     let state: Copy;
     try {
       state = runAs(globals, () => this.copier.copy(typeof read === "function" ? read() : read, before));
@@ -156,18 +169,20 @@ export class HostStates {
     this.latest.set(host, state);
     this.changed.add(host);
     if (!hasState) this.started.add(host);
-    if (this.#control.world.isTracing) this.#trace(boot, hasState ? before : undefined, state);
+    if (this.#control.world.isTracing) this.#trace(boot, hasState ? before : undefined, state, since);
     return null;
   }
 
-  #trace({ hostName, number, hostIndex }: Incarnation, before: Copy, after: Copy): void {
+  /** Records the changes of a state. `since` is the first event that may have made them. */
+  #trace({ hostName, number, hostIndex }: Incarnation, before: Copy, after: Copy, since: Moment | undefined): void {
     const { world } = this.#control;
     const changes: Changes = { changed: new Map(), removed: [] };
     addChanges(changes, this.#root, before, after);
     const { changed, removed } = changes;
     if (changed.size + removed.length === 0) return;
     const fields = { ...Object.fromEntries(changed), ...(removed.length > 0 && { $removed: removed }) };
-    world.trace("host.observe", hostName, { ...fields, observed: STATE });
+    const late = since !== undefined && since.event !== world.eventCount && { $sinceUs: since.timeUs };
+    world.trace("host.observe", hostName, { ...fields, ...late, observed: STATE });
     for (const observer of world.topic(STATE_CHANGE).observers) observer(hostName, number, valueIn(after), hostIndex);
   }
 }

@@ -130,6 +130,20 @@ test("a large state is not traversed after every event, but its last version is 
   expect(reads).toBeLessThan(50);
 });
 
+test("a trace says since when a large state may have changed, and ends with its last version", async () => {
+  const program = async (host) => {
+    const state = { rows: Array(20_000).fill(0), step: 0 };
+    host.observe("state", () => state);
+    while (state.step < 1_000) await host.timers.sleep(1_000).then(() => state.step++);
+  };
+  const { trace } = await execute(toy(undefined, program, { watch: () => ({}) }), QUIET, { isTracing: true });
+  const changes = trace.filter(({ action, host }) => action === "host.observe" && host === "n1");
+  const jumps = changes.filter(({ data }, i) => data.step > changes[i - 1]?.data.step + 1);
+  expect(changes.at(-1).data.step).toBe(1_000);
+  expect(jumps).not.toEqual([]);
+  for (const { timeUs, data } of jumps) expect(data.$sinceUs).toBeLessThan(timeUs);
+});
+
 describe("next to a large field", () => {
   /** Takes a step every millisecond. Each step changes `db.step` and `late`. */
   const stepping = async (host) => {

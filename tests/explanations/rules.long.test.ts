@@ -169,7 +169,7 @@ test("busy journals do not hide that a power loss takes data from another file",
   const subject = workload({ ...list, servers: { n1: server }, faults: { servers: ["power-loss"] }, assert });
   const plan = [{ kind: "power-loss", hosts: ["n1"], atUs: 503_000, forUs: 1000 }];
   const { text } = await explained(subject, [call("add", "i70", 100_000)], plan);
-  expect(text).toMatch(/loses unsynced data \(not synced: append of \/own\/items at [\d.]+ ms\)/);
+  expect(text).toMatch(/loses .*a write to "\/own\/items" \(no sync of that file\)/);
 });
 
 test("an error during recovery starts with the restart", async () => {
@@ -244,7 +244,7 @@ test("the steps of a renamed file have its new name", async () => {
   const adds = ["i70", "i71", "i72"].map((item) => call("add", item, 100_000));
   const { text } = await explained(subject, adds, plan);
   expect(text).toMatch(/n1 writes i70 to \/log <- not synced/);
-  expect(text).toMatch(/not synced: append of \/log at/);
+  expect(text).toMatch(/a write to "\/log" \(no sync of that file\)/);
 });
 
 test("a write says that its sync is pending when its host sends a message", async () => {

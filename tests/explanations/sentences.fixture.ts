@@ -26,7 +26,12 @@ const CHECKS: readonly Check[] = [
     ([host, at], run) => sendsOf(run, host).at(-1)?.timeUs === usOf(at),
   ],
   [
-    /^(\S+) has had no successful call since it invoked .* at ([\d.]+) ms(?:;|$)/,
+    /^(\w+)[^:]*: .*last sent (\S+) at ([\d.]+) ms, and keeps sending only/,
+    ([host, type, at], run) =>
+      sendsOf(run, host).findLast(({ data }) => (data!["type"] ?? "data") === type)?.timeUs === usOf(at),
+  ],
+  [
+    /^(\S+) has had no successful call since it invoked .* at ([\d.]+) ms(?:;| \(|$)/,
     ([host, at], { trace }) =>
       !trace.some((each) => each.host === host && each.action === "client.ok" && each.timeUs > usOf(at)),
   ],
@@ -58,16 +63,10 @@ const CHECKS: readonly Check[] = [
     ([host, to, event], run) =>
       sendsOf(run, host).some((each) => each.event === Number(event) && each.data!["to"] === to),
   ],
-  [
-    /^The label "fault" marks \d+ of the (\d+) lost or delayed/,
-    ([count], { trace }) =>
-      trace.filter(({ action, data }) => action === "net.late" || data?.["reason"] === "choice").length ===
-      Number(count),
-  ],
   [/^The programs report no state/, (_, { trace }) => trace.every(({ action }) => action !== "host.observe")],
 ];
-/** The notes that state nothing about the trace: counts of lines and of reruns, and the code of a script. */
-const OTHER_NOTES = /^(?:Left out: |This run is too long |The reruns were cut short |<script)/;
+/** The notes that state nothing about the trace: the count of lines, and the code of a script. */
+const OTHER_NOTES = /^(?:Left out: |<script)/;
 
 /** True if the hosts that restart "likewise" do so at the step's time, or by the time that the remark gives. */
 function isEchoTrue(text: string, stepUs: number, { trace }: RunOutcome): boolean {
@@ -76,6 +75,18 @@ function isEchoTrue(text: string, stepUs: number, { trace }: RunOutcome): boolea
   const boots = trace.filter(({ action, timeUs }) => action === "host.boot" && stepUs <= timeUs && timeUs <= untilUs);
   const names = hosts?.replace(/ and \d+ more/, "").split(", ") ?? [];
   return names.every((name) => boots.some(({ host }) => host === name));
+}
+
+/** True unless a step says that its receiver sends nothing on receiving it, and that receiver sends in the same event. */
+function isSilenceTrue(text: string, record: number | undefined, { trace }: RunOutcome): boolean {
+  const send = trace[record ?? -1];
+  if (!/ nothing on receiving /.test(text) || send?.action !== "net.send") return true;
+  const { to, ordinal } = send.data!;
+  const own = trace.filter(({ host }) => host === to);
+  const arrival = own.find(
+    ({ action, data }) => action === "net.deliver" && data!["from"] === send.host && data!["ordinal"] === ordinal,
+  );
+  return !own.some(({ action, event }) => action === "net.send" && event === arrival?.event);
 }
 
 export function falseSentences(story: readonly StoryLine[], outcome: RunOutcome): string[] {
@@ -91,6 +102,7 @@ export function falseSentences(story: readonly StoryLine[], outcome: RunOutcome)
       return (
         isLabelTrue &&
         isEchoTrue(text, step.timeUs, outcome) &&
+        isSilenceTrue(text, step.record, outcome) &&
         (!step.mark.includes("afterwards") || step.event > (violation?.event ?? 0))
       );
     }

@@ -22,7 +22,7 @@ test("try finds that the service of guests.md forgets, explains it, and leaves a
   expect(found.stdout).toMatch(
     /\d+ runs?: \d+ failed\n(?:.*\n)*memory: no leak found in GET routes\n\nremembers fails: /,
   );
-  expect(found.stdout).toContain("api writes /app/note.txt, and no fsync of that file follows");
+  expect(found.stdout).toContain('api loses a write to "/app/note.txt" (no sync of that file)');
   expect(found.code).toBe(EXIT.failed);
   const again = [
     "campaign",

@@ -91,7 +91,7 @@ export class HostStates {
     const status = STATUS_AFTER.get(action);
     if (status !== undefined) this.#status.set(host, status);
     if (status !== undefined || action === "host.wipe") return;
-    const { observed: name, $removed = [], ...fields } = JSON.parse(data) as { readonly [key: string]: unknown };
+    const { observed: name, $removed = [], $sinceUs: _, ...fields } = JSON.parse(data) as Record<string, unknown>;
     if (action === "host.observe") {
       const known = observed.get(String(name)) ?? new Map<string, unknown>();
       for (const field of $removed as readonly string[]) known.delete(field);

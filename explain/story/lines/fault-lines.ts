@@ -1,6 +1,5 @@
 /** Builds the lines of an explanation that show its faults. */
 import type { RunOutcome } from "../../../run/result.ts";
-import { counted } from "../../../runtime/text/numbers.ts";
 import { recordsOf, typed } from "../../../sim/trace-records.ts";
 import type { Suspect } from "../../reruns/without.ts";
 import { describeRecord } from "../../trace/describe.ts";
@@ -60,21 +59,6 @@ export function faultLinesOf(
       .slice(-FAULTS_MAX),
   );
   return groups.flat().sort((x, y) => x.line.at - y.line.at);
-}
-
-/**
- * Returns a note for the explanation if the failure needs lost or delayed messages, but `faults` shows only some of
- * those messages.
- */
-export function unmarkedNote(
-  { trace }: RunOutcome,
-  suspects: readonly Suspect[],
-  faults: readonly FaultLine[],
-): string[] {
-  const strikes = suspects.includes("messages") ? strikesOf("messages", trace) : [];
-  const marked = strikes.filter((strike) => faults.some(({ line }) => trace[line.at] === strike)).length;
-  if (marked === strikes.length) return [];
-  return [`The label "fault" marks ${marked} of the ${counted(strikes.length, "lost or delayed message")}.`];
 }
 
 function wordsOf({ trace, result }: RunOutcome, at: number): Words {

@@ -40,6 +40,8 @@ export type Line = Place & {
   readonly sentence?: Sentence;
   /** The paths of the values that changed, if the line shows a change of the state that a host exposes. */
   readonly leaves?: readonly string[];
+  /** True if the line sums up the changes that earlier events made to a large state. */
+  readonly isSampled?: boolean;
   /** The index of the line's trace record, if the line is placed elsewhere. */
   readonly record?: number;
   readonly file?: FileChange;

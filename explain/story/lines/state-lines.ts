@@ -1,13 +1,15 @@
 /** Builds a line for each change of the state that a host exposes to invariants, with exactly the values that changed. */
 import { STATE } from "../../../sim/channel.ts";
 import { recordsOf, type Trace } from "../../../sim/trace-records.ts";
+import { partsOf } from "../../reruns/fields.ts";
 import { ownType } from "../../trace/rpc-calls.ts";
 import { type Compared, isWithin } from "../focus/compared.ts";
 import { groupedBy } from "../state/schemas.ts";
 import { brief } from "./brief.ts";
 import { type Line, lineAt, shapeOf } from "./line.ts";
-import { TEXT_MAX } from "./words.ts";
+import { ms, TEXT_MAX } from "./words.ts";
 
+type StateRecord = { readonly [leaf: string]: unknown; readonly $removed?: string[]; readonly $sinceUs?: number };
 /** The texts of a leaf of the state before and after a change. Undefined stands for an absent leaf. */
 type Change = { readonly leaf: string; readonly before: string | undefined; readonly after: string | undefined };
 
@@ -24,7 +26,7 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
   return trace.flatMap(({ action, event, host, data }, at): Line | [] => {
     if (action === "host.boot") booted.add(host);
     if (action !== "host.observe" || data.observed !== STATE) return [];
-    const { observed: _, $removed = [], ...fields } = data as { [leaf: string]: unknown; $removed?: string[] };
+    const { observed: _, $removed = [], $sinceUs, ...fields } = data as StateRecord;
     // The first state record after a boot has the whole state. Later records have only the changes.
     const isWhole = booted.delete(host);
     const isInitial = isWhole && !states.has(host);
@@ -43,34 +45,32 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
     // An explanation needs an initial state only if the invariant compared a part of it.
     const isIdle = isInitial && !changes.some(isCompared);
     if (shown.length === 0 || isIdle) return [];
-    const text = textOf(shown.sort((x, y) => isCompared(y) - isCompared(x)));
+    const text = changesText(shown.sort((x, y) => isCompared(y) - isCompared(x)));
     // The state is read at the end of the event. Place its change right after the delivery that caused it, since it
-    // would otherwise appear after the replies.
-    const delivery = deliveries.get(`${event} ${host}`);
+    // would otherwise appear after the replies. A large state is read less often, and its changes have no known event.
+    const isSampled = $sinceUs !== undefined;
+    const delivery = isSampled ? undefined : deliveries.get(`${event} ${host}`);
     const from = delivery && (delivery.action === "net.deliver" ? delivery.data.from : delivery.data.peer);
     const type = (delivery?.action === "net.deliver" && ownType(delivery.data)) || "data";
-    const lead = isInitial
-      ? "starts with the state"
-      : isWhole
-        ? "has changed since before its restart"
-        : delivery
-          ? `gets ${type} from ${from}, and changes`
-          : "changes";
+    const change = delivery ? `gets ${type} from ${from}, and changes` : "changes";
+    const start = isInitial ? "starts with the state" : "has changed since before its restart";
+    const lead = isWhole ? start : isSampled ? `has changed since ${ms($sinceUs)}` : change;
     return {
       ...lineAt(trace, at, "observation", ""),
       ...(from !== undefined && { at: delivery!.at + 0.5, peers: [from], record: at }),
       words: (length = TEXT_MAX) =>
         `${host} ${lead}: ${brief(`{${text}}`, length + 2, values).replace(/^\{|\}$/g, "")}`,
       data: text,
-      shape: shapeOf(`state ${text}`),
+      shape: shapeOf(`${isWhole ? "loads" : "state"} ${text}`),
       changes: host,
+      isSampled,
       leaves: changes.map(({ leaf }) => leaf),
     };
   });
 }
 
 /** Formats changes, such as `term 2→3, log[2] {term 3, value "x"}`. Changes under one path name it only once. */
-function textOf(changes: readonly Change[], depth = 0): string {
+export function changesText(changes: readonly Change[], depth = 0): string {
   const groups = groupedBy(changes, ({ leaf }) => partsOf(leaf)[depth] ?? "");
   const texts = [...groups.values()].map((own) => {
     const { leaf, before, after = "absent" } = own[0]!;
@@ -78,13 +78,9 @@ function textOf(changes: readonly Change[], depth = 0): string {
     const split = parts.findIndex((part, i) => own.some((each) => partsOf(each.leaf)[i] !== part));
     const shared = split < 0 ? parts.length : split;
     const name = parts.slice(depth, shared).join("").replace(/^\./, "");
-    const change = own.length > 1 ? `{${textOf(own, shared)}}` : `${before === undefined ? "" : `${before}→`}${after}`;
+    const change =
+      own.length > 1 ? `{${changesText(own, shared)}}` : `${before === undefined ? "" : `${before}→`}${after}`;
     return `${name} ${change}`.trim();
   });
   return texts.join(", ");
-}
-
-/** Splits a path such as `log[2].term` into `log`, `[2]` and `.term`. */
-function partsOf(leaf: string): string[] {
-  return leaf.match(/\["(?:[^"\\]|\\.)*"\]|[.[]?[^.[]+|./g) ?? [];
 }

@@ -22,7 +22,7 @@ import { type Exchange, exchangesOf, exchangeText, idOf, isWrite, withCode } fro
 import { type Unfinished, unfinishedIn } from "./unfinished.ts";
 import { faultWindowsOf, lastCrash, nearestFault } from "./near-faults.ts";
 import { lockWaitMarks } from "./lock-waits.ts";
-import { type Finding, lastLossIn, lostDataLines, mayLoseData, NOT_SYNCED } from "../selection/lost-data.ts";
+import { type Finding, lastLossIn, lossText, mayLoseData, NOT_SYNCED } from "../selection/lost-data.ts";
 import { cut } from "../lines/words.ts";
 
 export type ServiceFailure = {
@@ -209,9 +209,12 @@ function lossLines({ trace, strikes, end }: ServiceFailure, losses: ServiceFailu
   return recordsOf(trace.slice(0, end ?? trace.length), "disk.power-loss", "disk.interrupted").flatMap((record) => {
     const { at, action, host, data } = record;
     if (!faulted.has(host)) return [];
-    if (action === "disk.power-loss") return lostDataLines(trace, at);
+    if (action === "disk.power-loss") {
+      const lost = data.lost.filter(mayLoseData);
+      return lost.length === 0 ? [] : { at, text: `${host} ${lossText(lost)}`, mark: "" };
+    }
     const isCut = /^(?:write|append|sync)$/.test(data.operation);
-    return isCut && mayLoseData([data]) ? [{ at, text: `${host} ${describeRecord(record)}`, mark: NOT_SYNCED }] : [];
+    return isCut && mayLoseData(data) ? [{ at, text: `${host} ${describeRecord(record)}`, mark: NOT_SYNCED }] : [];
   });
 }
 

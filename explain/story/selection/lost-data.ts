@@ -1,7 +1,7 @@
 /** Builds the steps that show which data a host may have lost in a power loss. */
+import { describeLost, type LostChange, likeliestOf } from "../../../sim/disk/lost-changes.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isRecord, type RecordOf, typed } from "../../../sim/trace-records.ts";
-import { destroysData, unsyncedAt, unsyncedBefore } from "../../trace/unsynced.ts";
 import type { Origin } from "../lines/sources.ts";
 
 /** The label of a file change that no sync followed. */
@@ -10,25 +10,17 @@ export const NOT_SYNCED = "not synced";
 /** A step that the explanation always shows. `at` is the step's index in the trace. */
 export type Finding = { readonly at: number; readonly text: string; readonly mark: string; readonly origin?: Origin };
 
-/**
- * Returns the steps for the `disk.power-loss` record at index `at`. A database server leaves files unsynced by design,
- * so its changes are only summarized in one step.
- */
-export function lostDataLines(trace: readonly TraceRecord[], at: number): Finding[] {
-  const { action, host, data } = typed(trace)[at]!;
-  if (action !== "disk.power-loss" || !destroysData(data)) return [];
-  const changes = unsyncedBefore(trace, at);
-  if (changes.length === 0) return [];
-  const loss = `${host} loses data that no fsync had covered`;
-  if (isDatabaseServer(trace, host))
-    return mayLoseData(changes) ? [{ at, text: `${loss}${unsyncedAt(trace, at)}`, mark: "" }] : [];
-  const lines = changes
-    .filter((change) => mayLoseData([change]))
-    .map(({ at: changeAt, verb, path, needs, isOfName }) => {
-      const missing = isOfName ? `the directory ${needs}` : "that file";
-      return { at: changeAt, text: `${host} ${verb}s ${path}, and no fsync of ${missing} follows`, mark: NOT_SYNCED };
-    });
-  return [...lines, { at, text: loss, mark: "" }];
+type PowerLoss = RecordOf<"disk.power-loss">["data"];
+
+export function destroysData({ sectorsLost, sectorsTorn, lengthsLost, namesLost }: PowerLoss): boolean {
+  return sectorsLost + sectorsTorn + lengthsLost + namesLost > 0;
+}
+
+/** Returns a phrase such as `loses a write to "/log" (no sync of that file)`, for the changes that a power loss undid. */
+export function lossText(lost: readonly LostChange[]): string {
+  const texts = likeliestOf(lost).map(describeLost);
+  const changes = texts.map(({ change, unsynced }) => `${change} (no sync of ${unsynced})`);
+  return `loses ${changes.join(", and ") || "data"}`;
 }
 
 export function isDatabaseServer(trace: readonly TraceRecord[], host: string | null): boolean {
@@ -38,12 +30,11 @@ export function isDatabaseServer(trace: readonly TraceRecord[], host: string | n
 }
 
 /**
- * True if losing these unsynced changes can lose acknowledged data. Postgres restores its tables from its WAL, and
+ * True if losing an unsynced change of this file can lose acknowledged data. Postgres restores its tables from its WAL, and
  * Seedbed's SQL engine acknowledges only what it has synced.
  */
-export function mayLoseData(changes: readonly { readonly path: string }[]): boolean {
-  const paths = changes.map(({ path }) => path).join();
-  return !/\/(?:pgdata|sqldata)\//.test(paths) || paths.includes("/pg_wal/");
+export function mayLoseData({ path }: { readonly path: string }): boolean {
+  return !/\/(?:pgdata|sqldata)\//.test(path) || path.includes("/pg_wal/");
 }
 
 /**

@@ -105,3 +105,14 @@ test("the wording of a violation changes no step, and its names stand in for dat
   expect(stepsFor({ lines: ['n2 read "k3" at 400 ms'], about: ["n1", "k7"] })).toBe(text);
   expect(stepsFor({ lines: ["n1 has lost k7"] })).toBe(text);
 });
+
+test("a service's requests are merged only if they are equal", () => {
+  const places = recording.outcome.trace.flatMap(({ host, action }, at) => (host + action === "n2net.send" ? at : []));
+  const steps = ["SET l -> nil", "SET l -> nil", "SET l -> OK"].map((text, i) => ({ at: places[i], text, mark: "" }));
+  const findings = { steps, faults: [], values: [], hidden: new Set() };
+  const lines = stepsTo({ recording, evidence: { proof: [], lines: [""] }, end: null, suspects: [], findings });
+  expect(lines.flatMap(({ text }) => /^SET l -> \w+( \(and 1 more)?/.exec(text)?.[0] ?? [])).toEqual([
+    "SET l -> nil (and 1 more",
+    "SET l -> OK",
+  ]);
+});

@@ -14,7 +14,7 @@ import { nodeRecordsBefore, type CausalTrace, causalTrace } from "../../trace/ca
 import { silenceNote } from "./blamed-call.ts";
 import { choose } from "./choose.ts";
 import { latenessOf, replyArrivalText } from "./deciding.ts";
-import { faultLinesOf, unmarkedNote } from "../lines/fault-lines.ts";
+import { faultLinesOf } from "../lines/fault-lines.ts";
 import { linksOf } from "../lines/calls.ts";
 import { KINDS_MAX } from "../lines/file-lines.ts";
 import { type Focus, focusOf } from "../focus/focus.ts";
@@ -23,7 +23,7 @@ import { linesOf, markLines } from "../lines/lines.ts";
 import { NOT_SYNCED } from "./lost-data.ts";
 import { membersOf, withEchoes, withRepeats } from "../lines/merge.ts";
 import { withoutIdling } from "../focus/relevance.ts";
-import { requiredIn, TOTAL_MAX } from "./required.ts";
+import { requiredIn } from "./required.ts";
 import { layerOf, rejectedIn } from "./violation-line.ts";
 import type { Findings } from "../requests/service.ts";
 import { type Loop, loopIn } from "../stalls/loop.ts";
@@ -77,15 +77,8 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
   const causal = causalTrace(outcome.trace);
   const isStalled = end === null && evidence.sort === "liveness" && !hasAllSteps;
   const observed = isStalled && isNarrated ? [...all, ...markLines(recording)].sort((x, y) => x.at - y.at) : all;
-  const loop = isStalled
-    ? loopIn(
-        observed.filter(({ at }) => at < stated.until),
-        outcome,
-        stated,
-        causal.clients,
-      )
-    : undefined;
-  const { lines, required, anchors, extras, focus, room, isEnough } = requiredIn(
+  const loop = isStalled ? loopIn(observed, outcome, stated, causal) : undefined;
+  const { lines, required, anchors, focus, room, isEnough } = requiredIn(
     all,
     faults,
     stated,
@@ -112,7 +105,8 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     focus.calls.some(({ host, from, to }) => line.at >= from && line.at <= to && involves(line, host));
   const staysAlone = (line: Line): boolean => isApart(line) || responders.has(line.host);
   const hasValue = ({ data }: Line): boolean => focus.values.some((each) => hasName(data, each));
-  // A call that failed had no effect, unless the violation is about its value, or is that calls fail.
+  // The steps of a failed call are left out, because that call had no effect. They stay if the violation is about the
+  // call's value, or is that something never happened.
   const { callOf } = linksOf(outcome, all);
   const isRefused = (line: Line): boolean =>
     end !== null &&
@@ -120,8 +114,8 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     !line.changes &&
     !line.loses &&
     !focus.values.some((each) => !focus.keys.includes(each) && hasName(line.data, each));
-  // Clients often read at the same time. During the read that misses a lost value, a step of another call that has the
-  // key but no written value only belongs to such a read.
+  // Other clients often read while one read misses a lost value. The steps of those other reads are left out. They
+  // belong to another call, and contain the key but no written value.
   const missing = evidence.named?.isLost ? focus.wrong[0] : undefined;
   const isOfOtherRead = (line: Line): boolean =>
     missing !== undefined &&
@@ -143,27 +137,20 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     ? new Set(merged)
     : choose(merged, { focus, causal, responders, required: [...required.keys()], anchors, room, isAnalysed });
   const shown = withRepeats(
-    merged.filter((line) => chosen.has(line) && (chosen.size <= TOTAL_MAX || !extras.has(line))),
+    merged.filter((line) => chosen.has(line)),
     breaks,
-    // A service's requests do not carry their text as data, so different ones would count as equal.
-    (line) =>
-      findings !== undefined ||
-      !!required.get(line) ||
-      line.sort === "operation" ||
-      hasValue(line) ||
-      !!latenessOf(line, focus),
+    (line) => !!required.get(line) || line.sort === "operation" || hasValue(line) || !!latenessOf(line, focus),
   );
   const ends = isEnough ? [] : [...finalLines(outcome.trace, all, focus, evidence, responders)];
   if (evidence.sort !== "safety" && !reportsState(failure))
     ends.push(...silenceLines(recording, all, shown, focus, faults));
   if (isStalled && findings === undefined) {
     const nodes = (failure.nodes ?? []).toSorted((x, y) => Number(focus.hosts.has(y)) - Number(focus.hosts.has(x)));
-    // The scenario's sentences already give the final state.
+    // If the scenario has sentences, `finalLines` has already listed the state of each node.
     ends.unshift(...waitingLines(recording, focus.until, nodes, !isNarrated));
   }
   const notes = [
     ...silenceNote(recording),
-    ...unmarkedNote(outcome, suspects, faults),
     ...notesOn(recording, shown, lines.length - shown.flatMap(membersOf).length, isNarrated),
   ];
   return [

@@ -24,8 +24,6 @@ export type RequiredLines = {
    * that caused these, or are near them.
    */
   readonly anchors: readonly Line[];
-  /** The required lines that are left out if the explanation has more than `TOTAL_MAX` steps. */
-  readonly extras: ReadonlySet<Line>;
   /** What the failure is about, extended by the objects of the sentence that a monitor rejected. */
   readonly focus: Focus;
   /** How many optional lines choose.ts may add. */
@@ -44,7 +42,7 @@ const FLAWS_MAX = 2;
  * have at least this many further steps, as long as the total stays within `TOTAL_MAX`.
  */
 const ROOM_MIN = 14;
-export const TOTAL_MAX = 35;
+const TOTAL_MAX = 35;
 /** The number of steps reserved for the optional lines of choose.ts. A rule may use them only to reach its `least`. */
 const RANKED_MIN = 6;
 
@@ -78,22 +76,18 @@ export function requiredIn(
     flaws.length > 0
       ? fixed
       : Math.max(STEPS_MAX, Math.min(fixed + ROOM_MIN, TOTAL_MAX)) - (failure.loop?.round.length ?? 0);
-  const extras = new Set<Line>();
-  let room = Math.max(0, stepsMax - fixed);
   for (const rule of rules.filter(({ least }) => least !== undefined)) {
     const { size } = stepsSoFar();
-    const limit = rule.isExtra ? Infinity : Math.max(size + rule.least!, stepsMax - RANKED_MIN);
+    const limit = Math.max(size + rule.least!, stepsMax - RANKED_MIN);
     for (const found of rule.lines(failed, [...marks.keys()])) {
       const [line] = Array.isArray(found) ? found : [found];
       const isNew = line !== undefined && !marks.has(line);
       add(found, rule);
-      // If a value seems lost, only the later steps show whether it is merely late.
-      if (isNew && rule.isExtra && !failure.evidence.named?.isLost) extras.add(line);
       if (isNew && stepsSoFar().size > limit) marks.delete(line);
     }
-    if (!rule.isExtra) room = Math.max(0, stepsMax - stepsSoFar().size);
   }
   const required = stepsSoFar();
+  const room = Math.max(0, stepsMax - required.size);
 
   // choose.ts picks further steps from the optional lines. Exclude lines with `sort: "file"` but no `file`, which show
   // that a file call starts, or that a journal writes a snapshot. Such lines explain little, so they are shown only if
@@ -105,7 +99,7 @@ export function requiredIn(
   const lines = [...new Set([...rest, ...required.keys()])];
   lines.sort((x, y) => isLast(x) - isLast(y) || x.timeUs - y.timeUs || x.at - y.at);
   const anchors = [...required.keys()].filter(({ at }) => places.has(at));
-  return { lines, required, anchors, extras, focus, room, isEnough: flaws.length > 0 };
+  return { lines, required, anchors, focus, room, isEnough: flaws.length > 0 };
 }
 
 function caseOf(

@@ -73,8 +73,6 @@ export type Rule = {
    * list its most important lines first. Default: all of the rule's lines are shown.
    */
   readonly least?: number;
-  /** True if the rule's lines take no room from any other line, and are left out of an explanation that is full. */
-  readonly isExtra?: boolean;
 };
 
 export const FIRST_WRONG = "first wrong step";
@@ -89,9 +87,9 @@ const isRaw = (failed: Case): boolean => failed.isOpen && !failed.isNarrated;
 
 export const RULES: readonly Rule[] = [
   { name: "violation", lines: ({ violation }) => [[violation, "violation"]] },
-  // The first two steps that the scenario's sentences flag as wrong, with their causes. No ranking follows.
+  // The first two steps that the scenario's sentences flag as wrong, with their causes. choose.ts then adds no steps.
   { name: "flaws", lines: flawLines },
-  // What the host of the violation or of a flaw logged in that event.
+  // The lines that a host logged in the event of the violation, or in the event of a step that is flagged as wrong.
   {
     name: "logs",
     lines: ({ before, last, flaws }) =>
@@ -104,9 +102,12 @@ export const RULES: readonly Rule[] = [
   {
     name: "findings",
     lines: ({ findings, trace }) =>
-      (findings?.steps ?? []).map(({ at, text, mark, origin }) => [lineAt(trace, at, "finding", text, origin), mark]),
+      (findings?.steps ?? []).map(({ at, text, mark, origin }) => [
+        { ...lineAt(trace, at, "finding", text, origin), data: text },
+        mark,
+      ]),
   },
-  // The first occurrence of a mark or log line that a stalled host keeps repeating.
+  // The last progress of a stalled run, and the steps with which its loop began.
   { name: "stall", applies: ({ loop }) => loop !== undefined, lines: stallLines },
   { name: "files", lines: filesOf },
   // The operations that the heading names or lists.
@@ -129,12 +130,12 @@ export const RULES: readonly Rule[] = [
   },
   // The first call of `agree` with the key of the violation.
   { name: "disputed key", lines: disputedLines },
-  // For up to two wrong values, how each entered and was stored by each host on its way. For up to two lost values, the
-  // last step that stored each, and the next that lost, loaded or replaced it.
+  // The steps in which a wrong value reached each host on its way, and was stored there. For a lost value, the last step
+  // that stored the value, and the next steps that lost, loaded or replaced it.
   { name: "trails", lines: ({ trails }) => trails.flatMap(({ steps }) => steps) },
   // The last changes and reads of files that several processes use.
   { name: "contended files", applies: isOpen, lines: ({ before }) => contendedLines(before) },
-  // Up to three steps after the violation that have a missing value or its id.
+  // The call that hangs or throws, with its unanswered requests.
   {
     name: "blamed call",
     lines: ({ recording, before }, required) =>
@@ -152,7 +153,7 @@ export const RULES: readonly Rule[] = [
   },
   // The messages that the client received during its wrong call.
   { name: "replies", lines: ({ traffic, focus }) => repliesIn(traffic, focus), merging: "series" },
-  // The file calls that the listed operations began, also those that were still pending when they returned.
+  // The file calls that the listed operations began, including calls that were pending when an operation returned.
   {
     name: "file work",
     applies: isOpen,
@@ -168,11 +169,11 @@ export const RULES: readonly Rule[] = [
     lines: ({ all, focus, causal }) => stuckClientsIn(all, focus, causal),
     merging: "series",
   },
-  // For an invariant, the last change of each value that it read, what started that change, and the last call that it
-  // read.
+  // The last change of each value that a violated invariant read, the trigger of that change, and the last call that the
+  // invariant read.
   { name: "compared values", applies: ({ focus }) => focus.compared !== undefined, lines: settingChangesOf, least: 12 },
-  // The first steps that discard a host's latest write of the key, or of a missed value. Each comes with that write,
-  // and with the snapshot or rewrite that took its place.
+  // The first steps that discard a host's latest write of the key, or of a missed value. Each such step is shown with
+  // the discarded write, and with the snapshot or rewrite that replaced the write.
   { name: "drops", applies: isRaw, lines: dropsIn, least: 5 },
   // One message of each type that a needed action or a restart caused.
   {
@@ -185,7 +186,7 @@ export const RULES: readonly Rule[] = [
   // The steps that stored the key, on the first host that dropped it, stored a missed value, or gave the wrong result.
   // For a needed crash, also the host's last rewrite before it and its first load afterwards.
   { name: "key history", applies: isRaw, lines: keyHistoryOf, least: 0 },
-  // The calls that wrote the values of the violation. For a monitor, also the last call on each object that it names.
+  // The calls that wrote the values of the violation, and the last call on each object that a monitor's violation names.
   { name: "setting calls", applies: isOpen, lines: settingCallsOf, least: 0 },
   // One message of each type that a needed fault lost, or that a timer first sent during the fault.
   {
@@ -195,12 +196,12 @@ export const RULES: readonly Rule[] = [
     merging: "hosts",
     least: 0,
   },
+  // If a value seems lost, up to three steps after the violation have that value or its id. They show that it is late.
   {
     name: "afterwards",
-    applies: ({ last, isNarrated }) => last !== undefined && !isNarrated,
+    applies: ({ last, isNarrated, evidence }) => last !== undefined && !isNarrated && !!evidence.named?.isLost,
     lines: ({ trails, all, focus }) => laterLines(trails, all, focus),
-    least: 0,
-    isExtra: true,
+    least: 3,
   },
 ];
 
@@ -216,9 +217,9 @@ function flawLines({ before, flaws, rejected }: Case): Found[] {
 
 /** Returns the steps with which a stall began: the last changes with what started them, and the loop's first marks. */
 function stallLines(failed: Case): Found[] {
-  const { progress, onsets } = failed.loop!;
+  const { progress, label, onsets } = failed.loop!;
   const [last] = progress;
-  return [[last, "last progress"], ...progress, ...(last ? triggerOf(last, failed) : []), ...onsets];
+  return [[last, label], ...progress, ...(last ? triggerOf(last, failed) : []), ...onsets];
 }
 
 /** Returns the file operations in the folders that the violation names, and around the crashes that it depends on. */

@@ -3,7 +3,7 @@
  * changed.
  */
 import type { TraceRecord } from "../../../sim/trace.ts";
-import type { Fields } from "../../reruns/fields.ts";
+import { type Fields, partsOf } from "../../reruns/fields.ts";
 import type { Report } from "../../reruns/recording.ts";
 import { type ObservationSchema, isNumber, isWord } from "./schemas.ts";
 
@@ -159,7 +159,7 @@ function detailsOf(fields: Fields, last: Fields | undefined, schema: Observation
 
 /** Formats a field or its change, such as "term 1→2", "active +n3 -n1" or "index 9". */
 export function detailText({ name: path, value, before }: Detail): string {
-  const name = path.split(".").slice(-2).join(".");
+  const name = partsOf(path).slice(-2).join("").replace(/^\./, "");
   const brief = (text: string): string => (isHash(name) ? text.slice(0, 6) : text.replace(/ \w*hash:\w+/gi, ""));
   if (before === null) return name === "value" ? brief(value) : `${name} ${brief(value)}`;
   const old = itemsOf(before);

@@ -2,7 +2,7 @@
  * Learns how each kind of observation behaves in a run: which fields name the step and its subject, which hold state,
  * and which only grow. Everything is inferred from the reports, so a system declares nothing.
  */
-import type { Fields } from "../../reruns/fields.ts";
+import { type Fields, partsOf } from "../../reruns/fields.ts";
 import type { Report } from "../../reruns/recording.ts";
 
 export type ObservationSchema = {
@@ -90,7 +90,7 @@ function inferSchema(reports: readonly Observation[], isCommon: boolean): Observ
   const isFixedNumber = (name: string): boolean => {
     const values = reports.flatMap(({ fields }) => fields[name] ?? []);
     return (
-      values.length >= (name.split(".").length > 2 ? 2 : CONSTANT_MIN) &&
+      values.length >= (partsOf(name).length > 2 ? 2 : CONSTANT_MIN) &&
       isNumber(values[0]) &&
       values.every((value) => value === values[0])
     );
@@ -102,7 +102,8 @@ function inferSchema(reports: readonly Observation[], isCommon: boolean): Observ
   const counts = others.filter((name) => name !== subject).map((name) => ({ name, ...changesOf(series, name) }));
   // True for a field of a nullable object. Where that object is null, the report has a field with the object's own
   // name.
-  const isOptional = (name: string): boolean => names.some((other) => name.startsWith(`${other}.`));
+  const isOptional = (name: string): boolean =>
+    names.some((other) => name.startsWith(`${other}.`) || name.startsWith(`${other}[`));
   const isList = (name: string): boolean => reports.every(({ fields }) => fields[name]?.startsWith("[") === true);
   const isAlways = (name: string): boolean =>
     reports.filter(({ fields }) => name in fields).length >= reports.length * 0.85;

@@ -2,13 +2,12 @@
  * Groups a run into steps. A step is everything that one host did in one event: what triggered it, what it reported and
  * what it sent.
  */
-import { counted } from "../../../runtime/text/numbers.ts";
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { isOfClient, isOfFile, isRecord, type RecordOf, typed } from "../../../sim/trace-records.ts";
 import type { Recording } from "../../reruns/recording.ts";
 import { describeRecord } from "../../trace/describe.ts";
 import { ownType } from "../../trace/rpc-calls.ts";
-import { destroysData, unsyncedAt } from "../../trace/unsynced.ts";
+import { destroysData, lossText } from "../selection/lost-data.ts";
 import { type Fact, FactReader, notice } from "./facts.ts";
 import type { ObservationSchema } from "./schemas.ts";
 import { outsideJournals } from "../lines/journal-lines.ts";
@@ -104,12 +103,9 @@ export function noticeOf(trace: readonly TraceRecord[], at: number, isOwnFile: (
     return text === "" ? null : { ...notice(label, describeRecord(whole)), record: whole };
   }
   if (action === "disk.power-loss") {
-    if (!destroysData(data)) return null;
-    const own = unsyncedAt(trace, at, isOwnFile);
-    const isOfJournalsAlone = own === "" && unsyncedAt(trace, at) !== "";
-    if (isOfJournalsAlone) return null;
-    const names = `${counted(data.namesLost, "change")} of file names, whose directory was not synced`;
-    return notice(action, `loses unsynced data${own || (data.namesLost > 0 ? ` (${names})` : "")}`);
+    const own = data.lost.filter(({ path }) => isOwnFile(path));
+    const isOfJournalsAlone = own.length === 0 && data.lost.length > 0;
+    return destroysData(data) && !isOfJournalsAlone ? notice(action, lossText(own)) : null;
   }
   const hasFailed = isOfFile(record) && ["EIO", "ENOSPC"].includes(record.data.result);
   return hasFailed ? notice(`${action} fails`, describeRecord(record)) : null;
