@@ -60,7 +60,7 @@ export function datagramTransport(init: TransportInit): Transport {
   const { cluster, port, addressOf, nameOf } = init;
   const socket = init.host.net.open<Envelope>({
     port,
-    codec: nameOf ? { ...raftCodec, describe: ({ message }) => ({ name: nameOf(message) }) } : raftCodec,
+    codec: nameOf ? { ...raftCodec, describe: ({ message }) => ({ text: "", name: nameOf(message) }) } : raftCodec,
     onMessage: (envelope) => receive(init, envelope),
     sync: true,
   });
