@@ -9,7 +9,7 @@ import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { Random } from "../../sim/random.ts";
-import { equalBytes } from "../../systems/crdt/crdt.ts";
+import { equalBytes } from "../../systems/kit/bytes.ts";
 import { CrdtError, decodeOp, decodeState, encodeState } from "../../systems/crdt/index.ts";
 import type { Service } from "../../systems/crdt-store/kind.ts";
 import type { CrdtRecords } from "./records.ts";

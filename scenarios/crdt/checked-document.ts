@@ -3,7 +3,7 @@
  * model's prediction. The document's events, patches and snapshots must agree with that value.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
-import { equalBytes } from "../../systems/crdt/crdt.ts";
+import { equalBytes } from "../../systems/kit/bytes.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { type Expect, expectOn, reject, reportCall } from "./observation.ts";
 import { type Call, EditorCalls, type Entry, outcomeOf, type Untyped, viewOf } from "./editor-calls.ts";

@@ -4,7 +4,7 @@
  * document has returned.
  */
 import type { Host, HostRandom } from "../../sim/host.ts";
-import { equalBytes } from "../../systems/crdt/crdt.ts";
+import { equalBytes } from "../../systems/kit/bytes.ts";
 import type { DocumentEvent } from "../../systems/crdt/index.ts";
 import { isEqual } from "../equal.ts";
 import { type Change, namesIn, type Receiver } from "./document-orders.ts";

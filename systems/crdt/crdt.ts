@@ -13,7 +13,7 @@
  * `validateOp` and `validateMerge` return null, or the reason to reject the input. `apply` and `merge` never throw on
  * well-formed input. They do not modify the operation or the other state, and keep no mutable part of it.
  */
-import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { ByteReader, ByteWriter, equalBytes } from "../kit/bytes.ts";
 import type { Actor } from "./causal/clock.ts";
 import { validateAndDecode } from "./op-validation.ts";
 import { CrdtError, type Violation } from "./violation.ts";
@@ -259,12 +259,4 @@ export function mergeValidated<S, O>(type: CrdtType<S, O>, state: S, other: S): 
   const found = type.validateMerge(state, other);
   if (found !== null) throw new CrdtError(found);
   type.merge(state, other);
-}
-
-export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) {
-    if (a[i] !== b[i]) return false;
-  }
-  return true;
 }

@@ -8,7 +8,8 @@
  * decoded too.
  */
 import type { Actor } from "./causal/clock.ts";
-import { copyState, decodeState, encodeOp, encodeState, equalBytes, equalStates } from "./crdt.ts";
+import { equalBytes } from "../kit/bytes.ts";
+import { copyState, decodeState, encodeOp, encodeState, equalStates } from "./crdt.ts";
 import { type Draw, type HistoryUpdate, isSubset, type LawSubject } from "./law-subject.ts";
 
 type Update<S, O> = HistoryUpdate<O> & { readonly delta: S };

@@ -4,12 +4,12 @@
  */
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ByteReader, ByteWriter } from "../kit/bytes.ts";
+import { ByteReader, ByteWriter, equalBytes } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { sweep } from "../../tests/sweep.ts";
 import { boundedCounter, boundedCounterDecrement, boundedCounterIncrement } from "./types/bounded-counter.ts";
 import { gCounter, gCounterIncrement, pnCounter, pnCounterAdd } from "./types/counters.ts";
-import { type CrdtType, decodeOp, decodeState, encodeOp, encodeState, equalBytes } from "./crdt.ts";
+import { type CrdtType, decodeOp, decodeState, encodeOp, encodeState } from "./crdt.ts";
 import { dvvSet } from "./types/dvv-set.ts";
 import { maxRegister } from "./types/extremum-register.ts";
 import { fugueList, fugueText, growList, identifierText, rgaText } from "./lists/lists.ts";

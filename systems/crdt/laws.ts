@@ -9,16 +9,8 @@
  * types can be checked the same way.
  */
 import type { Actor } from "./causal/clock.ts";
-import {
-  addToDelta,
-  type CrdtType,
-  copyState,
-  decodeOp,
-  decodeState,
-  encodeOp,
-  encodeState,
-  equalBytes,
-} from "./crdt.ts";
+import { equalBytes } from "../kit/bytes.ts";
+import { addToDelta, type CrdtType, copyState, decodeOp, decodeState, encodeOp, encodeState } from "./crdt.ts";
 import { checkDecoded } from "./decoded-law.ts";
 import { type Draw, type HistoryUpdate, isSubset, type LawSubject } from "./law-subject.ts";
 

@@ -16,7 +16,7 @@ import { readText, utf8Length, writeText } from "./text.ts";
  * their `buffer` property is accessed.
  */
 const LENGTH_FIRST = 64;
-/** `rawOrView` avoids a copy only for at least this many bytes, which fill at least `VIEW_SHARE_MIN` of the buffer. */
+/** By default, `rawOrView` copies unless there are this many bytes, which fill `VIEW_SHARE_MIN` of the buffer. */
 const VIEW_BYTES_MIN = 16_384;
 const VIEW_SHARE_MIN = 0.9;
 const VARINT_BYTES_MAX = 8;
@@ -318,9 +318,9 @@ export class ByteReader {
    * Reads `length` bytes like `raw`, but returns a view instead of a copy if they are many and fill almost all of the
    * input's buffer. Use it only if the input never changes afterwards.
    */
-  rawOrView(length: number): Uint8Array {
+  rawOrView(length: number, bytesMin: number = VIEW_BYTES_MIN): Uint8Array {
     const bytes = this.#bytes;
-    if (length < VIEW_BYTES_MIN || length > this.remaining || length < VIEW_SHARE_MIN * bytes.buffer.byteLength)
+    if (length < bytesMin || length > this.remaining || length < VIEW_SHARE_MIN * bytes.buffer.byteLength)
       return this.raw(length);
     return new Uint8Array(bytes.buffer, bytes.byteOffset + this.#take(length, "a part"), length);
   }
@@ -344,7 +344,11 @@ export class ByteReader {
   }
 
   text32(what: string = "a text"): string {
-    const length = this.u32(what);
+    return this.rawText(this.u32(what), what);
+  }
+
+  /** Reads `length` bytes of UTF-8 as a string. */
+  rawText(length: number, what: string): string {
     if (length > this.remaining) this.fail(`${what} needs ${length} bytes, but only ${this.remaining} follow.`);
     return this.#text(length, what);
   }
@@ -417,4 +421,12 @@ export function concatenate(parts: readonly Uint8Array[]): Uint8Array {
     offset += part.length;
   }
   return bytes;
+}
+
+export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) {
+    if (a[i] !== b[i]) return false;
+  }
+  return true;
 }

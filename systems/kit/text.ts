@@ -5,7 +5,7 @@
  * round trip. Decoding accepts no other form, so equal strings have equal bytes.
  */
 import { DecodeError } from "./decode-error.ts";
-import { nativeUtf8Length } from "./native.ts";
+import { nativeIsUtf8, nativeUtf8Length } from "./native.ts";
 
 /** Length up to which a JavaScript loop handles a string faster than a call of native code, such as TextDecoder. */
 const SHORT_TEXT = 32;
@@ -58,7 +58,7 @@ export function utf8Length(value: string): number {
 
 /** Writes a string as UTF-8 at `offset`, and returns the offset after it. `bytes` must be large enough. */
 export function writeText(bytes: Uint8Array, offset: number, value: string): number {
-  if (value.length >= LONG_TEXT && !LONE_SURROGATE.test(value))
+  if (value.length >= LONG_TEXT && isWellFormed(value))
     return offset + ENCODER.encodeInto(value, bytes.subarray(offset)).written;
   let at = offset;
   for (let i = 0; i < value.length; i++) {
@@ -72,6 +72,11 @@ export function writeText(bytes: Uint8Array, offset: number, value: string): num
     at = writeCodePoint(bytes, at, point);
   }
   return at;
+}
+
+/** Returns true if the string has no lone surrogate. The method is ten times as fast, but older browsers lack it. */
+function isWellFormed(value: string & { isWellFormed?(): boolean }): boolean {
+  return value.isWellFormed?.() ?? !LONE_SURROGATE.test(value);
 }
 
 function writeCodePoint(bytes: Uint8Array, offset: number, point: number): number {
@@ -100,6 +105,31 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
   if (text !== null) return text;
   const parts: string[] = [];
   let units: number[] = [];
+  readCodePoints(bytes, start, end, what, (point) => {
+    if (point > 0xffff) units.push(0xd800 + ((point - 0x10000) >> 10), 0xdc00 + ((point - 0x10000) & 0x3ff));
+    else units.push(point);
+    if (units.length >= 4096) {
+      parts.push(String.fromCharCode(...units));
+      units = [];
+    }
+  });
+  parts.push(String.fromCharCode(...units));
+  return parts.length === 1 ? parts[0]! : parts.join("");
+}
+
+/** Throws DecodeError if `readText` would, but builds no string, which costs far more. */
+export function checkText(bytes: Uint8Array, what: string): void {
+  if (nativeIsUtf8?.(bytes) !== true) readCodePoints(bytes, 0, bytes.length, what);
+}
+
+/** Validates `bytes[start, end)`, and passes each code point to `take`. Throws DecodeError for invalid bytes. */
+function readCodePoints(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  what: string,
+  take?: (point: number) => void,
+): void {
   let isAfterHigh = false;
   for (let at = start; at < end; ) {
     const length = sizeOfCodePoint(bytes, at, end, what);
@@ -109,15 +139,8 @@ export function readText(bytes: Uint8Array, start: number, end: number, what: st
       throw new DecodeError(start, `${what} holds a surrogate pair written as two characters.`);
     }
     isAfterHigh = point >= 0xd800 && point <= 0xdbff;
-    if (point > 0xffff) units.push(0xd800 + ((point - 0x10000) >> 10), 0xdc00 + ((point - 0x10000) & 0x3ff));
-    else units.push(point);
-    if (units.length >= 4096) {
-      parts.push(String.fromCharCode(...units));
-      units = [];
-    }
+    take?.(point);
   }
-  parts.push(String.fromCharCode(...units));
-  return parts.length === 1 ? parts[0]! : parts.join("");
 }
 
 /** Decodes `bytes[start, end)` with native code. Returns null if the text is invalid or has a lone surrogate. */

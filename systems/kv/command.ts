@@ -10,11 +10,12 @@ import { crc32OfRange } from "../kit/checksum.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
 import type { CommandFormat } from "../raft/replica/command-format.ts";
 import { refuseOperation } from "./operation.ts";
+import { VALUE, type Value } from "./value.ts";
 
-export type Write =
-  | { readonly f: "put"; readonly key: string; readonly value: string }
+export type Write<V = Value> =
+  | { readonly f: "put"; readonly key: string; readonly value: V }
   | { readonly f: "delete"; readonly key: string }
-  | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: string | null, to: string] };
+  | { readonly f: "cas"; readonly key: string; readonly value: readonly [from: V | null, to: V] };
 
 /**
  * The first byte of every command, which is the version of its format. It is higher than any first byte of a log entry
@@ -66,29 +67,37 @@ export function writeKindOf(reader: ByteReader, code: number): Write["f"] {
 /** Returns the number of bytes that `writeWrite` writes for this operation. */
 export function sizeOfWrite(write: Write): number {
   const key = sizeOfText32(write.key);
-  if (write.f === "put") return key + sizeOfText32(write.value);
+  if (write.f === "put") return key + VALUE.size(write.value);
   if (write.f === "delete") return key;
   if (write.f !== "cas") refuseOperation(write, "sizeOfWrite");
   const [from, to] = write.value;
-  return key + 1 + (from === null ? 0 : sizeOfText32(from)) + sizeOfText32(to);
+  return key + 1 + (from === null ? 0 : VALUE.size(from)) + VALUE.size(to);
 }
 
 export function writeWrite(writer: ByteWriter, write: Write): void {
   writer.text32(write.key);
-  if (write.f === "put") writer.text32(write.value);
+  if (write.f === "put") VALUE.write(writer, write.value);
   if (write.f === "put" || write.f === "delete") return;
   if (write.f !== "cas") refuseOperation(write, "writeWrite");
   const [from, to] = write.value;
   writer.byte(from === null ? 0 : 1);
-  if (from !== null) writer.text32(from);
-  writer.text32(to);
+  if (from !== null) VALUE.write(writer, from);
+  VALUE.write(writer, to);
 }
 
 export function readWrite(reader: ByteReader, f: Write["f"]): Write {
   const key = reader.text32();
-  if (f === "put") return { f, key, value: reader.text32() };
+  if (f === "put") return { f, key, value: VALUE.read(reader) };
   if (f === "delete") return { f, key };
   if (f !== "cas") refuseOperation(f, "readWrite");
-  const from = reader.flag() ? reader.text32() : null;
-  return { f, key, value: [from, reader.text32()] };
+  const from = reader.flag() ? VALUE.read(reader) : null;
+  return { f, key, value: [from, VALUE.read(reader)] };
+}
+
+/** Returns the same write with its values converted. */
+export function withValues<From, To>(write: Write<From>, convert: (value: From) => To): Write<To> {
+  if (write.f === "put") return { f: "put", key: write.key, value: convert(write.value) };
+  if (write.f === "delete") return write;
+  const [from, to] = write.value;
+  return { f: "cas", key: write.key, value: [from === null ? null : convert(from), convert(to)] };
 }

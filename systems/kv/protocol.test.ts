@@ -1,18 +1,26 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { DecodeError } from "../kit/decode-error.ts";
+import { TEXT32 } from "../kit/fixed-shapes.ts";
+import { decode, encode } from "../kit/shape.ts";
 import { Chunks } from "../raft/chunks.ts";
 import { decodeAtOnce, PieceReader } from "../raft/pieces.ts";
 import { COMMANDS, type Write } from "./command.ts";
 import { type KvMessage, type KvSubject, kvCodec } from "./protocol.ts";
 import { applyWrite, emptyStore, STORE_CODEC, STORE_PIECES } from "./store.ts";
+import { isSameValue, LONG_BYTES, textOfValue, VALUE, valueOfText } from "./value.ts";
 
 const u48 = fc.integer({ min: 0, max: 281_474_976_710_655 });
 const text = fc.string({ unit: "grapheme", maxLength: 12 });
+/** Texts of any kind, also with lone surrogates, around the length at which a value stays encoded. */
+const longText = fc
+  .tuple(fc.constantFrom("a", "é", "語", "😀", "\ufeff", "\ud800", "\udc00"), fc.integer({ min: 120, max: 520 }), text)
+  .map(([unit, count, end]) => unit.repeat(count) + end);
+const value = fc.oneof(text, longText).map(valueOfText);
 const write: fc.Arbitrary<Write> = fc.oneof(
-  fc.record({ f: fc.constant("put" as const), key: text, value: text }),
+  fc.record({ f: fc.constant("put" as const), key: text, value }),
   fc.record({ f: fc.constant("delete" as const), key: text }),
-  fc.record({ f: fc.constant("cas" as const), key: text, value: fc.tuple(fc.option(text), text) }),
+  fc.record({ f: fc.constant("cas" as const), key: text, value: fc.tuple(fc.option(value), value) }),
 );
 const subject: fc.Arbitrary<KvSubject> = fc.oneof(
   fc.record({ kind: fc.constant("register" as const), client: text, registration: u48 }),
@@ -39,7 +47,7 @@ const message: fc.Arbitrary<KvMessage> = fc.oneof(
       "retry" as const,
     ),
     subject: fc.option(subject),
-    value: fc.option(text),
+    value: fc.option(value),
     isSwapped: fc.boolean(),
     session: u48,
     leader: fc.integer({ min: 0, max: 65_535 }),
@@ -124,4 +132,32 @@ test("types of messages come from a small fixed set", () => {
     "kv-register",
     "kv-reply",
   ]);
+});
+
+test("a value has the bytes of its text, and equals only the values of the same text", () => {
+  fc.assert(
+    fc.property(longText, longText, (one, other) => {
+      const read = decode(VALUE, encode(TEXT32, one));
+      expect([encode(VALUE, valueOfText(one)), textOfValue(read)]).toEqual([encode(TEXT32, one), one]);
+      expect(isSameValue(read, valueOfText(one))).toBe(true);
+      for (const text of [other, `${one.slice(0, -1)}b`])
+        expect(isSameValue(read, valueOfText(text))).toBe(one === text);
+    }),
+  );
+});
+
+test.each([[[0xff]], [[0xc3]], [[0xc0, 0x80]], [[0xed, 0xa0, 0x80, 0xed, 0xb0, 0x80]]])(
+  "a long value that ends in %j is refused, although it is not decoded",
+  (end) => {
+    const bytes = encode(VALUE, Uint8Array.of(...Array(LONG_BYTES).fill(0x61), ...end));
+    expect(() => decode(VALUE, bytes)).toThrow(DecodeError);
+  },
+);
+
+test("the store keeps a long value in the memory of its log entry", () => {
+  const command = { f: "put", key: "k", value: valueOfText("語".repeat(400)) };
+  const data = COMMANDS.encode({ from: 1, number: 1, client: "1", sequence: 1, command });
+  const store = emptyStore();
+  applyWrite(store, COMMANDS.decode(data).command);
+  expect(store.values.get("k").buffer).toBe(data.buffer);
 });

@@ -7,6 +7,7 @@ import { BLOB32, TEXT32, U16, U48 } from "../kit/fixed-shapes.ts";
 import { sealedCodec, withVersion } from "../kit/sealed.ts";
 import { choice, constant, FLAG, nullable, oneOf, type Shape, struct, UINT } from "../kit/shape.ts";
 import { readWrite, sizeOfWrite, type Write, writeWrite } from "./command.ts";
+import { VALUE, type Value } from "./value.ts";
 
 /**
  * A client's request. `request` is a number that is unique to each attempt, so that a reply matches exactly one
@@ -56,7 +57,7 @@ export type KvReply = {
    * For a get, the key's value, or null if the key is absent. For a register request, a number as text: the client must
    * give its writes sequence numbers above that number.
    */
-  readonly value: string | null;
+  readonly value: Value | null;
   /** For a cas, true if it wrote its value. */
   readonly isSwapped: boolean;
   /** For a register request, the id of the new session. Otherwise 0. */
@@ -128,7 +129,7 @@ const VARIANTS = {
     session: U48,
     leader: U16,
     subject: SUBJECT,
-    value: nullable(TEXT32),
+    value: nullable(VALUE),
   }),
   admin: struct<AdminCall>({ kind: constant("admin"), method: oneOf(METHODS), name: TEXT32, timeoutUs: UINT }),
   "admin-reply": struct<AdminReply>({ kind: constant("admin-reply"), json: TEXT32, bytes: BLOB32 }),

@@ -8,11 +8,12 @@
  */
 import type { Host, Timer } from "../../sim/host.ts";
 import { type Attempt, AttemptTimeout } from "./attempt-timeout.ts";
-import { sizeOfWrite, type Write } from "./command.ts";
+import { sizeOfWrite, type Write, withValues } from "./command.ts";
 import type { KvOperation, Outcome } from "./operation.ts";
 import type { KvSettings } from "./options.ts";
 import type { KvMessage, KvReply, KvRequest } from "./protocol.ts";
 import { CHEAP_REQUEST_BYTES, type Channel, dialStreams, sendDatagrams } from "./transport.ts";
+import { textOfValue, valueOfText } from "./value.ts";
 
 /** The position in `members` of the presumed leader, which is tried next. A client's requesters share one target. */
 export type Target = { position: number };
@@ -77,7 +78,7 @@ export class Requester {
   perform(operation: KvOperation, deadlineUs: number): Promise<Outcome> {
     this.#deadlineUs = deadlineUs;
     this.#timeout?.beginOperation();
-    return operation.f === "get" ? this.#get(operation) : this.#write(operation);
+    return operation.f === "get" ? this.#get(operation) : this.#write(withValues(operation, valueOfText));
   }
 
   async #get({ key, isStaleOk = false }: KvOperation & { readonly f: "get" }): Promise<Outcome> {
@@ -85,7 +86,7 @@ export class Requester {
       // Give each attempt a new request number. The server confirms each attempt as a separate read.
       const request: KvRequest = { kind: "get", request: this.#nextRequest++, key, isStaleOk };
       const reply = await (isStaleOk ? this.#attemptAtAny(request) : this.#attempt(request));
-      if (reply?.status === "ok") return { type: "ok", value: reply.value };
+      if (reply?.status === "ok") return { type: "ok", value: reply.value && textOfValue(reply.value) };
     }
     return { type: "fail", error: "no answer in time" };
   }

@@ -9,10 +9,11 @@ import type { Address, Channel, Host } from "../../sim/host.ts";
 import { drawNonce } from "../raft/group-id.ts";
 import type { AppliedCommand } from "../raft/replica/command-format.ts";
 import type { Member } from "../raft/replica/member.ts";
-import type { Write } from "./command.ts";
+import { type Write, withValues } from "./command.ts";
 import { type KvReply, type KvRequest, type KvStatus, subjectOf } from "./protocol.ts";
 import type { Store } from "./store.ts";
 import type { Reply } from "./transport.ts";
+import { textOfValue } from "./value.ts";
 
 type Attempt<Kind extends KvRequest["kind"] = KvRequest["kind"]> = {
   readonly request: KvRequest & { readonly kind: Kind };
@@ -53,7 +54,7 @@ export class Service {
     const { key, isStaleOk } = attempt.request;
     const answer = (): void => {
       const value = member.machine.state.values.get(key) ?? null;
-      this.#host.observe("kv.read", () => ({ key, value, client: attempt.from.host }));
+      this.#host.observe("kv.read", () => ({ key, value: value && textOfValue(value), client: attempt.from.host }));
       this.#reply(attempt, "ok", { value });
     };
     if (isStaleOk) answer();
@@ -77,13 +78,15 @@ export class Service {
   onApplied({ index, submission, outcome, isRepeated, state }: AppliedCommand<Store, Write>): void {
     if (isRepeated) this.#host.mark("kv.command-repeated");
     if (this.#waiting.size === 0 && !this.#applied.hasSubscribers) return;
-    const { client, sequence = 0, command: write } = submission;
+    const { client, sequence = 0, command } = submission;
     const session = Number(client);
     const isSwapped = "result" in outcome && outcome.result === true;
     if (this.#applied.hasSubscribers) {
       const result = "result" in outcome ? { isSwapped, isRepeated } : null;
       const error = "error" in outcome && { error: String(Object(outcome.error).message) };
-      this.#applied.publish({ index, session, sequence, write, result, ...error, values: () => new Map(state.values) });
+      const write = withValues(command, textOfValue);
+      const values = () => new Map(Array.from(state.values, ([key, value]) => [key, textOfValue(value)]));
+      this.#applied.publish({ index, session, sequence, write, result, ...error, values });
     }
     this.#finish(session, sequence, "result" in outcome ? "ok" : "unknown-session", { isSwapped });
   }

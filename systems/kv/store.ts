@@ -1,16 +1,17 @@
-/** The state machine of the KV store: a map of strings, with the encoding of its snapshots. */
+/** The state machine of the KV store: a map of keys to values, with the encoding of its snapshots. */
 import { type ByteReader, ByteWriter } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
 import { type Decoding, type PieceCodec, type PieceReader, type StateCodec, wholeCodec } from "../raft/pieces.ts";
 import type { Write } from "./command.ts";
 import { refuseOperation } from "./operation.ts";
+import { isSameValue, VALUE, type Value } from "./value.ts";
 
 /** The last write of a client session of release 0.11.0. `isSwapped` is false only for a cas that did not write. */
 export type EarlierSession = { readonly sequence: number; readonly isSwapped: boolean };
 
 export type Store = {
-  readonly values: Map<string, string>;
+  readonly values: Map<string, Value>;
   /** The sessions of release 0.11.0 by id, least recently used first. An upgrade moves them to the replica's table. */
   readonly earlierSessions: Map<number, EarlierSession>;
 };
@@ -33,7 +34,7 @@ export function applyWrite({ values }: Store, write: Write): boolean {
       return true;
     case "cas": {
       const [from, to] = write.value;
-      if ((values.get(write.key) ?? null) !== from) return false;
+      if (!isSameValue(values.get(write.key) ?? null, from)) return false;
       values.set(write.key, to);
       return true;
     }
@@ -70,18 +71,17 @@ function encodeHead(sessions: Store["earlierSessions"], pairCount: number): Uint
 function* encodePairs(
   head: Uint8Array,
   keys: readonly string[],
-  values: readonly string[],
+  values: readonly Value[],
   pieceBytes: number,
 ): Generator<Uint8Array> {
   yield head;
   for (let start = 0, end = 0; start < keys.length; start = end) {
     let bytes = 0;
-    for (; end < keys.length && bytes < pieceBytes; end++)
-      bytes += sizeOfText32(keys[end]!) + sizeOfText32(values[end]!);
+    for (; end < keys.length && bytes < pieceBytes; end++) bytes += sizeOfText32(keys[end]!) + VALUE.size(values[end]!);
     const writer = new ByteWriter(bytes);
     for (let i = start; i < end; i++) {
       writer.text32(keys[i]!);
-      writer.text32(values[i]!);
+      VALUE.write(writer, values[i]!);
     }
     yield writer.finish();
   }
@@ -89,7 +89,7 @@ function* encodePairs(
 
 function* decodeStore(input: PieceReader): Decoding<Store> {
   const store = emptyStore();
-  const readPair = (reader: ByteReader): unknown => store.values.set(reader.text32(), reader.text32());
+  const readPair = (reader: ByteReader): unknown => store.values.set(reader.text32(), VALUE.read(reader));
   const pairCount = yield* input.read((reader) => {
     reader.u64();
     for (let left = reader.u32(); left > 0; left--) {

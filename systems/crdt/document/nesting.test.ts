@@ -2,9 +2,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sweep } from "../../../tests/sweep.ts";
-import { ByteWriter } from "../../kit/bytes.ts";
+import { ByteWriter, equalBytes } from "../../kit/bytes.ts";
 import { sealChecksum } from "../../kit/checksum.ts";
-import { equalBytes } from "../crdt.ts";
 import * as crdt from "../index.ts";
 import { canonical, drawHistory, follow, pair, patchesOf, sync } from "./histories.fixture.ts";
 

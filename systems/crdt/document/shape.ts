@@ -2,7 +2,8 @@
 import type { Actor, Clock } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal, DotStore } from "../causal/dot-store.ts";
-import { type CrdtType, encodeOp, equalBytes, TYPE_TAG } from "../crdt.ts";
+import { equalBytes } from "../../kit/bytes.ts";
+import { type CrdtType, encodeOp, TYPE_TAG } from "../crdt.ts";
 import type { IdentifierList } from "../lists/identifier-list.ts";
 import type { IdentifierOp } from "../lists/identifier-run.ts";
 import type { ListType } from "../lists/lists.ts";

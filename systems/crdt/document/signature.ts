@@ -2,11 +2,11 @@
  * Combines a document's record with the record of a peer, which is given by its type signature. The result has the
  * fields of both, so that a document can keep and forward fields that its application does not know.
  */
-import { ByteReader } from "../../kit/bytes.ts";
+import { ByteReader, equalBytes } from "../../kit/bytes.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { compareText } from "../../kit/text.ts";
 import type { DotStore } from "../causal/dot-store.ts";
-import { type CrdtType, equalBytes, TYPE_TAG } from "../crdt.ts";
+import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { jsonValueCodec } from "../json-value-codec.ts";
 import { type ContentKind, textContent } from "../lists/content.ts";
 import { fugueList, fugueText, identifierList, identifierText, rgaList, rgaText } from "../lists/lists.ts";

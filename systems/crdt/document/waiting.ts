@@ -1,6 +1,6 @@
 /** The received updates and partial states that wait for their causal dependencies. */
 import type { Actor, Clock } from "../causal/clock.ts";
-import { equalBytes } from "../crdt.ts";
+import { equalBytes } from "../../kit/bytes.ts";
 import { HoldBack } from "../replication/hold-back.ts";
 import { type EarlyDelta, encodeChanges, type Received } from "./format.ts";
 import type { Schema } from "./schema.ts";

@@ -9,7 +9,8 @@
 import type { Address, DatagramSocket } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
 import type { Clock } from "../causal/clock.ts";
-import { encodeState, equalBytes } from "../crdt.ts";
+import { equalBytes } from "../../kit/bytes.ts";
+import { encodeState } from "../crdt.ts";
 import { DeltaLog } from "./delta-log.ts";
 import { type Header, type ReplicaMessage, replicaCodec, type Want } from "./message.ts";
 import type { Mode, ModeParts } from "./mode.ts";

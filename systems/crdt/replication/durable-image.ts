@@ -8,7 +8,7 @@
 import { FRAME_HEADER, readFrames } from "../../kit/frame.ts";
 import { labelOf, namesOf, numbersOf } from "../../kit/journal-files.ts";
 import { Clock } from "../causal/clock.ts";
-import { equalBytes } from "../crdt.ts";
+import { equalBytes } from "../../kit/bytes.ts";
 import { isGap } from "./hold-back.ts";
 import { hash64 } from "./observation.ts";
 import { decodeRecord, JOURNAL, raise, type StoreRecord } from "./record.ts";

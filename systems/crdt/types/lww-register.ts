@@ -7,10 +7,10 @@
  * validation rejects timestamps more than `aheadUsMax` ahead of the local clock, and `write` refuses to overwrite one.
  */
 import { refuseUnknown } from "../../../sim/unknown-options.ts";
-import { type ByteReader, ByteWriter } from "../../kit/bytes.ts";
+import { type ByteReader, ByteWriter, equalBytes } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { Actor } from "../causal/clock.ts";
-import { type CrdtType, equalBytes, TYPE_TAG } from "../crdt.ts";
+import { type CrdtType, TYPE_TAG } from "../crdt.ts";
 import { readMarker, writeMarker } from "../extensions.ts";
 import { copyIn, copyOut, validateValue, type ValueCodec } from "../value-codec.ts";
 import { assertWhole, CrdtError, type Violation, violation } from "../violation.ts";
