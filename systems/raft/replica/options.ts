@@ -152,6 +152,7 @@ export const REPLICA_DEFAULTS: RaftOptions = {
   hasGrowingSnapshotThreshold: true,
   largeSnapshotBytes: 4_194_304,
   snapshotBytesMax: SNAPSHOT_BYTES_MAX,
+  batchBytesMax: 262_144,
   chunkBytes: 262_144,
   hasCommitNotices: true,
   segmentBytes: 4_194_304,
@@ -165,15 +166,16 @@ const SNAPSHOT_BYTES_PER_ENTRY = 256;
 
 /**
  * Returns the defaults that suit the user's Raft options. A snapshot threshold grows with the state only if the user
- * has not set that threshold. Snapshot chunks stay small on the datagram transport, because one lost fragment loses the
- * whole chunk.
+ * has not set that threshold. Batches of entries and snapshot chunks stay small on the datagram transport, because one
+ * lost fragment loses the whole message.
  */
 function defaultsFor(given: Partial<RaftOptions> | undefined): RaftOptions {
+  const { batchBytesMax, chunkBytes } = RAFT_DEFAULTS;
   return {
     ...REPLICA_DEFAULTS,
     ...(given?.snapshotThresholdEntries === undefined && { snapshotBytesPerEntry: SNAPSHOT_BYTES_PER_ENTRY }),
     ...(given?.snapshotThresholdBytes !== undefined && { hasGrowingSnapshotThreshold: false }),
-    ...(given?.transport === "datagrams" && { chunkBytes: RAFT_DEFAULTS.chunkBytes }),
+    ...(given?.transport === "datagrams" && { batchBytesMax, chunkBytes }),
   };
 }
 
