@@ -4,15 +4,17 @@
  */
 import type { KvTransferRecord } from "../../checkers/kv/record.ts";
 import type { Host } from "../../sim/host.ts";
+import { Chunks } from "../raft/chunks.ts";
 import { NO_CONFIGURATION } from "../raft/configuration.ts";
 import { type Replica, ReplicaError } from "../raft/index.ts";
+import { streamBackup } from "../raft/replica/live-backup.ts";
 import type { Member } from "../raft/replica/member.ts";
 import { replicaOf } from "../raft/replica.ts";
 import type { GroupView } from "./admin.ts";
 import type { Write } from "./command.ts";
 import type { AdminCall, AdminReply } from "./protocol.ts";
 import type { Store } from "./store.ts";
-import type { Reply } from "./transport.ts";
+import type { Drain, Reply } from "./transport.ts";
 
 /** The size of the pieces in which a backup is sent. */
 const PIECE_BYTES = 262_144;
@@ -29,24 +31,34 @@ export class AdminService {
     this.replica = replicaOf(host, member);
   }
 
-  async onCall(call: AdminCall, reply: Reply): Promise<void> {
-    const last = (outcome: object): AdminReply => ({
-      kind: "admin-reply",
-      json: JSON.stringify(outcome),
-      bytes: NO_BYTES,
-    });
+  async onCall(call: AdminCall, reply: Reply, drain: Drain): Promise<void> {
     try {
-      if (call.method !== "backup") return reply(last({ result: await this.#perform(call) }));
-      const { bytes, ...result } = await this.replica.backup();
-      const pieces: AdminReply[] = [];
-      for (let at = 0; at < bytes.length; at += PIECE_BYTES)
-        pieces.push({ kind: "admin-reply", json: "", bytes: bytes.subarray(at, at + PIECE_BYTES) });
-      reply(...pieces, last({ result }));
+      if (call.method === "backup") await this.#sendBackup(reply, drain);
+      else reply(last({ result: await this.#perform(call) }));
     } catch (error) {
       // Send expected errors to the client. They include RangeError, for an invalid name or timeout in the call.
       if (!(error instanceof ReplicaError || error instanceof RangeError)) throw error;
       reply(last({ error: { code: error instanceof ReplicaError ? error.code : "refused", message: error.message } }));
     }
+  }
+
+  /** Sends a backup while it is encoded, no faster than the client reads it. It is thus never in memory as a whole. */
+  async #sendBackup(reply: Reply, drain: Drain): Promise<void> {
+    const unsent: Uint8Array[] = [];
+    const takePieces = (bytesMin: number): AdminReply[] => {
+      const pieces: AdminReply[] = [];
+      let rest = new Chunks(unsent.splice(0));
+      for (; rest.length >= bytesMin; rest = rest.slice(PIECE_BYTES))
+        pieces.push({ kind: "admin-reply", json: "", bytes: rest.read(0, PIECE_BYTES) });
+      unsent.push(...rest.parts);
+      return pieces;
+    };
+    const flush = async (): Promise<void> => {
+      reply(...takePieces(PIECE_BYTES));
+      if (!(await drain())) throw new ReplicaError("unavailable", "The client has closed its connection.");
+    };
+    const result = await streamBackup(this.#host, this.#member, { add: (bytes) => unsent.push(bytes), flush });
+    reply(...takePieces(1), last({ result }));
   }
 
   #perform({ method, name, timeoutUs }: AdminCall): unknown {
@@ -79,4 +91,9 @@ export class AdminService {
     const configuration = node?.configuration ?? NO_CONFIGURATION;
     return { member: machine.id, isLeader: role === "leader", term, configuration };
   }
+}
+
+/** Returns the last reply to a call, which has its outcome. */
+function last(outcome: object): AdminReply {
+  return { kind: "admin-reply", json: JSON.stringify(outcome), bytes: NO_BYTES };
 }

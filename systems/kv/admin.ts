@@ -50,8 +50,7 @@ export type KvAdmin = {
   /** Asks the leader to hand over to a server. Returns false if that server leads already, or the leader refuses. */
   transferLeadership(server: string): Promise<boolean>;
   /**
-   * Takes a backup that has every write that was acknowledged before this call. The server blocks while it encodes its
-   * state, so name a follower if the store is large.
+   * Takes a backup that has every write that was acknowledged before this call. The server keeps serving meanwhile.
    */
   backup(server: string): Promise<ReplicaBackup>;
 };

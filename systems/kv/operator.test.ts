@@ -6,6 +6,7 @@ import { unwrap } from "../raft/replica/envelope.ts";
 import { sampleOf } from "../raft/replica/hosts.fixture.ts";
 import { backUpKvFolder, createKvAdmin, createKvClient, type KvOptions } from "./index.ts";
 import { OK, SECOND, STORE, withStore } from "./store.fixture.ts";
+import { STORE_CODEC } from "./store.ts";
 import { dialStreams } from "./transport.ts";
 
 const FOUR = { ...STORE, members: [...STORE.members, "n4"], founders: 3 };
@@ -115,6 +116,40 @@ test.each(["a running server", "a stopped server"])("a backup of %s founds a new
   };
   return withStore(STORE, body, prepare);
 });
+
+test("a backup is sent as the client reads it, and has none of the writes that the server applies meanwhile", () =>
+  withStore(STORE, async (run) => {
+    const keys = Array.from({ length: 12 }, (_, i) => `k${i}`);
+    const { bytes, wasOpen } = await run(async (host) => {
+      const client = createKvClient(host, STORE);
+      for (const key of keys) await client.invoke({ f: "put", key, value: "é".repeat(150_000) });
+      // This client stops reading for a second after the first bytes, and overwrites all keys in that time.
+      let writes: Promise<unknown> | undefined;
+      const stalling = (onOpen) => (connection) => {
+        const handlers = onOpen(connection);
+        const overwrite = async () => {
+          connection.pause();
+          await Promise.all(keys.map((key) => client.invoke({ f: "put", key, value: "new" })));
+          await host.timers.sleep(SECOND);
+          connection.resume();
+          return host.clock.monotonicUs();
+        };
+        const onData = (bytes) => {
+          writes ??= overwrite();
+          handlers.onData(bytes);
+        };
+        return { ...handlers, onData };
+      };
+      const connect = (to, onOpen, options) => host.net.connect(to, stalling(onOpen), options);
+      const { bytes } = await createKvAdmin({ ...host, net: { ...host.net, connect } }, STORE).backup("n2");
+      return { bytes, wasOpen: (await writes) < host.clock.monotonicUs() };
+    });
+    const { values } = STORE_CODEC.decode(unwrap(decodeBackup(bytes).state).state);
+    expect([wasOpen, ...Array.from(values.values(), ({ length }) => length)]).toEqual([
+      true,
+      ...keys.map(() => 300_000),
+    ]);
+  }));
 
 test.each([
   ["kv-log", STORE],

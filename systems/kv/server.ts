@@ -49,9 +49,9 @@ export async function startServer(host: Host, settings: KvSettings): Promise<Rep
   };
   service.member = await startMember(host, memberSettingsOf(host, settings), machine);
   const admin = new AdminService(host, service.member);
-  acceptStreams(host, clientPort, (message, from, reply) => {
+  acceptStreams(host, clientPort, (message, from, reply, drain) => {
     if (isRequest(message)) service.onRequest(message, from, reply);
-    else if (message.kind === "admin") void admin.onCall(message, reply);
+    else if (message.kind === "admin") void admin.onCall(message, reply, drain);
   });
   // An operator's call is not accepted in a datagram, because the network could repeat it.
   if (raft.transport === "datagrams")

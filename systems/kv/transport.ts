@@ -16,6 +16,9 @@ import { KV_MESSAGE, type KvMessage, kvCodec } from "./protocol.ts";
 /** Sends messages back to the client that made a request. Either all of them are sent, or none. */
 export type Reply = (...messages: readonly KvMessage[]) => void;
 export type RequestHandler = (message: KvMessage, from: Address, reply: Reply) => void;
+/** Resolves with true once the next reply on a connection will not be dropped, or with false if it has closed. */
+export type Drain = () => Promise<boolean>;
+type StreamHandler = (message: KvMessage, from: Address, reply: Reply, drain: Drain) => void;
 
 /** A client's end of the transport. */
 export type Channel = {
@@ -47,14 +50,14 @@ export function acceptDatagrams(host: Host, port: number, onRequest: RequestHand
   });
 }
 
-export function acceptStreams(host: Host, port: number, onRequest: RequestHandler): void {
+export function acceptStreams(host: Host, port: number, onRequest: StreamHandler): void {
   host.net.listen(port, (connection) => {
     let client: Address | null = null;
     connection.setKeepAlive(KEEP_ALIVE);
     const reply: Reply = (...messages) => link.send(messages.map((message) => sealedFrame(KV_MESSAGE, message)));
     const onFrame = (payload: Uint8Array): void => {
       if (client === null) client = unseal(HELLO, payload);
-      else onRequest(kvCodec.decode(payload), client, reply);
+      else onRequest(kvCodec.decode(payload), client, reply, link.drain);
     };
     const link: Link = openLink(connection, onFrame, () => {});
     return link.handlers;
@@ -119,11 +122,21 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
   };
 }
 
-type Link = { readonly handlers: ConnectionHandlers; send(frames: readonly Uint8Array[]): void };
+type Link = { readonly handlers: ConnectionHandlers; readonly drain: Drain; send(frames: readonly Uint8Array[]): void };
 
-function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void, onClose: () => void): Link {
+function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void, onLost: () => void): Link {
   const frames = new StreamFrames();
+  const draining: ((isOpen: boolean) => void)[] = [];
   let isWritable = true;
+  let isOpen = true;
+  const endDrains = (): void => {
+    for (const resolve of draining.splice(0)) resolve(isOpen);
+  };
+  const onClose = (): void => {
+    isOpen = false;
+    endDrains();
+    onLost();
+  };
   const onData = (bytes: Uint8Array): void => {
     try {
       for (const payload of frames.push(bytes)) onFrame(payload);
@@ -135,9 +148,11 @@ function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void
   };
   const onDrain = (): void => {
     isWritable = true;
+    endDrains();
   };
   return {
     handlers: { onData: borrowing(onData), onDrain, onEnd: () => connection.end(), onClose },
+    drain: async () => isOpen && (isWritable || (await new Promise((resolve) => draining.push(resolve)))),
     send: (outgoing) => {
       if (isWritable) for (const frame of outgoing) isWritable = connection.write(frame);
     },

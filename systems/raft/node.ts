@@ -484,6 +484,11 @@ export class RaftNode {
     await this.#storage.close();
   }
 
+  /** Applies the entries that the state machine has deferred, if it accepts them now. */
+  resume(): void {
+    this.#resume();
+  }
+
   /**
    * Starts a linearizable read. Calls `done` with true once the state machine is up to date for that read, or with
    * false if the caller must retry.

@@ -11,6 +11,7 @@ import type { ReplicaBackup } from "./replica/backup.ts";
 import { copyOfResult, ReplicaError } from "./replica/calls.ts";
 import type { ReplicaMember } from "./replica/group.ts";
 import { healthOf, type ReplicaHealth } from "./replica/health.ts";
+import { takeBackup } from "./replica/live-backup.ts";
 import { HOST_ENDED, Member } from "./replica/member.ts";
 import type { ReplicaStatus } from "./replica/notices.ts";
 import {
@@ -65,8 +66,8 @@ export type Replica<State, Command, Result> = {
    */
   readLocal<T>(query: (state: State) => T): T;
   /**
-   * Takes a backup that has every command that was acknowledged before this call. The member blocks while it encodes
-   * the state, as for a snapshot, so call it on a follower if the state is large.
+   * Takes a backup that has every command that was acknowledged before this call. The member encodes the state as for
+   * a snapshot, and applies no command meanwhile, so call it on a follower if the state is large.
    *
    * @throws {ReplicaError} As `read` does.
    * @throws {TypeError} If the state is not JSON data at the moment, and there is no `stateCodec`.
@@ -219,7 +220,7 @@ export function replicaOf<State, Command, Result>(
       if (member.problem !== null) throw new ReplicaError("unavailable", member.problem);
       return copyOfResult(query(machine.state), true);
     },
-    backup: () => reading(() => member.backup()),
+    backup: () => reading(() => takeBackup(host, member)),
     status: () => member.status(),
     health: () => healthOf(member, host.clock.monotonicUs()),
     subscribe: (listener) => notices.subscribe(listener),

@@ -9,7 +9,8 @@ import { hasRoom, isDiskFull, RESERVE_BYTES, withoutWaiting } from "../kit/files
 import type { Applier } from "./applier.ts";
 import type { RaftCore } from "./core.ts";
 import type { Snapshot } from "./message.ts";
-import { BACKLOG_BLOCKS_MAX, SnapshotDraft, type SnapshotFolder } from "./snapshot-draft.ts";
+import { inSlices } from "./slices.ts";
+import { SnapshotDraft, type SnapshotFolder } from "./snapshot-draft.ts";
 import type { SnapshotTurns } from "./snapshot-turns.ts";
 import { UnstorableStateError } from "./state-machine.ts";
 
@@ -31,13 +32,6 @@ export type SnapshotTakerInit = {
 
 /** A snapshot that is complete, but not durable. `appliedBytes` is the value of `Applier.bytes` at its index. */
 export type Taken = { readonly snapshot: Snapshot; readonly appliedBytes: number; readonly draft?: SnapshotDraft };
-
-/**
- * A snapshot is encoded in slices, between which other events run. The size of a slice is this fraction of the bytes
- * encoded so far, but between 1 and `BACKLOG_BLOCKS_MAX` blocks. Slices grow because a busy node runs only one slice in
- * each turn of its event loop, so small slices would make a large snapshot very slow.
- */
-const SLICE_SHARE = 1 / 16;
 
 export class SnapshotTaker {
   /** True while a snapshot is being taken: from `start` until the attempt fails or `finish` is called. */
@@ -128,19 +122,9 @@ export class SnapshotTaker {
     const { blockBytes } = folder;
     const timed = <T>(work: () => T): T => (turns === null ? work() : turns.run(work));
     const { index, term, appliedBytes, nextPiece } = await timed(() => applier.capture(core, blockBytes));
-    let work = 0;
-    let sliceEnd = blockBytes;
-    for (let piece = timed(nextPiece); piece !== null; piece = timed(nextPiece)) {
-      // Add a long piece block by block, so that the loop can pause in between. An empty piece means that the encoder
-      // has worked without output, and counts as one block of work.
-      for (let at = 0; at === 0 || at < piece.length; at += blockBytes) {
-        const part = piece.length <= blockBytes ? piece : piece.subarray(at, at + blockBytes);
-        draft.add(part);
-        work += part.length || blockBytes;
-        if (work < sliceEnd) continue;
-        sliceEnd = work + Math.max(blockBytes, Math.min(SLICE_SHARE * work, BACKLOG_BLOCKS_MAX * blockBytes));
-        if (!(await this.#pause(draft))) return null;
-      }
+    for (const part of inSlices(() => timed(nextPiece), blockBytes)) {
+      if (part !== null) draft.add(part);
+      else if (!(await this.#pause(draft))) return null;
     }
     applier.endCapture();
     const data = draft.finish();

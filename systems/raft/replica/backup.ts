@@ -7,7 +7,6 @@ import { CHECKSUM_BYTES, crc32 } from "../../kit/checksum.ts";
 import { demand } from "../../kit/demands.ts";
 import { U32 } from "../../kit/fixed-shapes.ts";
 import { encode } from "../../kit/shape.ts";
-import { Chunks } from "../chunks.ts";
 import { FROM_UPGRADE } from "../group-id.ts";
 
 /** A backup of a group's state, and the position in the group's log at which it was taken. */
@@ -31,9 +30,19 @@ export type Restore = { readonly origin: number; readonly state: Uint8Array };
 const MAGIC = Uint8Array.from("seedbed/raft backup\0", (character) => character.charCodeAt(0));
 const VERSION = 1;
 
-export function encodeBackup(state: readonly Uint8Array[]): Uint8Array {
-  const parts = [MAGIC, Uint8Array.of(VERSION), ...state];
-  return concatenate([...parts, encode(U32, new Chunks(parts).checksum())]);
+export function encodeBackup(state: Iterable<Uint8Array>): Uint8Array {
+  return concatenate([...backupPieces(state)]);
+}
+
+/** Yields the bytes of a backup. It reads each piece of `state` only when that piece is due. */
+export function* backupPieces(state: Iterable<Uint8Array>): Generator<Uint8Array> {
+  let checksum = 0;
+  for (const pieces of [[MAGIC, Uint8Array.of(VERSION)], state])
+    for (const piece of pieces) {
+      checksum = crc32(piece, checksum);
+      yield piece;
+    }
+  yield encode(U32, checksum);
 }
 
 /** Validates the option `restore`, and returns a copy of its contents. Throws RangeError unless it is a whole backup. */

@@ -13,7 +13,7 @@ import { U16, U48 } from "../../kit/fixed-shapes.ts";
 import { withVersion } from "../../kit/sealed.ts";
 import { decode, encode, struct } from "../../kit/shape.ts";
 import type { Entry, NodeId } from "../message.ts";
-import { type Decoding, decodeAtOnce, type PieceCodec, PieceReader, type StateCodec } from "../pieces.ts";
+import { type Decoding, decodeAtOnce, PIECE_BYTES, type PieceCodec, PieceReader, type StateCodec } from "../pieces.ts";
 import { jsonPieces, jsonState, toJson } from "../replica-json.ts";
 import { type PiecewiseMachine, UnstorableStateError } from "../state-machine.ts";
 import type { CallOptions, SubmitOptions } from "./call-options.ts";
@@ -28,7 +28,6 @@ import {
   MAGIC,
   type Part,
   readSections,
-  wrap,
 } from "./envelope.ts";
 import { GroupRecord, isRecordEntry, RESTORED_RECORD } from "./group-record.ts";
 import type { MachineDefinition } from "./options.ts";
@@ -75,6 +74,8 @@ export class Machine<State, Command> implements PiecewiseMachine {
    * replica.
    */
   isStarting = false;
+  /** The number of backups that are being encoded from the live state. No command is applied until they have ended. */
+  holds = 0;
   /** The reason why this member can apply no further entries, with the remedy, or null if it has not halted. */
   problem: string | null = null;
   /** True if the member has halted because a command threw that had succeeded before. */
@@ -130,9 +131,11 @@ export class Machine<State, Command> implements PiecewiseMachine {
   /**
    * Returns true for a command that must wait until `startReplica` has resolved, because the file `outcomes` does not
    * record whether it threw. During the replay, such a command could throw only because `apply` uses the replica, which
-   * does not exist yet. Without a recorded outcome, that wrong result would go unnoticed.
+   * does not exist yet. Without a recorded outcome, that wrong result would go unnoticed. All commands also wait for
+   * `holds`.
    */
   defers({ data }: Entry): boolean {
+    if (this.holds > 0) return true;
     if (!this.isStarting || this.earlierOutcomes === null) return false;
     return data[0] === this.#format.firstByte && this.throws.count >= this.earlierOutcomes.count;
   }
@@ -294,9 +297,7 @@ export class Machine<State, Command> implements PiecewiseMachine {
   snapshotPieces(pieceBytes: number): Iterable<Uint8Array> {
     try {
       // Capture the replica's own replicated state and the user's state together, so that both have the same index.
-      const codec = this.isHalted ? null : this.#pieceCodec;
-      const state = codec === null ? [this.encodeState()] : codec.encode(this.state, pieceBytes);
-      return joined(headOf(this.#allParts()), state);
+      return joined(headOf(this.#allParts()), this.#statePieces(pieceBytes), unstorable);
     } catch (error) {
       throw unstorable(error);
     }
@@ -304,10 +305,15 @@ export class Machine<State, Command> implements PiecewiseMachine {
 
   /**
    * Serializes the current state for a backup. The result becomes the first snapshot of a group that is restored from
-   * that backup.
+   * that backup. Unless the machine has `appliesDuringSnapshot`, no command may be applied while the result is read.
    */
-  backup(): readonly Uint8Array[] {
-    return wrap([RESTORED_RECORD, ...this.parts], this.encodeState());
+  backup(): Iterable<Uint8Array> {
+    return joined(headOf([RESTORED_RECORD, ...this.parts]), this.#statePieces(PIECE_BYTES));
+  }
+
+  #statePieces(pieceBytes: number): Iterable<Uint8Array> {
+    const codec = this.isHalted ? null : this.#pieceCodec;
+    return codec === null ? [this.encodeState()] : codec.encode(this.state, pieceBytes);
   }
 
   /** Serializes the user's state. Throws if that is impossible. */
@@ -385,12 +391,16 @@ export class Machine<State, Command> implements PiecewiseMachine {
   }
 }
 
-function* joined(head: readonly Uint8Array[], state: Iterable<Uint8Array>): Generator<Uint8Array> {
+function* joined(
+  head: readonly Uint8Array[],
+  state: Iterable<Uint8Array>,
+  convert = (error: unknown) => error,
+): Generator<Uint8Array> {
   try {
     yield* head;
     yield* state;
   } catch (error) {
-    throw unstorable(error);
+    throw convert(error);
   }
 }
 

@@ -15,7 +15,6 @@ import { UntrustedDiskError } from "../recovery.ts";
 import { discardStorage } from "../storage.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
 import { Affiliation } from "./affiliation.ts";
-import { encodeBackup, type ReplicaBackup } from "./backup.ts";
 import { Calls } from "./calls.ts";
 import { Deploys } from "./deploys.ts";
 import { Divergence } from "./divergence.ts";
@@ -142,17 +141,6 @@ export class Member<State, Command> implements GroupMember, Requester {
   get facts(): Facts | null {
     const { versions, initialChecksum: initial } = this.machine;
     return this.isRecorded ? { canChange: this.#settings.canChange, version: versions.declared, initial } : null;
-  }
-
-  /** Takes a backup of the state that a linearizable read sees. */
-  async backup(): Promise<ReplicaBackup> {
-    let backup: ReplicaBackup;
-    // Pass the backup out through a variable, because `read` would make a deep copy of the query's result.
-    await this.calls.read(() => {
-      const { applied: index, appliedTerm: term } = this.node!;
-      backup = { bytes: encodeBackup(this.machine.backup()), group: this.status().group, term, index };
-    });
-    return backup!;
   }
 
   status(): ReplicaStatus {

@@ -1,6 +1,9 @@
 /** Snapshots that are longer than a block, and so are written, sent and restored through files. */
 import { expect, test } from "vitest";
 import { readFile, replaceFile } from "../../kit/files.ts";
+import { startReplica } from "../index.ts";
+import { decodeBackup } from "./backup.ts";
+import { unwrap } from "./envelope.ts";
 import { type Hosts, type Options, THREE, withHosts } from "./hosts.fixture.ts";
 
 /** A counter that also lists its commands, after a history that fills about 50 blocks. */
@@ -89,3 +92,34 @@ test("a leader whose snapshot file is damaged takes another, and sends that", ()
     await hosts.start([leader], {});
     await expectEqualStates(hosts);
   }));
+
+test("a large backup is encoded in slices, has the state of one index, and lets the commands continue", () => {
+  const initial = () => ({ total: 0, ballast: [], last: 0 });
+  const apply = (state, amount) => {
+    if (amount === 0) state.ballast = Array.from({ length: 20_000 }, (_, i) => `${i}`.padEnd(100));
+    state.last += amount;
+    return (state.total += amount);
+  };
+  return withHosts({ members: THREE, initial, apply }, async (hosts) => {
+    await hosts.start(THREE, {}, true, 3);
+    await hosts.add(hosts.leader(), 0);
+    // A pause takes a millisecond, so that commands are committed during the backup.
+    let pauses = 0;
+    const start = (host, options) => {
+      const sleep = (us) => host.timers.sleep(us === 0 && ++pauses > 0 ? 1_000 : us);
+      return startReplica({ ...host, timers: { ...host.timers, sleep } }, options);
+    };
+    const follower = hosts.leader() === "n3" ? "n2" : "n3";
+    await hosts.start([follower], { start });
+    const { backup, totals } = await hosts.on(follower, async (replica) => {
+      const totals = [];
+      pauses = 0;
+      const taking = replica.backup();
+      for (let i = 0; i < 10; i++) totals.push(await replica.submit(1));
+      return { backup: await taking, totals };
+    });
+    const state = JSON.parse(new TextDecoder().decode(unwrap(decodeBackup(backup.bytes).state).state));
+    expect([state.ballast.length, state.last, totals.at(-1)]).toEqual([20_000, state.total, 10]);
+    expect(pauses).toBeGreaterThan(10);
+  });
+});
