@@ -30,6 +30,7 @@ import { benchOrganizer } from "./organizer.ts";
 import { writeTable } from "./page.ts";
 import { benchProtocols } from "./protocols.ts";
 import { benchRaftLarge } from "./raft/large.ts";
+import { benchKvGrowth } from "./raft/growth.ts";
 import { benchKvPuts } from "./raft/puts.ts";
 import { benchRaftSnapshots } from "./raft/snapshots.ts";
 import { benchRaftWrites } from "./raft/writes.ts";
@@ -75,6 +76,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["balancer", benchBalancer],
   ["raft-writes", () => benchRaftWrites(values.against)],
   ["kv-puts", () => benchKvPuts(builtPackage(), values.against)],
+  ["kv-growth", () => benchKvGrowth(builtPackage(), values.against)],
   ["raft-snapshots", () => benchRaftSnapshots(builtPackage())],
   ["raft-large", () => benchRaftLarge(builtPackage())],
   ["checkers", benchAllCheckers],
@@ -102,7 +104,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["sql-size", benchSqlSize],
   ["reports", benchAllReports],
 ];
-const COMPARING: readonly string[] = ["campaign", "go", "kv-puts", "raft-writes", "sql-bulk"];
+const COMPARING: readonly string[] = ["campaign", "go", "kv-growth", "kv-puts", "raft-writes", "sql-bulk"];
 
 const unknown = wanted.filter((name) => !PARTS.some(([part]) => part === name));
 const reportFlag = Object.keys(REPORT_FLAGS).find((flag) => flag in values);

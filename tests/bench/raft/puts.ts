@@ -26,7 +26,7 @@ const SERVER = `const [dist, store, host] = JSON.parse(process.argv[1]);
   await runProgram(kvServer(store), host);`;
 
 /** Starts a store of the package `built`. Adds the functions that remove it again to `cleanups`. */
-async function sideOfStore(built: string, cleanups: (() => unknown)[]): Promise<Side> {
+export async function sideOfStore(built: string, cleanups: (() => unknown)[]): Promise<Side> {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-kv-"));
   cleanups.unshift(() => fs.rmSync(folder, { recursive: true, force: true }));
   const port = await stablePort(2 * FOUNDERS.length);

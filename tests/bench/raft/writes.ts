@@ -21,8 +21,13 @@ const ROUNDS_MAX = 7;
 /** No further round starts after this time. */
 const ROUNDS_MS_MAX = 45_000;
 
-/** One round: `count` writes of `value`, which go to `keys` keys in turn. */
-export type Writes = { readonly value: string; readonly count: number; readonly keys: number };
+/** One round: `count` writes of `value`, which go to `keys` keys in turn, from the key with the number `firstKey`. */
+export type Writes = {
+  readonly value: string;
+  readonly count: number;
+  readonly keys: number;
+  readonly firstKey?: number;
+};
 type Writer = { put(key: string, value: string, client: number): Promise<void>; close(): void };
 export type Side = { readonly pids: readonly number[]; connect(): Promise<Writer> };
 type Round = { readonly cpuUs: number; readonly perSecond: number; readonly p99Ms: number };
@@ -58,7 +63,7 @@ function writerTo(port: number): Writer {
   return { put, close: () => session.destroy() };
 }
 
-async function measure(side: Side, { value, count, keys }: Writes): Promise<Round> {
+export async function measure(side: Side, { value, count, keys, firstKey = 0 }: Writes): Promise<Round> {
   const writer = await side.connect();
   const latenciesMs: number[] = [];
   const beforeUs = cpuUsOf(side);
@@ -67,7 +72,7 @@ async function measure(side: Side, { value, count, keys }: Writes): Promise<Roun
   const client = async (_: unknown, number: number): Promise<void> => {
     while (sent < count) {
       const sentMs = performance.now();
-      await writer.put(keyOf(sent++ % keys), value, number);
+      await writer.put(keyOf(firstKey + (sent++ % keys)), value, number);
       latenciesMs.push(performance.now() - sentMs);
     }
   };
