@@ -75,7 +75,7 @@ it("a boot does not reuse the walk numbers of the one before", async () => {
   expect(new Set(pages.map(({ walk }) => walk)).size).toBe(pages.length);
 });
 
-it("a neighbour that ignores ranges, as version 0.11.0 does, gets every key, newest first, and single values", async () => {
+it("a neighbour that never replies to ranges gets every key, newest first, and single values", async () => {
   const names = Array.from({ length: 100 }, (_, i) => `k${i}`);
   const received: string[] = [];
   await simulate(

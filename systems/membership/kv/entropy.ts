@@ -305,8 +305,8 @@ export class Entropy {
    * remain, the page is resent early to ask what it still lacks.
    */
   #serve(peer: string, neighbour: Neighbour, walk: Walk, wanted: readonly string[]): void {
-    // Pack several values into one "entries" message only if the neighbour has replied to a "ranges" message. That
-    // shows that it is newer than release 0.11.0, which supports neither message.
+    // Pack several values into one "entries" message only in a long walk, which compares ranges. A short walk has few
+    // values, and sends each in a datagram of its own.
     const sent = this.#sendEntries(peer, wanted, (walk.comparison?.step ?? 0) > 0);
     if (wanted.length >= walk.wantedMin) return;
     if (walk.wantedMin !== Number.POSITIVE_INFINITY) walk.tries = 0;

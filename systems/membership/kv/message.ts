@@ -1,6 +1,6 @@
 /**
  * The messages of anti-entropy, and their encoding. Each carries the boot of its sender, because a peer that has
- * restarted may have lost its disk. Version 0.11.0 knows only "page", "answer" and "entry", and drops the others.
+ * restarted may have lost its disk.
  */
 import type { Codec } from "../../../sim/host.ts";
 import type { Clock } from "../../crdt/causal/clock.ts";
