@@ -179,13 +179,16 @@ export class DotContext {
     for (let at = 0; at < this.#actors.length; at++) {
       const actor = this.#actors[at]!;
       const ranges = this.#ranges[at]!;
+      const theirs = other.#rangesOf(actor) ?? [];
       for (let i = 0; i < ranges.length; i += 2) {
-        const shared = other.within(actor, ranges[i]!, ranges[i + 1]!);
+        const high = ranges[i + 1]!;
         let from = ranges[i]!;
-        for (let j = 0; j < shared.length; from = shared[j + 1]! + 1, j += 2)
-          if (keepsShared) result.addRange(actor, shared[j]!, shared[j + 1]!);
-          else if (from < shared[j]!) result.addRange(actor, from, shared[j]! - 1);
-        if (!keepsShared && from <= ranges[i + 1]!) result.addRange(actor, from, ranges[i + 1]!);
+        for (let j = firstEndingAt(theirs, from); j < theirs.length && theirs[j]! <= high; j += 2) {
+          if (keepsShared) result.addRange(actor, Math.max(from, theirs[j]!), Math.min(high, theirs[j + 1]!));
+          else if (from < theirs[j]!) result.addRange(actor, from, theirs[j]! - 1);
+          from = theirs[j + 1]! + 1;
+        }
+        if (!keepsShared && from <= high) result.addRange(actor, from, high);
       }
     }
     return result;

@@ -115,8 +115,8 @@ function lwwCell(place: Place): Cell {
     valueWithout: () => value,
     write: (next) => {
       if (isEqual(value, next)) return false;
-      if (next !== undefined) place.emit(write(place, next));
-      else place.emit({ ...(write(place, value) as LwwOp<unknown>), value: undefined, isUnset: true });
+      if (next !== undefined) place.emit(write(place, next), true);
+      else place.emit({ ...(write(place, value) as LwwOp<unknown>), value: undefined, isUnset: true }, true);
       return true;
     },
   };
@@ -184,7 +184,7 @@ function presenceCell(place: Place, key: string): Cell {
   const write: MvWrite = (next, fallback, clock) => {
     const show = "add" in type ? type.add : type.restore;
     const edit = (next ? show : type.remove)(place.get<never>(), place.actor, key) as TableOp<unknown, unknown>;
-    place.emit(Object.assign(edit, { op: amended(edit.op as MvOp<unknown>, fallback, clock) }));
+    place.emit(Object.assign(edit, { op: amended(edit.op as MvOp<unknown>, fallback, clock) }), true);
   };
   return {
     writes: namesOf(store.entries.map(({ dot }) => dot)),

@@ -16,6 +16,8 @@ export type Direction = "undo" | "redo";
  * deleted or overwritten what it wrote. "support": it only keeps a key or item present for the step's other entries.
  */
 type Status = "ready" | "hidden" | "gone" | "support";
+/** The elements that a step has inserted, or their copies. `gone` has those that are deleted and have no copy yet. */
+export type Inserted = { readonly visible: DotContext; readonly gone: DotContext };
 /** An entry of a step, with its key in the step and its place in the document's draft. */
 export type Task = {
   readonly part: string;
@@ -23,6 +25,8 @@ export type Task = {
   readonly place: Place;
   /** The entry's cell before anything of the step is reverted. Null if the entry is not for a cell. */
   readonly cell: Cell | null;
+  /** What has become of the entry's inserted elements. Null if it is not for a list that keeps tombstones. */
+  readonly inserted: Inserted | null;
   /** True unless the place is in a deleted key or item, before anything of the step is reverted. */
   readonly isShown: boolean;
   status: Status;
@@ -41,7 +45,9 @@ export function planOf(step: Step, root: Place, direction: Direction): Task[] {
     const isErased = partOf({ aspect: entry.aspect, place, key: (entry as CellEntry).key }) !== part;
     if (isErased) continue;
     const cell = "own" in entry ? cellOf({ aspect: entry.aspect, place, key: entry.key }) : null;
-    const task: Task = { part, entry, place, cell, isShown: place.isShown(), status: "ready" };
+    const hasTombstones = entry.aspect === "list" && (place.shape as ListShape).family === "origin";
+    const inserted = hasTombstones ? insertedNow(entry, place) : null;
+    const task: Task = { part, entry, place, cell, inserted, isShown: place.isShown(), status: "ready" };
     task.status = statusOf(step, task, direction);
     tasks.push(task);
   }
@@ -68,14 +74,10 @@ function statusOf(step: Step, task: Task, direction: Direction): Status {
   return entry.aspect === "key" && !entry.wasPresent ? "support" : "ready";
 }
 
-function isGone({ entry, place, cell }: Task, direction: Direction): boolean {
+function isGone({ entry, place, cell, inserted }: Task, direction: Direction): boolean {
   if (entry.aspect === "key") return false;
-  if (entry.aspect === "list") {
-    if (entry.deleted.length > 0 || (place.shape as ListShape).family !== "origin") return false;
-    if (!place.get<OriginList<Content>>().deleted.intersects(entry.inserted)) return false;
-    const { visible, gone } = insertedNow(entry, place);
-    return visible.isEmpty && !gone.isEmpty;
-  }
+  if (entry.aspect === "list")
+    return entry.deleted.length === 0 && inserted !== null && inserted.visible.isEmpty && !inserted.gone.isEmpty;
   if (entry.aspect === "counter") {
     const { parts, amount, removed } = entry;
     return parts.length > 0 && amount === 0 && removed.length === 0 && liveParts(entry, place).length === 0;
@@ -125,9 +127,9 @@ function wasAlsoMadeByPeer({ aspect, own, value, written }: CellEntry, cell: Cel
 
 /**
  * Finds the list elements that a step has inserted, and follows them to the copies that any user's undo has made of
- * them. `gone` has the elements that are deleted and have no copy yet. The results are read-only.
+ * them. The results are read-only.
  */
-export function insertedNow({ inserted, retracted }: ListEntry, place: Place): Record<"visible" | "gone", DotContext> {
+function insertedNow({ inserted, retracted }: ListEntry, place: Place): Inserted {
   const { copies, deleted } = place.get<OriginList<Content>>();
   if (!deleted.intersects(inserted)) return { visible: inserted, gone: NO_DOTS };
   const all = inserted.without(retracted);
@@ -143,6 +145,6 @@ export function insertedNow({ inserted, retracted }: ListEntry, place: Place): R
       all.addRange(actor, low + shift, high + shift);
       ranges.push({ actor, counter: low + shift, length: high - low + 1 });
     }
-  const visible = all.without(deleted);
-  return { visible, gone: all.sharedWith(deleted).without(copied) };
+  const uncopied = all.without(copied);
+  return { visible: all.without(deleted), gone: deleted.intersects(uncopied) ? uncopied.sharedWith(deleted) : NO_DOTS };
 }

@@ -10,7 +10,7 @@ import { gCounter } from "../types/counters.ts";
 import type { MvOp, MvStore } from "../types/mv-store.ts";
 import { CANCELS } from "../types/registers.ts";
 import { type Cell, cellOf, type Fallback, fallbackOf, isKept, KEPT, nameOf, ownClockOf } from "./cell.ts";
-import { type Direction, insertedNow, isBlocked, showsItem, type Task } from "./plan.ts";
+import { type Direction, type Inserted, isBlocked, showsItem, type Task } from "./plan.ts";
 import { type Renaming, SHARED } from "./renamed-dots.ts";
 import type { CellEntry, CounterEntry, Entry, KeyEntry, ListEntry, Step } from "./step.ts";
 import { inPlaceOfHolders, isCreatedBy, isEmptyItem, liveParts, netAdditions, ownAdditions, partOf } from "./step.ts";
@@ -32,6 +32,7 @@ type Site = {
   readonly part: string;
   /** The entry's cell, if the plan has one that is still current. */
   readonly cell: Cell | null;
+  readonly inserted: Inserted | null;
   readonly renamings: Renaming[];
   readonly rest: Map<string, Entry>;
   /**
@@ -67,11 +68,11 @@ export function revert(
   const reverted: Task[] = [];
   let isEffective = false;
   const run = (task: Task): void => {
-    const { entry, place, part } = task;
+    const { entry, place, part, inserted } = task;
     // What the plan has looked up is still current for the first entry.
     const isFirst = reverted.length === 0;
     const cell = isFirst ? task.cell : null;
-    const outcome = revertEntry(entry, { step, place, part, cell, renamings, rest, isFallback });
+    const outcome = revertEntry(entry, { step, place, part, cell, inserted, renamings, rest, isFallback });
     if (typeof outcome !== "boolean") obstacles.push({ place, ...outcome });
     else if (outcome && !isEffective) isEffective = isFirst ? task.isShown : place.isShown();
     reverted.push(task);
@@ -138,11 +139,11 @@ function revertEntry(entry: Entry, site: Site): Outcome {
   return entry.aspect === "key" ? revertKey(entry, site) : revertCell(entry, site);
 }
 
-function revertList(entry: ListEntry, { place, part, rest }: Site): Outcome {
-  const { family, type } = place.shape as ListShape;
-  if (family !== "origin") return { obstacle: `the type ${type.name} keeps no place for deleted elements` };
+function revertList(entry: ListEntry, { place, part, inserted, rest }: Site): Outcome {
+  const { type } = place.shape as ListShape;
+  if (inserted === null) return { obstacle: `the type ${type.name} keeps no place for deleted elements` };
   const { deleted } = entry;
-  const { visible, gone } = insertedNow(entry, place);
+  const { visible, gone } = inserted;
   if (!visible.isEmpty) place.emit({ kind: "delete", ranges: rangesOf(visible) }, true);
   for (let i = 0; i < deleted.length; i++) reinsert(deleted[i]!, place);
   if (!gone.isEmpty) rest.set(part, { ...entry, inserted: gone, retracted: new DotContext(), deleted: [] });
@@ -204,7 +205,8 @@ function revertCell(entry: CellEntry, site: Site): Outcome {
       ? cell.write(entry.value, fallback)
       : withdraw({ ...entry, own }, cell, fallback, copies);
   const after = cellOf(target);
-  renamings.push({ part, from: entry.replaced, to: after.writes.filter((name) => !others.includes(name)) });
+  const to = others.length === 0 ? after.writes : after.writes.filter((name) => !others.includes(name));
+  renamings.push({ part, from: entry.replaced, to });
   // Withdrawing a write that changed nothing can have an effect too: a concurrent write may now win, or an item whose
   // creator has undone its creation may have lost its last claim.
   return outcome || (entry.aspect !== "slot" && !cell.isEqual(after.value, cell.value));
