@@ -60,6 +60,7 @@ function freeze(value: unknown, depth: number): boolean {
 }
 
 function canonical(value: unknown, path: readonly (string | number)[]): string {
+  if (typeof value === "boolean" || Number.isFinite(value)) return `${value}`;
   const found = nonJsonName(value);
   if (found !== null) refuse(path, found);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);

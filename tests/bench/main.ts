@@ -12,7 +12,7 @@ import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
 import { benchDocumentSync } from "./crdt/document-sync.ts";
 import { benchDocuments } from "./crdt/documents.ts";
-import { benchDocumentGrowth } from "./crdt/growth.ts";
+import { benchDocumentGrowth, benchLargeDocuments } from "./crdt/growth.ts";
 import { benchCrdtScale } from "./crdt/scale.ts";
 import { benchEngines } from "./engines.ts";
 import { benchExplanations } from "./explanations.ts";
@@ -84,6 +84,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["crdt-documents", benchDocuments],
   ["crdt-sync", benchDocumentSync],
   ["crdt-growth", benchDocumentGrowth],
+  ["crdt-large", benchLargeDocuments],
   ["crdt", benchCrdt],
   ["crdt-scale", benchCrdtScale],
   ["engines", benchEngines],

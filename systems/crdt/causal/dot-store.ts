@@ -39,8 +39,8 @@ export type DotStore<T, O> = {
   apply(store: T, seen: DotContext, op: O): void;
   /** Returns the store part of an operation's delta. The delta's causal context is just the operation's dot. */
   deltaOf(op: O): T;
-  /** Visits the live dots. A dot of a nested value may be visited more than once. */
-  forEachLive(store: T, visit: (actor: Actor, counter: number) => void): void;
+  /** Visits the live dots, some of them more than once. It may skip those that are not in `among`, if that is given. */
+  forEachLive(store: T, visit: (actor: Actor, counter: number) => void, among?: DotContext): void;
   /** Validates the parts of an operation other than its dot. */
   validateOp(store: T, seen: DotContext, op: O): Violation | null;
   /** Validates a merge. `seen` is the context of `store`; only dots in it can conflict. */
@@ -197,6 +197,8 @@ export function seenButNotLive(theirs: Clock, mine: Clock | undefined, seen: Dot
 /** An index from each live dot to the key that holds it. It detects a dot that was used for two different updates. */
 export class DotOwners<K> {
   readonly #owners: Map<Actor, Map<number, K>> = new Map();
+  /** The number of dots. */
+  size = 0;
 
   add(dots: Clock, key: K): void {
     for (const { actor, counter } of dots.entries) this.set(actor, counter, key);
@@ -205,11 +207,8 @@ export class DotOwners<K> {
   set(actor: Actor, counter: number, key: K): void {
     let counters = this.#owners.get(actor);
     if (counters === undefined) this.#owners.set(actor, (counters = new Map()));
-    counters.set(counter, key);
-  }
-
-  delete(actor: Actor, counter: number): void {
-    this.#owners.get(actor)?.delete(counter);
+    this.size -= counters.size;
+    this.size += counters.set(counter, key).size;
   }
 
   get(actor: Actor, counter: number): K | undefined {

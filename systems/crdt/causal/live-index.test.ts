@@ -1,10 +1,10 @@
-/** The index of live dots equals a scan of the collection, after any operations and merges. */
+/** The index of live dots finds what a scan of the collection finds, after any operations and merges. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { crdtMap } from "../types/or-map.ts";
 import { orSet } from "../types/or-set.ts";
 import { integerCodec } from "../value-codec.ts";
-import { contextOf, holdersOf, liveDotsOf } from "./live-index.ts";
+import { contextOf, holdersOf } from "./live-index.ts";
 
 const SIZE = 60;
 const set = orSet(integerCodec);
@@ -22,24 +22,22 @@ const SUBJECTS = {
   },
 };
 const action = fc.record({
-  kind: fc.constantFrom("add", "add", "remove", "removeInside", "merge", "check"),
+  kind: fc.constantFrom("add", "add", "remove", "removeInside", "merge", "check", "overwrite"),
   at: fc.nat(1),
   key: fc.oneof(fc.nat(3), fc.nat(SIZE + 5)),
   member: fc.nat(2),
   sendsDelta: fc.boolean(),
 });
 
-function rangesOf(context) {
-  const ranges = [];
-  context.forEachRange((...range) => ranges.push(range));
-  return ranges;
-}
-
-function check(type, { seen, store }) {
-  const scanned = contextOf((visit) => type.store.forEachLive(store, visit));
-  expect(rangesOf(liveDotsOf(store.entries, type.store.nested))).toEqual(rangesOf(scanned));
-  const holders = [...store.entries].filter(([, { adds, updates }]) => !(adds ?? updates).isEmpty).map(([id]) => id);
-  expect(new Set(holdersOf(store.entries, type.store.nested, seen).keys())).toEqual(new Set(holders));
+function check(type, { store }) {
+  for (const [id, entry] of store.entries) {
+    const alone = { entries: new Map([[id, entry]]) };
+    type.store.forEachLive(alone, (actor, counter) => {
+      const dot = contextOf((visit) => visit(actor, counter));
+      const holders = [...holdersOf(store.entries, type.store.nested, dot).keys()];
+      if (holders.length !== 1 || holders[0] !== id) expect(holders).toEqual([id]);
+    });
+  }
 }
 
 test.each(Object.entries(SUBJECTS))("the index of a %s follows every change", (_name, { type, add, removeInside }) => {
@@ -52,6 +50,9 @@ test.each(Object.entries(SUBJECTS))("the index of a %s follows every change", (_
       for (const { kind, at, key, member, sendsDelta } of actions) {
         const [state, other] = [states[at], states[1 - at]];
         if (kind === "check") check(type, state);
+        // So many new dots make the index drop the removed ones.
+        else if (kind === "overwrite")
+          for (let i = 0; i < SIZE; i++) type.apply(state, add(state, `actor ${at}`, (key + i) % 5, member));
         else if (kind === "merge") type.merge(state, other);
         else {
           const removal = kind === "remove" ? type.remove(state.store, key) : removeInside(state, key, member);

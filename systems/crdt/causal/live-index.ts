@@ -1,15 +1,18 @@
 /**
- * An index of the live dots of a set or a map. It avoids a scan of all entries when a replica validates a redelivered
- * update, merges a removal, or finds the removed dots for a peer. It is built on first use, and is not saved.
+ * An index from the live dots of a set or a map, at any depth, to their keys. It avoids a scan of all entries when a
+ * replica validates a redelivered update, merges a removal, or finds the removed dots for a peer. It is not saved.
+ *
+ * The index learns of new dots, but not of removed ones, so callers must check the entries that it finds. In return, a
+ * change inside a large value costs no walk over that value.
  */
 import type { ValueKey } from "../value-codec.ts";
 import type { Violation } from "../violation.ts";
-import type { Actor, Clock, Dot } from "./clock.ts";
+import type { Actor, Clock } from "./clock.ts";
 import { DotContext } from "./dot-context.ts";
 import { DotOwners } from "./dot-store.ts";
 
 /** An entry of a set or of a map. */
-type Entry = { readonly adds: Clock } | { readonly updates: Clock; readonly value: unknown };
+export type Entry = { readonly adds: Clock } | { readonly updates: Clock; readonly value: unknown };
 type Entries = ReadonlyMap<ValueKey, Entry>;
 type Visit = (actor: Actor, counter: number) => void;
 /** The CRDT type of a map's values, through which their live dots are visited. Undefined for a set. */
@@ -17,49 +20,60 @@ type Nested = { forEachLive(store: never, visit: Visit): void } | undefined;
 
 type Index = {
   readonly nested: Nested;
-  readonly live: DotContext;
   readonly owners: DotOwners<ValueKey>;
-  /** The keys that may have changed since `live` and `owners` were updated, each with its dots before the change. */
-  readonly changed: Map<ValueKey, Dot[]>;
+  /** The index is built again when it has more dots than this, which drops the removed ones. */
+  readonly sizeMax: number;
 };
 
-/** The index is used only if a collection has more than this many entries for each changed entry. */
-const ENTRIES_PER_CHANGE = 16;
+/** A collection with at most this many entries is scanned. */
+const SCANNED_MAX = 16;
 const INDEXES = new WeakMap<Entries, Index>();
 
-/** Notifies the index of a change. Call it before an entry is added or removed, and before any dot in it changes. */
-export function beforeChange(entries: Entries, id: ValueKey): void {
-  const index = INDEXES.get(entries);
-  if (index === undefined || index.changed.has(id)) return;
-  if (2 * index.changed.size > entries.size) INDEXES.delete(entries);
-  else index.changed.set(id, dotsOf(entries.get(id), index.nested));
+/** Tells the collection's index, if it has one, of a new dot. Call it before the dot is added to the entry `id`. */
+export function noteDot(entries: Entries, id: ValueKey, actor: Actor, counter: number): void {
+  openIndex(entries)?.owners.set(actor, counter, id);
 }
 
-/** True if a change of `count` entries is so small that the index is faster than a scan of all entries. */
-export function isWorthIndexing(entries: Entries, count: number): boolean {
-  return entries.size > ENTRIES_PER_CHANGE * (count + 1);
+/** Like `noteDot`, for the dots that a merge of the entry `theirs` can add to a collection whose context is `seen`. */
+export function noteMerge(entries: Entries, id: ValueKey, theirs: Entry, seen: DotContext): void {
+  const index = openIndex(entries);
+  if (index === undefined) return;
+  forEachDot(
+    theirs,
+    index.nested,
+    (actor, counter) => seen.has(actor, counter) || index.owners.set(actor, counter, id),
+  );
 }
 
-/** Returns a collection's live dots, at any depth. The result is read-only, and valid until the collection changes. */
-export function liveDotsOf(entries: Entries, nested: Nested): DotContext {
-  return indexOf(entries, nested).live;
+/** Builds the index of a large collection now, instead of on its first use. */
+export function keepIndexed(entries: Entries, nested: Nested): void {
+  if (entries.size > SCANNED_MAX) indexOf(entries, nested);
 }
 
-/** Returns the entries that have a live dot in `dots`, at any depth. */
+/** Lets `copy` use the index of `original`. Both must have the same live dots, and a later dot must have one key. */
+export function shareIndex(original: Entries, copy: Entries): void {
+  const index = INDEXES.get(original);
+  if (index !== undefined) INDEXES.set(copy, index);
+}
+
+/**
+ * Returns a superset of the entries that have a live dot in `dots`, at any depth. It is `entries` itself if a scan is
+ * cheaper than a lookup of each dot.
+ */
 export function holdersOf<E extends Entry>(
   entries: ReadonlyMap<ValueKey, E>,
   nested: Nested,
   dots: DotContext,
-): Map<ValueKey, E> {
-  const { live, owners } = indexOf(entries, nested);
+): ReadonlyMap<ValueKey, E> {
+  if (entries.size <= SCANNED_MAX || dots.hasMoreThan(entries.size / 2)) return entries;
+  const { owners } = indexOf(entries, nested);
   const holders = new Map<ValueKey, E>();
   dots.forEachRange((actor, low, high) => {
-    const bounds = live.within(actor, low, high);
-    for (let i = 0; i < bounds.length; i += 2)
-      for (let counter = bounds[i]!; counter <= bounds[i + 1]!; counter++) {
-        const id = owners.get(actor, counter)!;
-        holders.set(id, entries.get(id)!);
-      }
+    for (let counter = low; counter <= high; counter++) {
+      const id = owners.get(actor, counter);
+      const entry = id === undefined ? id : entries.get(id);
+      if (entry !== undefined) holders.set(id!, entry);
+    }
   });
   return holders;
 }
@@ -70,7 +84,13 @@ export function holdersOf<E extends Entry>(
  */
 export function findConflict(entries: Entries, nested: Nested, id: ValueKey, dots: Clock): Violation | null {
   if (dots.isEmpty) return null;
-  return indexOf(entries, nested).owners.conflict(dots, id, (key) => clockOf(entries.get(key)!));
+  if (entries.size <= SCANNED_MAX) {
+    const owners = new DotOwners<ValueKey>();
+    for (const [key, entry] of entries) owners.add(clockOf(entry), key);
+    return owners.conflict(dots, id);
+  }
+  const liveOf = (key: ValueKey): Clock | undefined => (entries.has(key) ? clockOf(entries.get(key)!) : undefined);
+  return indexOf(entries, nested).owners.conflict(dots, id, liveOf);
 }
 
 /** Returns the dots that `forEach` visits, in any order, as a context. */
@@ -83,44 +103,24 @@ export function contextOf(forEach: (visit: Visit) => void): DotContext {
 }
 
 function indexOf(entries: Entries, nested: Nested): Index {
-  const index = INDEXES.get(entries) ?? build(entries, nested);
-  const { live, owners, changed } = index;
-  if (changed.size === 0) return index;
-  for (const [id, before] of changed) {
-    for (const { actor, counter } of before) owners.delete(actor, counter);
-    forEachDot(entries.get(id), nested, (actor, counter) => {
-      owners.set(actor, counter, id);
-      if (!live.has(actor, counter)) live.add(actor, counter);
-    });
-    for (const { actor, counter } of before) if (owners.get(actor, counter) === undefined) live.delete(actor, counter);
-  }
-  changed.clear();
-  return index;
+  return INDEXES.get(entries) ?? build(entries, nested);
+}
+
+/** Returns the collection's index, if it has one, with room for more dots. */
+function openIndex(entries: Entries): Index | undefined {
+  const index = INDEXES.get(entries);
+  return index === undefined || index.owners.size <= index.sizeMax ? index : build(entries, index.nested);
 }
 
 function build(entries: Entries, nested: Nested): Index {
   const owners = new DotOwners<ValueKey>();
-  const live = contextOf((visit) =>
-    entries.forEach((entry, id) => {
-      forEachDot(entry, nested, (actor, counter) => {
-        owners.set(actor, counter, id);
-        visit(actor, counter);
-      });
-    }),
-  );
-  const index = { nested, live, owners, changed: new Map() };
+  for (const [id, entry] of entries) forEachDot(entry, nested, (actor, counter) => owners.set(actor, counter, id));
+  const index = { nested, owners, sizeMax: 2 * owners.size + SCANNED_MAX };
   INDEXES.set(entries, index);
   return index;
 }
 
-function dotsOf(entry: Entry | undefined, nested: Nested): Dot[] {
-  const dots: Dot[] = [];
-  forEachDot(entry, nested, (actor, counter) => dots.push({ actor, counter }));
-  return dots;
-}
-
-function forEachDot(entry: Entry | undefined, nested: Nested, visit: Visit): void {
-  if (entry === undefined) return;
+function forEachDot(entry: Entry, nested: Nested, visit: Visit): void {
   clockOf(entry).forEach(visit);
   if ("adds" in entry) return;
   nested!.forEachLive(entry.value as never, (actor, counter) => {

@@ -192,7 +192,7 @@ function readDelta(reader: ByteReader, schema: Schema, actors: ReturnType<typeof
   const unmarked = Clock.read(reader);
   if (!actors.version.covers(unmarked)) reader.fail("an unmarked update is one that the state lacks.");
   const state = schema.named.readState(reader);
-  const marks = Marks.read(reader, schema.shape, state, actors.version);
+  const marks = Marks.read(reader, schema.shape, state, actors.version, actors.base.isEmpty);
   return { ...actors, unmarked, state, marks };
 }
 

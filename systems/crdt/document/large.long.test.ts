@@ -45,6 +45,17 @@ const SHAPES = {
     (it, key, random) => it.at(random.pick(["all", key])).add(`${random.below(SIZE)}`),
     (it, key, random) => (random.below(2) === 0 ? it.delete(key) : it.at("all").delete(key)),
   ],
+  "maps in a map": [
+    crdtMap(textCodec, crdtMap(textCodec, crdt.counter.store).store),
+    (it, key, random) =>
+      repeat(8, () =>
+        it
+          .at(random.pick(["all", "all", key]))
+          .at(`${random.below(SIZE)}`)
+          .add(1),
+      ),
+    (it, key, random) => (random.below(2) === 0 ? it.delete(key) : it.at("all").delete(key)),
+  ],
   text: [
     fugueText,
     (it, key, random) => it.insert(random.between(0, it.length), `${key} `),
@@ -78,6 +89,12 @@ test.each(Object.entries(SHAPES))(
           else random.pick([add, change])(document.fields.it, `${random.below(SIZE + 10)}`, random);
           history.endStep();
         });
+        // An update that fails must leave no trace in what the draft shares with the committed state.
+        const failing = ({ it }) => {
+          for (const edit of [add, change]) edit(it, `${random.below(SIZE)}`, random);
+          throw new Error("Rolled back.");
+        };
+        if (random.below(4) === 0) expect(() => document.update(failing)).toThrow("Rolled back.");
         const source = random.pick(devices).document;
         const whole = load(document.save());
         whole.receive(source.save());
@@ -127,6 +144,40 @@ test.each(Object.entries(SHAPES).slice(0, 2))("a catch-up visits only what has c
   spy.mockRestore();
   expect(away.read()).toEqual(writer.read());
   expect(visits).toBeLessThan(40);
+});
+
+const flags = crdtMap(textCodec, crdt.enableWinsFlag.store);
+/** For each collection: its type, and the functions that write and delete a key. */
+const KEYED = {
+  set: [orSet(textCodec), (it, key) => it.add(key), (it, key) => it.delete(key)],
+  map: [flags, (it, key) => it.at(key).set(true), (it, key) => it.delete(key)],
+  "nested map": [
+    crdtMap(textCodec, flags.store),
+    (it, key) => it.at("all").at(key).set(true),
+    (it, key) => it.at("all").delete(key),
+  ],
+};
+
+test.each(Object.entries(KEYED))("even the first edit and catch-up visit few keys: %s", (_, [it, write, remove]) => {
+  const [type, options] = [crdtRecord({ it }), { logBytesMax: 0 }];
+  const writer = new CrdtDocument(type, options);
+  writer.update((fields) => repeat(4_000, (i) => write(fields.it, `${i % 2_000}`)));
+  const away = CrdtDocument.load(type, writer.save(), options);
+  const copy = follow(away);
+  // Each key has a clock, and these are the methods through which a scan or a copy reads it.
+  const spies = ["forEach", "some", "copy", "joinLive"].map((name) => vi.spyOn(crdt.Clock.prototype, name));
+  for (const [from, to] of [
+    [writer, away],
+    [away, writer],
+  ]) {
+    write(from.fields.it, `${from === writer ? 1 : 2}`);
+    remove(from.fields.it, `${from === writer ? 3 : 4}`);
+    to.receive(from.changesSince(to.version()));
+  }
+  const visits = spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
+  for (const spy of spies) spy.mockRestore();
+  expect([away.read(), copy].map(canonical)).toEqual([writer.read(), writer.read()].map(canonical));
+  expect(visits).toBeLessThan(500);
 });
 
 test("a snapshot that is taken late ignores what observers did to their patches, and edits after stop", () => {

@@ -18,9 +18,10 @@ import { sortedKeys } from "../types/sorted-keys.ts";
 import { generationOf, isStillErased } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
+import { presentFields } from "./named-fields.ts";
 import { RecentKeys } from "./recent-keys.ts";
 import { Removals } from "./removals.ts";
-import { removedByMerge, trackedDotsOf } from "./removed-dots.ts";
+import { indexDots, removedByMerge, removedFromLarge, trackedDotsOf } from "./removed-dots.ts";
 import type { ListOp, Shape } from "./shape.ts";
 
 /**
@@ -51,6 +52,7 @@ const BYTES_MAX = 1e12;
 const SCANNED_MAX = 16;
 /** A value with at most this many dots gets no `Removals`, because it costs little to send all that were removed. */
 const FEW_DOTS = 4;
+const NO_IDS: readonly ValueKey[] = [];
 
 /**
  * A node of the change index, a tree that mirrors a document's state. Each node records which updates changed one
@@ -110,6 +112,7 @@ export class Marks {
         break;
       default:
         this.#recordKeyed(shape, entriesOf(shape, state)!, op, cause);
+        if (this.#recent !== null) indexDots(shape, state);
         return;
     }
     this.changed.raiseTo(cause.dot);
@@ -271,6 +274,7 @@ export class Marks {
     }
     if (this.#recent !== null) this.#addRecent(news);
     else if (this.#isLarge(shape)) this.#sortChildren();
+    indexDots(shape, state);
     // Delete the child nodes of removed keys, but only once they are the majority. Until then they do no harm, because
     // they are never encoded.
     const entries = entriesOf(shape, state);
@@ -283,25 +287,36 @@ export class Marks {
    * avoid repeating its key.
    */
   write(writer: ByteWriter, shape: Shape, state: unknown): void {
-    const ids = this.children === null ? [] : idsOf(shape, state);
-    const count = ids.filter((id) => this.children!.has(id)).length;
-    writer.uint(4 * count + (this.spans === null ? 0 : 2) + (this.changed.isEmpty ? 0 : 1));
-    if (!this.changed.isEmpty) this.changed.write(writer);
-    if (this.spans !== null) writeSpans(writer, this.spans);
-    let skipped = 0;
-    for (const id of ids) {
-      const child = this.children!.get(id);
-      skipped += 1;
+    const ids = this.children === null ? NO_IDS : idsOf(shape, state);
+    const children = ids.map((id) => this.children!.get(id));
+    let count = 0;
+    for (let i = 0; i < children.length; i++) if (children[i] !== undefined) count += 1;
+    this.#writeOwn(writer, count);
+    for (let i = 0, next = 0; i < children.length; i++) {
+      const child = children[i];
       if (child === undefined) continue;
-      const part = partOf(shape, state, id)!;
-      writer.uint(skipped - 1);
-      child.write(writer, part.shape, part.state);
-      skipped = 0;
+      writer.uint(i - next);
+      next = i + 1;
+      // Most nodes are leaves, whose state need not be looked up.
+      if (child.children === null) child.#writeOwn(writer, 0);
+      else {
+        const part = partOf(shape, state, ids[i]!)!;
+        child.write(writer, part.shape, part.state);
+      }
     }
   }
 
-  /** Decodes the change index that describes `state`. Fails if the index names an update that is not in `version`. */
-  static read(reader: ByteReader, shape: Shape, state: unknown, version: Clock): Marks {
+  #writeOwn(writer: ByteWriter, childCount: number): void {
+    writer.uint(4 * childCount + (this.spans === null ? 0 : 2) + (this.changed.isEmpty ? 0 : 1));
+    if (!this.changed.isEmpty) this.changed.write(writer);
+    if (this.spans !== null) writeSpans(writer, this.spans);
+  }
+
+  /**
+   * Decodes the change index that describes `state`. Fails if the index names an update that is not in `version`. A state
+   * that `isWhole` may become a document's own, so what its catch-ups need is prepared too.
+   */
+  static read(reader: ByteReader, shape: Shape, state: unknown, version: Clock, isWhole: boolean): Marks {
     const marks = new Marks();
     const header = reader.uint("the header of a mark");
     if (header % 2 === 1) marks.changed = Clock.read(reader);
@@ -312,9 +327,13 @@ export class Marks {
       at += 1 + reader.uint("the position of a mark");
       const id = ids[at] ?? reader.fail("a mark belongs to no value.");
       const part = partOf(shape, state, id)!;
-      (marks.children ??= new Map()).set(id, Marks.read(reader, part.shape, part.state, version));
+      (marks.children ??= new Map()).set(id, Marks.read(reader, part.shape, part.state, version, isWhole));
     }
     if (marks.#isLarge(shape)) marks.#recent = new RecentKeys(version);
+    if (!isWhole) return marks;
+    indexDots(shape, state);
+    const removed = removedFromLarge(shape, state);
+    if (removed !== null) marks.removals = new Removals(marks.#removers(shape), removed);
     return marks;
   }
 }
@@ -341,7 +360,7 @@ function entriesOf(shape: Shape, state: unknown): Entries | null {
 /** Returns the field names of a record, or the keys of a collection, in sorted order. */
 function idsOf(shape: Shape, state: unknown): readonly ValueKey[] {
   if (shape.kind !== "record") return sortedKeys(entriesOf(shape, state) ?? new Map());
-  return shape.sortedFields.filter((field) => (state as RecordState)[field] !== undefined);
+  return presentFields(shape.sortedFields, state as RecordState);
 }
 
 /** The shape of a value that has no parts, such as a set's member. */

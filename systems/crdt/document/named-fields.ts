@@ -11,6 +11,13 @@ import { isContainer, withInner } from "./container.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
 
+/** Returns those of a record's `names` that `state` has a value for. A whole state needs no new array. */
+export function presentFields(names: readonly string[], state: RecordState): readonly string[] {
+  for (let i = 0; i < names.length; i++)
+    if (state[names[i]!] === undefined) return names.filter((name) => state[name] !== undefined);
+  return names;
+}
+
 /** Returns a variant of `type` whose records, at any depth, encode the names of their fields. */
 export function withNamedFields(type: AnyType): AnyType {
   if (isContainer(type)) return withInner(type, withNamedFields(type.inner));
@@ -20,7 +27,7 @@ export function withNamedFields(type: AnyType): AnyType {
   // Intern the field names of decoded operations, because a freshly decoded string is slow as a property key.
   const interned = new Map(names.map((name) => [name, name]));
   const blank: RecordState = Object.fromEntries(names.map((name) => [name, undefined]));
-  const namesIn = (state: RecordState): string[] => names.filter((name) => state[name] !== undefined);
+  const namesIn = (state: RecordState): readonly string[] => presentFields(names, state);
   const record = crdtRecord(Object.fromEntries(fields));
   const named: typeof record = {
     ...record,

@@ -6,7 +6,7 @@
 import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
-import { contextOf } from "../causal/live-index.ts";
+import { type Entry, holdersOf } from "../causal/live-index.ts";
 import { IdentifierList } from "../lists/identifier-list.ts";
 import { MovableList } from "../lists/movable-state.ts";
 import type { OriginList } from "../lists/origin-list.ts";
@@ -19,7 +19,7 @@ import { type AnyTable, tableOf } from "./container.ts";
 import { isErasureActor } from "./erasure.ts";
 import { cutToFootprint, type Footprint } from "./footprint.ts";
 import { Marks } from "./marks.ts";
-import { forEachLive, liveDotsIn } from "./removed-dots.ts";
+import { liveDotsIn } from "./removed-dots.ts";
 import type { AnyMap, MovableShape, Shape, TableShape } from "./shape.ts";
 
 const NO_MARKS = new Marks();
@@ -56,11 +56,12 @@ export function cut(shape: Shape, state: unknown, marks: Marks, footprint?: Foot
       const { seen, store } = state as Causal<unknown>;
       const part = cutStore(shape.inner, store, marks, new Clock());
       // The delta's causal context has the removed dots, and only those live dots that the delta contains.
-      let dots = (marks.removals?.among(seen) ?? seen).without(liveDotsIn(shape.inner, store));
-      dots.merge(contextOf((visit) => forEachLive(shape.inner, part, visit)));
+      const named = marks.removals?.among(seen) ?? seen;
+      let dots = named.without(liveDotsIn(shape.inner, store, named));
+      dots.merge(liveDotsIn(shape.inner, part));
       if (marks.spans === null) {
         const erasures = new DotContext();
-        seen.forEachRange((actor, _low, high) => isErasureActor(actor) && erasures.addRange(actor, 1, high));
+        dots.forEachRange((actor, _low, high) => isErasureActor(actor) && erasures.addRange(actor, 1, high));
         if (!erasures.isEmpty) dots = dots.without(erasures);
       }
       return { seen: dots, store: part };
@@ -141,7 +142,10 @@ function cutStore(shape: Shape, store: unknown, marks: Marks, kept: Clock): unkn
   if (shape.kind !== "set" && shape.kind !== "map") return store;
   const { entries, deferred } = store as OrSetStore<unknown> | AnyMap;
   const part = new Map<ValueKey, unknown>();
-  for (const id of (kept.isEmpty ? marks.children : entries)?.keys() ?? []) {
+  const keptDots = new DotContext();
+  for (const { actor, counter } of kept.entries) keptDots.add(actor, counter);
+  const holders = holdersOf<Entry>(entries, shape.type.store.nested, keptDots);
+  for (const id of new Set([...(marks.children?.keys() ?? []), ...holders.keys()])) {
     const entry = entries.get(id);
     if (entry === undefined) continue;
     const dots = "adds" in entry ? entry.adds : entry.updates;

@@ -4,12 +4,13 @@
  */
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
+import { holdersOf } from "../causal/live-index.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import type { MovableList } from "../lists/movable-state.ts";
 import { arrivedIn, deletedOnlyIn } from "../lists/origin-changes.ts";
 import { rankOf } from "../types/member-order.ts";
 import { entriesHolding, type MapOp } from "../types/or-map.ts";
-import { membersHolding, type OrSetOp, type OrSetStore } from "../types/or-set.ts";
+import type { OrSetOp, OrSetStore } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
 import { generationOf, type TableOp } from "../types/table.ts";
 import { compareKeys, copyOut, type ValueKey } from "../value-codec.ts";
@@ -139,7 +140,7 @@ function diffStores(shape: Shape, before: unknown, after: unknown, out: PatchWri
 
 function diffMaps({ type, inner }: MapShape, before: AnyMap, after: AnyMap, out: PatchWriter, merge: StoreMerge): void {
   const theirs = merge.theirs as AnyMap | undefined;
-  const holders = entriesHolding(type.store.nested!, before, merge.dots, theirs?.entries.size ?? 0).map(([id]) => id);
+  const holders = entriesHolding(type.store.nested!, before, merge.dots).map(([id]) => id);
   const ids = [...new Set([...namedIn(theirs), ...holders])].sort(compareKeys);
   const valueIn = ({ entries }: AnyMap, id: ValueKey): unknown =>
     entries.get(id)?.updates.isEmpty === false ? entries.get(id)!.value : undefined;
@@ -211,7 +212,7 @@ function watchSet({ codec }: SetShape, { entries }: AnySet, op: OrSetOp<unknown>
 function diffSets({ codec }: SetShape, before: AnySet, after: AnySet, out: PatchWriter, merge: StoreMerge): void {
   const changed = new Set<ValueKey>();
   const named = namedIn(merge.theirs as AnySet | undefined);
-  for (const ids of [named, membersHolding(before, merge.dots, named.length).keys()])
+  for (const ids of [named, holdersOf(before.entries, undefined, merge.dots).keys()])
     for (const id of ids) if (before.entries.has(id) !== after.entries.has(id)) changed.add(id);
   let growth = 0;
   for (const id of [...changed].sort(compareKeys)) {

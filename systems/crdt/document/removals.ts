@@ -32,11 +32,14 @@ const LOOSE_RANGES = 64;
 export class Removals {
   /** The updates that have changed the value before the records began. */
   readonly #earlier: Clock;
+  /** The dots that those updates have removed, or null if they are not known. */
+  readonly #removedEarlier: readonly DotRange[] | null;
   // Invariant: each actor's batches are in ascending order of `sequence`.
   readonly #batches: Map<Actor, Batch[]> = new Map();
 
-  constructor(earlier: Clock) {
+  constructor(earlier: Clock, removedEarlier: readonly DotRange[] | null = null) {
     this.#earlier = earlier;
+    this.#removedEarlier = removedEarlier;
   }
 
   /** Records the dots that the actor's updates up to `sequence` have removed. */
@@ -49,8 +52,9 @@ export class Removals {
 
   /** Returns the records of the updates that `version` lacks, or null if some of those updates were not recorded. */
   since(version: Clock): Removals | null {
-    if (!version.covers(this.#earlier)) return null;
-    const news = new Removals(version);
+    const isRecent = version.covers(this.#earlier);
+    if (!isRecent && this.#removedEarlier === null) return null;
+    const news = new Removals(version, isRecent ? null : this.#removedEarlier);
     for (const [actor, batches] of this.#batches) {
       const have = version.get(actor);
       const first = batches.findLastIndex(({ sequence }) => sequence <= have) + 1;
@@ -62,7 +66,7 @@ export class Removals {
   /** Returns those recorded dots that are also in `dots`. */
   among(dots: DotContext): DotContext {
     // The batches of a merged state share one array among all their actors.
-    const all = new Set<Batch["ranges"]>();
+    const all = new Set([this.#removedEarlier ?? []]);
     for (const batches of this.#batches.values()) for (const { ranges } of batches) all.add(ranges);
     return unionOf(all).sharedWith(dots);
   }

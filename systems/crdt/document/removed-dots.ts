@@ -6,7 +6,7 @@
 import type { Actor } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
-import { contextOf, isWorthIndexing, liveDotsOf } from "../causal/live-index.ts";
+import { contextOf, keepIndexed } from "../causal/live-index.ts";
 import type { IdentifierList } from "../lists/identifier-list.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import { firstSlotOf, type MovableList } from "../lists/movable-state.ts";
@@ -26,6 +26,8 @@ type Keyed = OrSetStore<unknown> | AnyMap;
 
 /** If an incoming set or map has at most this many dots, all are recorded, without a search for those already gone. */
 const FEW_INCOMING = 4;
+/** Up to this many dots, a set or map is scanned for its removed dots whenever a peer needs all of them. */
+const SCANNED_DOTS_MAX = 256;
 
 /**
  * Returns the dots that a value keeps track of, among which a partial state names the removed ones. Returns null for a
@@ -88,7 +90,7 @@ export function removedByMerge(shape: Shape, before: unknown, theirs: unknown): 
   if (shape.kind === "causal") {
     const [store, part] = [(before as Causal<Keyed>).store, (theirs as Causal<Keyed>).store];
     const ranges = incoming.hasMoreThan(FEW_INCOMING)
-      ? [incoming.without(known), incoming.sharedWith(liveDotsIn(shape.inner, store))].flatMap(rangesOf)
+      ? [incoming.without(known), liveDotsIn(shape.inner, store, incoming)].flatMap(rangesOf)
       : rangesOf(incoming);
     forEachShared(shape.inner, store, part, (actor, counter) => ranges.push({ actor, counter, length: 1 }));
     return ranges.length > FEW_INCOMING ? rangesOf(unionOf([ranges])) : ranges;
@@ -113,16 +115,27 @@ function forEachShared(shape: Shape, store: Keyed, theirs: Keyed, visit: Visit):
   }
 }
 
-/** Returns the live dots of a dot store, at any depth. The result is read-only, and valid until the store changes. */
-export function liveDotsIn(shape: Shape, store: unknown): DotContext {
-  if (isKeyed(shape) && isWorthIndexing((store as Keyed).entries, 0))
-    return liveDotsOf((store as Keyed).entries, shape.type.store.nested);
-  return contextOf((visit) => forEachLive(shape, store, visit));
+/** Returns the live dots of a dot store, at any depth. With `among`, it returns only those that are in that context. */
+export function liveDotsIn(shape: Shape, store: unknown, among?: DotContext): DotContext {
+  return contextOf((add) => {
+    const visit: Visit =
+      among === undefined ? add : (actor, counter) => among.has(actor, counter) && add(actor, counter);
+    if (isKeyed(shape)) shape.type.store.forEachLive(store as never, visit, among);
+    else for (const { dot } of (store as MvStore<unknown>).entries) visit(dot.actor, dot.counter);
+  });
 }
 
-export function forEachLive(shape: Shape, store: unknown, visit: Visit): void {
-  if (isKeyed(shape)) shape.type.store.forEachLive(store as never, visit);
-  else for (const { dot } of (store as MvStore<unknown>).entries) visit(dot.actor, dot.counter);
+/** Returns all dots that a set or a map with very many dots has removed, and null for any other value. */
+export function removedFromLarge(shape: Shape, state: unknown): DotRange[] | null {
+  if (shape.kind !== "causal" || !trackedDotsOf(shape, state)?.hasMoreThan(SCANNED_DOTS_MAX)) return null;
+  const { seen, store } = state as Causal<unknown>;
+  return rangesOf(seen.without(liveDotsIn(shape.inner, store)));
+}
+
+/** Indexes the dots of a large set or map as it grows or loads, so that its first catch-up need not. */
+export function indexDots(shape: Shape, state: unknown): void {
+  if (shape.kind === "causal") indexDots(shape.inner, (state as Causal<unknown>).store);
+  else if (isKeyed(shape)) keepIndexed((state as Keyed).entries, shape.type.store.nested);
 }
 
 function isKeyed(shape: Shape): shape is Extract<Shape, { kind: "set" | "map" }> {

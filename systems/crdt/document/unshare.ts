@@ -3,6 +3,7 @@
  * the committed state. A part is copied when it is first changed, so neither a load nor a rollback copies the whole
  * document.
  */
+import type { Causal, DotStore } from "../causal/dot-store.ts";
 import { type CrdtType, copyState } from "../crdt.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
 import { MovableList } from "../lists/movable-state.ts";
@@ -12,8 +13,10 @@ import { disableWinsFlag, type Flag } from "../types/registers.ts";
 import { generationOf, isErasure, type TableOp } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { type Container, isContainer, tableOf } from "./container.ts";
+import { isKeyedStore, unshareCausal } from "./unshare-store.ts";
 
-type AnyType = CrdtType<unknown, unknown>;
+type AnyType = CrdtType<unknown, unknown> & { readonly store?: DotStore<unknown, unknown> };
+type AnyCausal = Causal<unknown>;
 /**
  * Copies those parts of the draft's `value` that are about to change and are still the same objects as in `committed`.
  */
@@ -29,6 +32,7 @@ export function unshare(type: AnyType, draft: unknown, committed: unknown, op: u
     own[field] = unshare(type.fields[field]!, own[field], (committed as RecordState)[field], inner);
     return own;
   }
+  if (isKeyedStore(type.store)) return unshareCausal(type.store, draft as AnyCausal, committed as AnyCausal, { op });
   if (!isContainer(type)) return unshareWhole(type, draft, committed);
   const edit = op as TableOp<unknown, unknown>;
   const own = unshareContainer(draft, committed);
@@ -62,6 +66,10 @@ export function unshareMerged(type: AnyType, draft: unknown, committed: unknown,
       if (part !== undefined) own[field] = unshareMerged(inner, own[field], (committed as RecordState)[field], part);
     }
     return own;
+  }
+  if (isKeyedStore(type.store)) {
+    const { store, seen } = theirs as AnyCausal;
+    return unshareCausal(type.store, draft as AnyCausal, committed as AnyCausal, { theirs: store, dots: seen });
   }
   if (!isContainer(type)) return unshareWhole(type, draft, committed);
   const own = unshareContainer(draft, committed);

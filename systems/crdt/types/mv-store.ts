@@ -56,6 +56,7 @@ const FEW = 8;
  */
 const FALLBACK = 1;
 const UNSET = 2;
+const NO_CLOCK: Clock = new Clock();
 
 export function mvStore<T>(
   codec: ValueCodec<T>,
@@ -86,7 +87,7 @@ export function mvStore<T>(
     write: (writer, store, seen) => {
       writer.uint(store.entries.length);
       for (const entry of store.entries) writeEntry(codec, writer, entry);
-      (unsettled(store.deferred, seen) ?? new Clock()).write(writer);
+      (unsettled(store.deferred, seen) ?? NO_CLOCK).write(writer);
     },
     read: (reader, seen) => read(codec, reader, seen),
     writeOp: (writer, op) => writeEntry(codec, writer, op, op.supersedes),

@@ -29,7 +29,7 @@ import {
   seenButNotLive,
   validateRemove,
 } from "../causal/dot-store.ts";
-import { beforeChange, findConflict, holdersOf, isWorthIndexing } from "../causal/live-index.ts";
+import { findConflict, holdersOf, noteDot, noteMerge } from "../causal/live-index.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import { readMarker, writeMarker } from "../extensions.ts";
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
@@ -178,13 +178,15 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
         return;
       }
       const id = codec.keyOf(op.key);
+      const dot = dotOf(op);
+      const isNew = dot !== null && !seen.has(dot.actor, dot.counter);
+      if (isNew) noteDot(store.entries, id, dot.actor, dot.counter);
       const entry = entryOf(nested, store, id, op.key);
       if (op.kind === "update") {
         nested.apply(entry.value, seen, op.op);
         nested.settle(entry.value, seen);
       }
-      const dot = dotOf(op);
-      if (dot !== null && !seen.has(dot.actor, dot.counter)) entry.updates.raiseTo(dot);
+      if (isNew) entry.updates.raiseTo(dot);
       const removed = store.deferred.get(id);
       if (removed !== undefined) resetKey(nested, store, id, removed.clock);
       else dropIfEmpty(nested, store, id, seen);
@@ -201,10 +203,10 @@ function mapStore<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): DotSto
       delta.entries.set(id, { key: op.key, updates: Clock.of(dot === null ? [] : [dot]), value });
       return delta;
     },
-    forEachLive: (store, visit) => {
-      for (const { updates, value } of store.entries.values()) {
+    forEachLive: ({ entries }, visit, among) => {
+      for (const { updates, value } of (among ? holdersOf(entries, nested, among) : entries).values()) {
         updates.forEach(visit);
-        nested.forEachLive(value, visit);
+        nested.forEachLive(value, visit, among);
       }
     },
     validateOp: (store, seen, op) => {
@@ -253,6 +255,7 @@ function join<K, T, O>(
   let live = 0;
   let shared = 0;
   for (const [id, theirs] of other.entries) {
+    noteMerge(store.entries, id, theirs, seen);
     const mine = entryOf(nested, store, id, theirs.key);
     live += theirs.updates.size;
     mine.updates.joinLive(seen, theirs.updates, otherSeen);
@@ -290,26 +293,20 @@ function dropUnheld<K, T, O>(
   otherSeen: DotContext,
 ): void {
   const absent = nested.create();
-  for (const [id, mine] of entriesHolding(nested, store, otherSeen, other.entries.size)) {
+  for (const [id, mine] of entriesHolding(nested, store, otherSeen)) {
     if (other.entries.has(id)) continue;
-    beforeChange(store.entries, id);
     mine.updates.retain((actor, counter) => !otherSeen.has(actor, counter));
     nested.join(mine.value, seen, absent, otherSeen);
     if (mine.updates.isEmpty && nested.isEmpty(mine.value, seen)) store.entries.delete(id);
   }
 }
 
-/**
- * Returns the entries of `store` that have a live dot in `dots`, at any depth. `dots` is the causal context of a state
- * that is being merged. `count` is the number of that state's keys, which decides between an index and a scan.
- */
+/** Returns the entries of `store` that have a live dot in `dots`, at any depth. */
 export function entriesHolding<K, T, O>(
   nested: DotStore<T, O>,
   store: MapStore<K, T>,
   dots: DotContext,
-  count: number,
 ): [ValueKey, MapEntry<K, T>][] {
-  if (isWorthIndexing(store.entries, count)) return [...holdersOf(store.entries, nested, dots)];
   const holders: [ValueKey, MapEntry<K, T>][] = [];
   let isHeld = false;
   const visit = (actor: Actor, counter: number): void => {
@@ -318,19 +315,18 @@ export function entriesHolding<K, T, O>(
   // A value's live dots are never newer than its key's newest updates. So a key can be skipped if those updates are
   // older than every dot in `dots`.
   const isRecent = (actor: Actor, counter: number): boolean => counter >= dots.min(actor);
-  store.entries.forEach((entry, id) => {
+  holdersOf(store.entries, nested, dots).forEach((entry, id) => {
     if (!entry.updates.some(isRecent)) return;
     isHeld = false;
     entry.updates.forEach(visit);
-    nested.forEachLive(entry.value, visit);
+    if (!isHeld) nested.forEachLive(entry.value, visit, dots);
     if (isHeld) holders.push([id, entry]);
   });
   return holders;
 }
 
-/** Returns a key's entry so that the caller can change it, and creates an empty entry if there is none. */
+/** Returns a key's entry, and creates an empty entry if there is none. */
 function entryOf<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: ValueKey, key: K): MapEntry<K, T> {
-  beforeChange(store.entries, id);
   let entry = store.entries.get(id);
   if (entry === undefined) store.entries.set(id, (entry = { key, updates: new Clock(), value: nested.create() }));
   return entry;
@@ -339,7 +335,6 @@ function entryOf<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: Val
 function resetKey<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id: ValueKey, clock: Clock): void {
   const entry = store.entries.get(id);
   if (entry === undefined) return;
-  beforeChange(store.entries, id);
   entry.updates.resetRemove(clock);
   nested.reset(entry.value, clock);
   // No context is available here, so pass an empty one. It treats every deferred remove as still needed, so the entry

@@ -27,7 +27,7 @@ import {
   seenButNotLive,
   validateRemove,
 } from "../causal/dot-store.ts";
-import { beforeChange, findConflict, holdersOf, isWorthIndexing } from "../causal/live-index.ts";
+import { findConflict, holdersOf, noteDot, noteMerge } from "../causal/live-index.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import { noteMember } from "./member-order.ts";
 import { sortedKeys } from "./sorted-keys.ts";
@@ -136,8 +136,8 @@ function orSetStore<T>(codec: ValueCodec<T>): DotStore<OrSetStore<T>, OrSetOp<T>
       else for (const key of op.values) delta.deferred.set(codec.keyOf(key), { key, clock: op.clock.copy() });
       return delta;
     },
-    forEachLive: (store, visit) => {
-      for (const { adds } of store.entries.values()) adds.forEach(visit);
+    forEachLive: ({ entries }, visit, among) => {
+      for (const { adds } of (among ? holdersOf(entries, undefined, among) : entries).values()) adds.forEach(visit);
     },
     validateOp: (store, seen, op) => {
       if (op.kind === "remove")
@@ -190,7 +190,7 @@ function apply<T>(codec: ValueCodec<T>, store: OrSetStore<T>, seen: DotContext, 
   if (seen.has(op.dot.actor, op.dot.counter)) return;
   const id = codec.keyOf(op.value);
   if (store.deferred.get(id)?.clock.has(op.dot.actor, op.dot.counter) === true) return;
-  beforeChange(store.entries, id);
+  noteDot(store.entries, id, op.dot.actor, op.dot.counter);
   const entry = store.entries.get(id);
   if (entry === undefined) store.entries.set(id, { value: op.value, adds: Clock.of([op.dot]) });
   else entry.adds.raiseTo(op.dot);
@@ -201,7 +201,7 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
   let live = 0;
   let shared = 0;
   for (const [id, theirs] of other.entries) {
-    beforeChange(store.entries, id);
+    noteMerge(store.entries, id, theirs, seen);
     let mine = store.entries.get(id);
     if (mine === undefined) store.entries.set(id, (mine = { value: theirs.value, adds: new Clock() }));
     live += theirs.adds.size;
@@ -217,9 +217,8 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
   // The other side may have removed members that only this set still holds. Scan for them only if there are such
   // members, the other side has removed some dot, and the two contexts overlap.
   if (store.entries.size > shared && otherSeen.count() !== live && seen.intersects(otherSeen)) {
-    for (const [id, mine] of membersHolding(store, otherSeen, other.entries.size)) {
+    for (const [id, mine] of holdersOf(store.entries, undefined, otherSeen)) {
       if (other.entries.has(id)) continue;
-      beforeChange(store.entries, id);
       mine.adds.retain((actor, counter) => !otherSeen.has(actor, counter));
       if (mine.adds.isEmpty) drop(store, id);
     }
@@ -233,7 +232,6 @@ function join<T>(store: OrSetStore<T>, seen: DotContext, other: OrSetStore<T>, o
 function strip<T>(store: OrSetStore<T>, id: ValueKey, clock: Clock): void {
   const entry = store.entries.get(id);
   if (entry === undefined) return;
-  beforeChange(store.entries, id);
   entry.adds.resetRemove(clock);
   if (entry.adds.isEmpty) drop(store, id);
 }
@@ -241,14 +239,6 @@ function strip<T>(store: OrSetStore<T>, id: ValueKey, clock: Clock): void {
 function drop<T>(store: OrSetStore<T>, id: ValueKey): void {
   store.entries.delete(id);
   noteMember(store.entries, id);
-}
-
-/**
- * Returns a superset of the members that have a live dot in `dots`, the causal context of a state that is being merged.
- * `count` is the number of that state's members. Unless it is small enough to use the index, all members are returned.
- */
-export function membersHolding<T>(store: OrSetStore<T>, dots: DotContext, count: number): OrSetStore<T>["entries"] {
-  return isWorthIndexing(store.entries, count) ? holdersOf(store.entries, undefined, dots) : store.entries;
 }
 
 function sorted<T>(store: OrSetStore<T>): [ValueKey, OrSetEntry<T>][] {

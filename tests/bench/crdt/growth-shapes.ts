@@ -128,3 +128,30 @@ export const GROWTH_SHAPES: { readonly [name: string]: GrowthShape } = {
     },
   },
 };
+
+const MAP = GROWTH_SHAPES["map"]!;
+/** Adds the key `i`, and overwrites three earlier keys, so that the live dots end up scattered among removed ones. */
+const overwriting = <D>({ add, edit }: Side<D>): Side<D> => ({
+  add: (document, i) => {
+    for (const key of [i, ...[1, 2, 3].map((step) => pick(step * i + step, i + 1))]) add(document, key);
+  },
+  edit,
+});
+/** Presents the inner map of a nested one as the shared type of a document. */
+const yInner = (doc: Y.Doc): Y.Doc =>
+  ({ getMap: () => yMap(doc).get("inner") ?? yMap(doc).set("inner", new Y.Map()) }) as unknown as Y.Doc;
+
+/** The collections whose catch-up must find removed dots among all keys. */
+export const KEYED_SHAPES: { readonly [name: string]: GrowthShape } = {
+  map: MAP,
+  set: GROWTH_SHAPES["set"]!,
+  "nested map": {
+    type: crdt.crdtMap(textCodec, (MAP.type as Editor).store),
+    seedbed: {
+      add: (it, i) => MAP.seedbed.add(it.at("inner"), i),
+      edit: (it, i, size) => MAP.seedbed.edit(it.at("inner"), i, size),
+    },
+    yjs: { add: (doc, i) => MAP.yjs.add(yInner(doc), i), edit: (doc, i, size) => MAP.yjs.edit(yInner(doc), i, size) },
+  },
+  "overwritten map": { type: MAP.type, seedbed: overwriting(MAP.seedbed), yjs: overwriting(MAP.yjs) },
+};

@@ -2,10 +2,11 @@
  * How the cost of a small change grows with the document, beside Yjs, in processor time. Each shape is measured at one
  * size and at ten times that size. SEEDBED_BENCH_SIZE sets the smaller size, which is 10,000 by default.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import * as Y from "yjs";
 import * as crdt from "../../../systems/crdt/index.ts";
 import { headline, keptMb, median, secondsOf } from "../measure.ts";
-import { type Editor, GROWTH_SHAPES, type GrowthShape } from "./growth-shapes.ts";
+import { type Editor, GROWTH_SHAPES, type GrowthShape, KEYED_SHAPES } from "./growth-shapes.ts";
 
 /** A document with an undo history on demand, in either library. */
 type Replica = {
@@ -54,6 +55,18 @@ export async function benchDocumentGrowth(): Promise<void> {
   );
 }
 
+/** Prints the costs of the calls that might visit a whole collection: a catch-up without its edits, and a save. */
+export async function benchLargeDocuments(): Promise<void> {
+  for (const [name, shape] of Object.entries(KEYED_SHAPES)) {
+    await compare(shape, WARM_UP_SIZE, (create, size) => catchUps(create, size, WARM_UP_ROUNDS));
+    const [small, large] = [await compare(shape, SIZE, catchUps), await compare(shape, 10 * SIZE, catchUps)];
+    report(`${name}: first catch-up`, small[0]!, large[0]!);
+    report(`${name}: later ones`, small[1]!, large[1]!);
+  }
+  const table = GROWTH_SHAPES["table"]!;
+  report("table: save", (await compare(table, SIZE, save))[0]!, (await compare(table, 10 * SIZE, save))[0]!);
+}
+
 type Pair = readonly [ours: number, theirs: number];
 
 function report(name: string, small: Pair, large: Pair): void {
@@ -74,16 +87,54 @@ async function compare(
   return ours.map((seconds, i) => [seconds, theirs[i]!]);
 }
 
+function filled(create: Create, size: number): Replica {
+  const document = create();
+  for (let start = 0; start < size; start += 100)
+    document.update(() => {
+      for (let i = start; i < start + 100; i++) document.add(i);
+    });
+  return document;
+}
+
+/** Returns the seconds that both sides need for a loaded peer's first catch-up with 50 edits, and for a later one. */
+async function catchUps(create: Create, size: number, count: number = ROUNDS): Promise<number[]> {
+  const [writer, peer] = [filled(create, size), create()];
+  peer.receive(writer.save());
+  peer.follow();
+  await collectGarbage();
+  const seconds: number[] = [];
+  for (let round = 0; round <= count; round++) {
+    for (let i = 0; i < EDITS; i++) writer.edit(round * EDITS + i, size);
+    seconds.push(await secondsOf(() => peer.receive(writer.changesSince(peer.version()))));
+  }
+  return [seconds[0]!, median(seconds.slice(1))];
+}
+
+/** Returns the seconds of a save. Each follows an edit and a new element. */
+async function save(create: Create, size: number): Promise<number[]> {
+  const document = filled(create, size);
+  await collectGarbage();
+  const seconds: number[] = [];
+  for (let round = 0; round < ROUNDS; round++) {
+    document.edit(round, size);
+    document.add(size + round);
+    seconds.push(await secondsOf(() => void document.save()));
+  }
+  return [median(seconds)];
+}
+
+/** Also waits for the threads that sweep the heap afterwards, because their time would count as that of the next work. */
+async function collectGarbage(): Promise<void> {
+  globalThis.gc!();
+  await sleep(500);
+}
+
 /** Returns the seconds until a peer has rendered 50 edits: if it catches up, and if it receives each update. */
 async function exchange(create: Create, size: number, count: number = ROUNDS): Promise<number[]> {
-  const [writer, peer] = [create(), create()];
-  for (let start = 0; start < size; start += 100)
-    writer.update(() => {
-      for (let i = start; i < start + 100; i++) writer.add(i);
-    });
+  const [writer, peer] = [filled(create, size), create()];
   peer.receive(writer.save());
   const render = peer.follow();
-  globalThis.gc!();
+  await collectGarbage();
   let next = 0;
   const rounds = async (deliver: () => void): Promise<number> => {
     const seconds: number[] = [];
