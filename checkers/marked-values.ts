@@ -20,24 +20,25 @@ import type { PlainJson } from "./history.ts";
 
 /** The first character of a string that encodes a non-JSON value, such as an EDN keyword. */
 export const MARK = "\uffff";
+const MARK_CODE = MARK.charCodeAt(0);
 
 export function marked(text: string): string {
   return MARK + text;
 }
 
 export function isMarked(value: PlainJson | undefined): value is string {
-  return typeof value === "string" && value.startsWith(MARK);
+  return typeof value === "string" && value !== "" && value.charCodeAt(0) === MARK_CODE;
 }
 
 /** Escapes a string read from a file if it begins with MARK, so that it is not mistaken for an encoded value. */
 export function markedString(text: string): string {
-  return text.startsWith(MARK) ? `${MARK}"${text}` : text;
+  return isMarked(text) ? `${MARK}"${text}` : text;
 }
 
 /** Returns the name of an EDN keyword or symbol, or a plain string itself. Undefined for any other value. */
 export function nameOf(value: PlainJson | undefined): string | undefined {
   if (typeof value !== "string") return undefined;
-  if (!value.startsWith(MARK)) return value;
+  if (!isMarked(value)) return value;
   return value[1] === ":" || value[1] === "'" ? value.slice(2) : undefined;
 }
 

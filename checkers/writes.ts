@@ -2,6 +2,7 @@
  * Determines whether any write of a history succeeded. Reads of a store that never changed satisfy every model, so a
  * pass without a successful write proves nothing. Histories do not label their writes, so these are recognized by name.
  */
+import { memoized } from "./formats/interning.ts";
 import type { RecordedHistory } from "./formats/read-history.ts";
 import type { HistoryEvent, Operation, PlainJson } from "./history.ts";
 
@@ -96,13 +97,10 @@ function eventsOf({ id, f, input, output, isPending }: Operation): HistoryEvent[
  * counts.
  */
 function recognizer(calls: readonly Call[]): IsWrite {
-  const verbs = new Map<string, string>();
-  const verbOf = (f: string): string => {
-    if (!verbs.has(f)) verbs.set(f, firstWord(f));
-    return verbs.get(f)!;
-  };
-  const isRead: IsWrite = (call) => READS.test(verbOf(call.f)) || isReadOnly(call);
-  const isNamed: IsWrite = (call) => WRITES.test(verbOf(call.f)) && !isRead(call);
+  const isReadName = memoized((f) => READS.test(firstWord(f)));
+  const isWriteName = memoized((f) => WRITES.test(firstWord(f)));
+  const isRead: IsWrite = (call) => isReadName(call.f) || isReadOnly(call);
+  const isNamed: IsWrite = (call) => isWriteName(call.f) && !isRead(call);
   return calls.some(isNamed) ? isNamed : (call) => !isRead(call);
 }
 

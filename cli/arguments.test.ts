@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { UsageError } from "../runtime/command/errors.ts";
-import { pairs, seedsOf, workerCount } from "./arguments.ts";
+import { seedsOf, workerCount } from "./arguments.ts";
 import { PLAN_KINDS } from "../nemesis/kinds/registry.ts";
 import { choiceOf } from "./campaign-arguments.ts";
-import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
+import { millisecondsOf, integerOf, pairs } from "../runtime/command/values.ts";
 import { defaultWorkers } from "../runtime/processes/capacity.ts";
 
 test("a range has both its ends, as numbers, however many lie between them", () => {

@@ -26,21 +26,6 @@ export function workerCount(text: string | undefined): number {
   return integerOf("--workers", text, 1);
 }
 
-/**
- * Parses the `name=value` arguments of a flag such as `--set` or `--option`. Throws UsageError if a name is repeated.
- */
-export function pairs(flag: string, texts: readonly string[]): { [name: string]: string } {
-  const result = new Map<string, string>();
-  for (const text of texts) {
-    const at = text.indexOf("=");
-    if (at <= 0) throw new UsageError(`${flag}: expected name=value, found ${quoted(text)}.`);
-    const name = text.slice(0, at);
-    if (result.has(name)) throw new UsageError(`${flag}: ${name} is given twice.`);
-    result.set(name, text.slice(at + 1));
-  }
-  return Object.fromEntries(result);
-}
-
 export function words(flag: string, text: string, known: readonly string[]): string[] {
   const list = text.split(",").map((word) => word.trim());
   for (const word of list) {

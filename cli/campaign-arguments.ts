@@ -18,7 +18,6 @@ import { quoted, UsageError } from "../runtime/command/errors.ts";
 import {
   endlessSeeds,
   newPerRunOf,
-  pairs,
   seedsOf,
   shardOf,
   searchStrategyOf,
@@ -27,7 +26,7 @@ import {
   words,
   workerCount,
 } from "./arguments.ts";
-import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
+import { millisecondsOf, integerOf, pairs } from "../runtime/command/values.ts";
 import type { BaselineFlags } from "./complete-report.ts";
 import { isOnGithub } from "./github-report.ts";
 import { readJson } from "./input.ts";

@@ -5,7 +5,8 @@ import { afterAll, afterEach, expect, it, vi } from "vitest";
 import { SAMPLES } from "../checkers/formats/samples.fixture.ts";
 import { type CommandResult, expectRefusal, told } from "../tests/broken/project.ts";
 import { temporaryFolder } from "../tests/cli/seedbed.ts";
-import { checkCommand, supervisedCheckCommand } from "./commands/check.ts";
+import { checkCommand } from "./commands/check.fixture.ts";
+import { supervisedCheckCommand } from "./commands/check.ts";
 
 const folder = temporaryFolder();
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));

@@ -52,9 +52,9 @@ export async function checkInChild(
 
 function startChild(files: readonly string[]): ChildProcess {
   const flags = process.execArgv.filter((flag) => HEAP_FLAG.test(flag));
-  return spawn(process.execPath, [...flags, ...ownProgram("check-process", import.meta.url)], {
-    stdio: stdioFor(files),
-  });
+  const program = ownProgram("check-process", import.meta.url, { isBundled: true });
+  // The garbage collector's helper threads would cost more processor time than they save.
+  return spawn(process.execPath, [...flags, "--single-threaded-gc", ...program], { stdio: stdioFor(files) });
 }
 
 /**

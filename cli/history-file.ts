@@ -24,7 +24,8 @@ const TAIL_LENGTH = 64;
 export function* chunksOf(file: string): Generator<string> {
   const read = (): Generator<string> => readTextChunks(file, { bytesMax: HISTORY_LIMITS.fileMibMax * MIB });
   try {
-    if (sizeOf(file) > HISTORY_LIMITS.operationsMax * INVOCATION_BYTES_MIN) countInvocations(read());
+    const size = sizeOf(file);
+    if (size > HISTORY_LIMITS.operationsMax * INVOCATION_BYTES_MIN) countInvocations(read(), size);
     yield* read();
   } catch (error) {
     if (!(error instanceof UsageError && error.message.includes("found a zero byte"))) throw error;
@@ -57,17 +58,20 @@ function sizeOf(file: string): number {
 }
 
 /**
- * Throws HistoryError if a quick count finds too many invocations. This takes seconds, whereas parsing up to the limit
- * takes minutes. The parser later counts exactly.
+ * Throws HistoryError if a quick count finds too many invocations, before parsing them fills the memory. It stops as soon
+ * as the rate so far suggests that the file of `size` bytes is well within the limit. The parser later counts exactly.
  */
-function countInvocations(chunks: Iterable<string>): void {
+function countInvocations(chunks: Iterable<string>, size: number): void {
   let count = 0;
+  let length = 0;
   let tail = "";
   for (const chunk of chunks) {
     const text = tail + chunk;
     let counted = 0;
     for (INVOCATION.lastIndex = 0; INVOCATION.test(text); counted = INVOCATION.lastIndex) count += 1;
     requireOperationCount(count);
+    length += chunk.length;
+    if ((count / length) * size < HISTORY_LIMITS.operationsMax / 2) return;
     tail = text.slice(Math.max(counted, text.length - TAIL_LENGTH));
   }
 }

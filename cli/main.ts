@@ -149,8 +149,9 @@ try {
   // Handle --version without loading the argument parser, because scripts call it often.
   if (words.length === 1 && words[0] === "--version") await printVersion();
   else {
-    // Skip the heap watcher for long-running commands such as `organize`, because its thread wakes up periodically.
-    if (!isServing && words[0] !== "organize" && !words.includes("--help"))
+    // Skip the heap watcher for long-running commands such as `organize`, because its thread wakes up periodically, and
+    // for `check`, whose child process does the work.
+    if (!isServing && words[0] !== "organize" && words[0] !== "check" && !words.includes("--help"))
       (await import("./heap-watch.ts")).watchHeap();
     const { main } = await import("./program.ts");
     process.exitCode = await main(words);

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from "node:util";
 import type { MutationChoice } from "../campaign/mutation/store.ts";
 import { quoted, UsageError } from "../runtime/command/errors.ts";
-import { pairs, validationMode } from "./arguments.ts";
-import { millisecondsOf, integerOf } from "../runtime/command/values.ts";
+import { validationMode } from "./arguments.ts";
+import { millisecondsOf, integerOf, pairs } from "../runtime/command/values.ts";
 
 type Text = string | undefined;
 

@@ -5,7 +5,7 @@
 import { type EventType, type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { exactJson } from "../marked-values.ts";
 import { readLines } from "./lines.ts";
-import { readOneValue } from "./nested-values.ts";
+import { jsonLineReader } from "./nested-values.ts";
 
 const EVENT_TYPES: readonly EventType[] = ["invoke", "ok", "fail", "info"];
 const ARRIVALS: readonly PlainJson[] = ["forwarded", "open-loop"];
@@ -37,10 +37,9 @@ const PROCESS_MAX = 1_000_000_000;
 /** Yields the events of a file. Throws HistoryError at the first invalid line. */
 export function* readHistoryJsonl(chunks: Iterable<string>): Generator<HistoryEvent> {
   let last = Number.NEGATIVE_INFINITY;
-  for (const line of readLines(chunks)) {
-    if (line.text.trim() === "") continue;
-    const event = parseEvent(line.text, line.number, Math.max(0, last + 1));
-    if (event.index <= last) throw new HistoryError(line.number, `an index above ${last}`, `${event.index}`);
+  for (const { fields, line } of readObjects(chunks)) {
+    const event = parseEvent(fields, line, Math.max(0, last + 1));
+    if (event.index <= last) throw new HistoryError(line, `an index above ${last}`, `${event.index}`);
     last = event.index;
     yield event;
   }
@@ -58,13 +57,17 @@ export function writeHistoryJsonl(events: Iterable<HistoryEvent>): string {
   return text;
 }
 
-/** Parses one line as a JSON object. Throws HistoryError if the line contains anything else. */
-export function parseObject(text: string, line: number): Record<string, PlainJson> {
-  const parsed = readOneValue(text, "json", line);
-  if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
-    throw new HistoryError(line, "a JSON object", show(parsed));
+/** Yields the JSON object of each line that is not blank. Throws HistoryError if a line contains anything else. */
+export function* readObjects(chunks: Iterable<string>): Generator<{ fields: Record<string, PlainJson>; line: number }> {
+  const read = jsonLineReader();
+  for (const each of readLines(chunks)) {
+    const { text, number: line } = each;
+    if (text.trim() === "") continue;
+    const parsed = read(each);
+    if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed))
+      throw new HistoryError(line, "a JSON object", show(parsed));
+    yield { fields: parsed as Record<string, PlainJson>, line };
   }
-  return parsed as Record<string, PlainJson>;
 }
 
 export function requireVersion(format: PlainJson, line: number): void {
@@ -74,38 +77,49 @@ export function requireVersion(format: PlainJson, line: number): void {
   throw new HistoryError(line, `version ${VERSION} as format`, found);
 }
 
-function parseEvent(text: string, line: number, nextIndex: number): HistoryEvent {
-  const { format = VERSION, ...fields } = parseObject(text, line);
+function parseEvent(fields: Record<string, PlainJson>, line: number, nextIndex: number): HistoryEvent {
+  const { format = VERSION } = fields;
   requireVersion(format, line);
-  for (const name of Object.keys(fields)) {
-    if (!FIELDS.has(name)) throw new HistoryError(line, `only the fields ${[...FIELDS].join(", ")}`, show(name));
+  for (const name in fields) {
+    if (!FIELDS.has(name) && name !== "format")
+      throw new HistoryError(line, `only the fields ${[...FIELDS].join(", ")}`, show(name));
   }
   const { key, value, result, error, arrival } = fields;
   if (key !== undefined && typeof key !== "string") throw new HistoryError(line, "a string as key", show(key));
   if (arrival !== undefined && !ARRIVALS.includes(arrival))
     throw new HistoryError(line, `${ARRIVALS.join(" or ")} as arrival`, show(arrival));
-  return {
-    index: "index" in fields ? integer(fields, "index", line, 0) : nextIndex,
-    timeUs: "timeUs" in fields ? integer(fields, "timeUs", line, -1) : -1,
-    process: integer(fields, "process", line, 0, PROCESS_MAX),
+  const event = eventOf({
+    index: fields["index"] === undefined ? nextIndex : integer(fields["index"], "index", line, 0),
+    timeUs: fields["timeUs"] === undefined ? -1 : integer(fields["timeUs"], "timeUs", line, -1),
+    process: integer(fields["process"], "process", line, 0, PROCESS_MAX),
     type: eventType(fields["type"], line),
     f: functionName(fields["f"], line),
-    ...(key === undefined ? {} : { key }),
+    key,
     value: value ?? null,
-    ...(result === undefined ? {} : { result }),
-    ...(error === undefined ? {} : { error }),
-    ...(arrival === undefined ? {} : { arrival: arrival as NonNullable<HistoryEvent["arrival"]> }),
-  };
+    result,
+    error,
+  });
+  return arrival === undefined ? event : Object.assign(event, { arrival });
+}
+
+type OptionalField = "key" | "result" | "error";
+type EventParts = Omit<HistoryEvent, OptionalField> & { readonly [Name in OptionalField]: HistoryEvent[Name] };
+
+/** Returns an event without its undefined fields. It uses literals, because spreads make objects of twice the size. */
+export function eventOf({ index, timeUs, process, type, f, key, value, result, error }: EventParts): HistoryEvent {
+  const event: HistoryEvent =
+    key === undefined ? { index, timeUs, process, type, f, value } : { index, timeUs, process, type, f, key, value };
+  if (result !== undefined) Object.assign(event, { result });
+  return error === undefined ? event : Object.assign(event, { error });
 }
 
 function integer(
-  fields: Record<string, PlainJson>,
+  value: PlainJson | undefined,
   name: string,
   line: number,
   min: number,
   max = Number.MAX_SAFE_INTEGER,
 ): number {
-  const value = fields[name];
   if (typeof value !== "number" || !Number.isSafeInteger(value) || value < min || value > max) {
     const range = max === Number.MAX_SAFE_INTEGER ? `from ${min}` : `from ${min} to ${max}`;
     throw new HistoryError(line, `an integer ${range} as ${name}`, show(value));

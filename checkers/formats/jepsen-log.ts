@@ -16,6 +16,7 @@
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { marked, nameOf, unmarked } from "../marked-values.ts";
 import { eventType } from "./history-jsonl.ts";
+import { memoized } from "./interning.ts";
 import { readLines } from "./lines.ts";
 import { readFirstValue } from "./nested-values.ts";
 import { type NemesisEntry, ProcessNames } from "./processes.ts";
@@ -86,6 +87,9 @@ export function* readJepsenLog(chunks: Iterable<string>, nemesis: NemesisEntry[]
 
 type Read = HistoryEvent | NemesisEntry | "other";
 
+/** Returns one string for all events of a function, to save memory. */
+const sharedName = memoized((name) => name);
+
 function nemesisEntry(index: number, f = "nemesis", value = "nil"): NemesisEntry {
   return { index, timeUs: -1, f, value: value.trim() === "nil" ? "" : value.trim() };
 }
@@ -107,7 +111,7 @@ function readLine(text: string, index: number, line: number, processes: ProcessN
     timeUs: -1,
     process,
     type: eventType(type, line),
-    f,
+    f: sharedName(f),
     value,
     ...(error === "" ? {} : { error }),
   };

@@ -16,7 +16,8 @@
 import { type HistoryEvent, HistoryError, type PlainJson, show } from "../history.ts";
 import { nameOf, numberOf, readable, unmarked } from "../marked-values.ts";
 import { canonicalText } from "../values.ts";
-import { eventType, requireVersion } from "./history-jsonl.ts";
+import { eventOf, eventType, requireVersion } from "./history-jsonl.ts";
+import { memoized } from "./interning.ts";
 import { readNestedValues, type Syntax } from "./nested-values.ts";
 import { type NemesisEntry, ProcessNames } from "./processes.ts";
 
@@ -66,16 +67,29 @@ function toEvent(
   { process, index, key }: { readonly process: number; readonly index: number; readonly key: string | undefined },
   line: number,
 ): HistoryEvent {
-  const { result, error } = fields;
+  const { result, error = null } = fields;
   const value = fields["value"] ?? null;
   const timeUs = timeOf(fields);
-  const type = eventType(nameOf(fields["type"]) ?? fields["type"], line);
+  const type = eventType(sharedNameOf(fields["type"]) ?? fields["type"], line);
   const f = functionOf(fields["f"], value, line);
-  // Uses two object literals, because an object built with spreads takes about twice the memory.
-  const event: HistoryEvent =
-    key === undefined ? { index, timeUs, process, type, f, value } : { index, timeUs, process, type, f, key, value };
-  if (result !== undefined) Object.assign(event, { result });
-  return error === undefined || error === null ? event : { ...event, error: unmarked(error) };
+  return eventOf({
+    index,
+    timeUs,
+    process,
+    type,
+    f,
+    key,
+    value,
+    result,
+    error: error === null ? undefined : unmarked(error),
+  });
+}
+
+const nameOfText = memoized(nameOf);
+
+/** Like `nameOf`, but all events share the resulting string. */
+function sharedNameOf(value: PlainJson | undefined): string | undefined {
+  return typeof value === "string" ? nameOfText(value) : undefined;
 }
 
 function timeOf({ time, timeUs }: Fields): number {
@@ -92,12 +106,12 @@ function anyKeyOf({ key = null }: Fields): string | undefined {
  * Any other value becomes its canonical text.
  */
 export function keyText(key: PlainJson): string {
-  if (typeof key !== "string") return canonicalText(key);
+  if (typeof key !== "string") return typeof key === "number" ? `${key}` : canonicalText(key);
   return /^(-?\d|[[{"]|true$|false$|null$)/.test(key) ? JSON.stringify(key) : key;
 }
 
 function functionOf(f: PlainJson | undefined, value: PlainJson, line: number): string {
-  const name = nameOf(f);
+  const name = sharedNameOf(f);
   if (name !== undefined && name !== "") return name;
   if (f === undefined && Array.isArray(value) && value.every((item) => Array.isArray(item))) return "txn";
   throw new HistoryError(line, "the name of a function as f", show(f));

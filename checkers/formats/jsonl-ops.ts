@@ -8,10 +8,9 @@
  */
 import { HistoryError, type Operation, type PlainJson, show } from "../history.ts";
 import { integerOf } from "../marked-values.ts";
-import { parseObject } from "./history-jsonl.ts";
+import { readObjects } from "./history-jsonl.ts";
 import { keyText } from "./jepsen.ts";
 import { requireOperationCount } from "./limits.ts";
-import { readLines } from "./lines.ts";
 
 export type JsonlOps = {
   readonly model: string;
@@ -40,11 +39,9 @@ const ROW_FIELDS: ReadonlySet<string> = new Set(["p", "f", "k", "v", "r", "c", "
 export function readJsonlOps(chunks: Iterable<string>): JsonlOps {
   let header: Record<string, PlainJson> | undefined;
   const rows: Row[] = [];
-  for (const line of readLines(chunks)) {
-    if (line.text.trim() === "") continue;
-    const fields = parseObject(line.text, line.number);
+  for (const { fields, line } of readObjects(chunks)) {
     if (header === undefined) header = fields;
-    else rows.push(parseRow(fields, line.number));
+    else rows.push(parseRow(fields, line));
     requireOperationCount(Math.max(rows.length, typeof header["ops"] === "number" ? header["ops"] : 0));
   }
   if (header === undefined) throw new HistoryError(1, "a header line with the model", "an empty file");

@@ -7,6 +7,9 @@ export type Line = {
   readonly number: number;
   /** False only for a last line that has no line ending. */
   readonly isWhole: boolean;
+  /** A string that has the text at the position `start`. Consecutive lines mostly share it. */
+  readonly chunk: string;
+  readonly start: number;
 };
 
 /**
@@ -19,13 +22,14 @@ export function* readLines(chunks: Iterable<string>): Generator<Line> {
     let start = 0;
     for (let end = chunk.indexOf("\n"); end >= 0; end = chunk.indexOf("\n", start)) {
       number += 1;
-      yield { text: requireLength(rest + chunk.slice(start, end), number), number, isWhole: true };
+      const text = requireLength(rest + chunk.slice(start, end), number);
+      yield { text, number, isWhole: true, chunk: rest === "" ? chunk : text, start };
       rest = "";
       start = end + 1;
     }
     rest = requireLength(rest + chunk.slice(start), number + 1);
   }
-  if (rest !== "") yield { text: rest, number: number + 1, isWhole: false };
+  if (rest !== "") yield { text: rest, number: number + 1, isWhole: false, chunk: rest, start: 0 };
 }
 
 /**

@@ -160,12 +160,9 @@ function readAs(format: FormatName, chunks: Iterable<string>, head: string): Rec
  */
 function collect(events: Iterable<HistoryEvent>): HistoryEvent[] {
   const all: HistoryEvent[] = [];
-  // Interns function names to save memory: the parser allocates a new string for each event.
-  const names = new Map<string, string>();
   let invocations = 0;
   for (const event of events) {
-    const f = names.get(event.f) ?? names.set(event.f, event.f).get(event.f)!;
-    all.push(Object.assign(event, { f }));
+    all.push(event);
     if (event.type === "invoke") invocations += 1;
     requireOperationCount(Math.max(invocations, all.length - invocations));
   }

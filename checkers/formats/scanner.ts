@@ -1,5 +1,6 @@
 /** Scans the characters, tokens and strings of EDN or JSON text that arrives in chunks. */
 import { HistoryError, show } from "../history.ts";
+import { addText, findText } from "./interning.ts";
 import { HISTORY_LIMITS, limitError } from "./limits.ts";
 
 /** What `peek` returns at the end of the text. */
@@ -9,15 +10,47 @@ export const COMMA = 44;
 export const BACKSLASH = 92;
 const LINE_FEED = 10;
 const SEMICOLON = 59;
+const ZERO = 48;
+/** Every integer with at most this many digits is exact as a number. */
+const EXACT_DIGITS_MAX = 15;
+
+/** A set of ASCII characters, which has a 1 at the code of each. */
+type Stops = Uint8Array;
+
+export function stopsOf(characters: string, isStoppedByBlanks: boolean = false): Stops {
+  const isStop = (code: number): boolean =>
+    (isStoppedByBlanks && code <= 32) || characters.includes(String.fromCharCode(code));
+  return Uint8Array.from({ length: 128 }, (_, code) => Number(isStop(code)));
+}
+
+const ENCODER = new TextEncoder();
+const NO_CODES = new Uint8Array();
+
+function codesOf(text: string): Uint8Array | Uint16Array {
+  const ascii = new Uint8Array(text.length);
+  if (ENCODER.encodeInto(text, ascii).read === text.length) return ascii;
+  const codes = new Uint16Array(text.length);
+  for (let i = 0; i < text.length; i += 1) codes[i] = text.charCodeAt(i);
+  return codes;
+}
+
+const DELIMITERS = stopsOf('",;()[]{}', true);
+const PLAIN_TEXT_ENDS = stopsOf('"\\');
 
 export class Scanner {
   readonly #chunks: Iterator<string>;
   readonly #hasComments: boolean;
   #buffer = "";
+  /** The character codes of `#buffer`, which are faster to read from a typed array. */
+  #codes: Uint8Array | Uint16Array = NO_CODES;
   #at = 0;
+  /** The position in `#buffer` at which the current chunk ends. */
+  #end = 0;
   /** The number of characters in all chunks before the current one. */
   #passed = 0;
-  #entry: { readonly start: number; readonly line: number } | undefined;
+  /** The position and the line at which the current entry begins. The position is -1 outside of an entry. */
+  #entryStart = -1;
+  #entryLine = 0;
   line = 1;
 
   constructor(chunks: Iterable<string>, hasComments: boolean) {
@@ -25,16 +58,27 @@ export class Scanner {
     this.#hasComments = hasComments;
   }
 
+  /** Replaces the current chunk by the part of `text` from `start` to `end`. */
+  load(text: string, start: number, end: number): void {
+    if (text !== this.#buffer) this.#codes = codesOf(text);
+    this.#buffer = text;
+    this.#at = start;
+    this.#end = end;
+  }
+
   peek(): number {
-    while (this.#at >= this.#buffer.length) {
+    return this.#at < this.#end ? this.#codes[this.#at]! : this.#peekInNextChunk();
+  }
+
+  #peekInNextChunk(): number {
+    while (this.#at >= this.#end) {
       this.#requireEntryLength();
       const next = this.#chunks.next();
       if (next.done === true) return END;
-      this.#passed += this.#buffer.length;
-      this.#buffer = next.value;
-      this.#at = 0;
+      this.#passed += this.#end;
+      this.load(next.value, 0, next.value.length);
     }
-    return this.#buffer.charCodeAt(this.#at);
+    return this.#codes[this.#at]!;
   }
 
   take(): number {
@@ -46,7 +90,7 @@ export class Scanner {
 
   /** Returns the unread part of the current chunk. */
   rest(): string {
-    return this.#buffer.slice(this.#at);
+    return this.#buffer.slice(this.#at, this.#end);
   }
 
   /**
@@ -54,12 +98,13 @@ export class Scanner {
    * HistoryError.
    */
   beginEntry(): void {
-    this.#entry = { start: this.#passed + this.#at, line: this.line };
+    this.#entryStart = this.#passed + this.#at;
+    this.#entryLine = this.line;
   }
 
   endEntry(): void {
     this.#requireEntryLength();
-    this.#entry = undefined;
+    this.#entryStart = -1;
   }
 
   /**
@@ -67,12 +112,19 @@ export class Scanner {
    * it.
    */
   skipBlank(commaIsBlank: boolean): number {
+    const code = this.peek();
+    const mayBeBlank = code <= 32 || code === COMMA || code === SEMICOLON || code === 0xfeff;
+    return mayBeBlank ? this.#skipAllBlanks(commaIsBlank) : code;
+  }
+
+  #skipAllBlanks(commaIsBlank: boolean): number {
     for (;;) {
       const code = this.peek();
       if (code === SEMICOLON && this.#hasComments) {
         while (this.peek() !== END && this.peek() !== LINE_FEED) this.take();
       } else if (code === 32 || (code >= 9 && code <= 13) || code === 0xfeff || (code === COMMA && commaIsBlank)) {
-        this.take();
+        if (code === LINE_FEED) this.line += 1;
+        this.#at += 1;
       } else {
         return code;
       }
@@ -81,41 +133,63 @@ export class Scanner {
 
   /** Reads up to the next delimiter. With `atLeastOne`, the first character is consumed even if it is a delimiter. */
   readToken(atLeastOne: boolean): string {
-    const first = atLeastOne && this.peek() !== END ? String.fromCharCode(this.take()) : "";
-    return first + this.readUntil(isDelimiter);
+    if (!atLeastOne || this.peek() === END) return this.readUntil(DELIMITERS);
+    return String.fromCharCode(this.take()) + this.readUntil(DELIMITERS);
+  }
+
+  /**
+   * Reads a token of a few decimal digits without making a string of it. For any other token, and at the end of a chunk,
+   * it consumes nothing and returns -1.
+   */
+  readDigits(): number {
+    const codes = this.#codes;
+    const end = this.#end;
+    const start = this.#at;
+    let value = 0;
+    for (let at = start; at < end && at - start <= EXACT_DIGITS_MAX; at += 1) {
+      const code = codes[at]!;
+      if (code >= ZERO && code <= ZERO + 9 && (value > 0 || at === start)) value = 10 * value + (code - ZERO);
+      else if (at === start || code >= 128 || DELIMITERS[code] === 0) break;
+      else {
+        this.#at = at;
+        return value;
+      }
+    }
+    return -1;
   }
 
   /** Reads a quoted string and decodes its escapes. The next character must be the opening quote. */
   readString(): string {
     const line = this.line;
     this.take();
-    let text = "";
-    for (;;) {
-      text += this.readUntil(endsPlainText);
+    for (let text = this.readUntil(PLAIN_TEXT_ENDS); ; text += this.#readEscape() + this.readUntil(PLAIN_TEXT_ENDS)) {
       const code = this.take();
       if (code === QUOTE) return text;
       if (code === END) throw this.cut(`the end of the string of line ${line}`);
-      text += this.#readEscape();
     }
   }
 
-  /** Reads up to, but not including, the first character that `isEnd` accepts, or to the end of the text. */
-  readUntil(isEnd: (code: number) => boolean): string {
-    let text = "";
-    while (this.peek() !== END) {
-      const buffer = this.#buffer;
-      const start = this.#at;
-      let at = start;
-      for (; at < buffer.length; at += 1) {
-        const code = buffer.charCodeAt(at);
-        if (isEnd(code)) break;
-        if (code === LINE_FEED) this.line += 1;
-      }
-      text += buffer.slice(start, at);
-      this.#at = at;
-      if (at < buffer.length) break;
-    }
+  /** Reads up to, but not including, the first of the characters in `stops`, or to the end of the text. */
+  readUntil(stops: Stops): string {
+    let text = this.#readInChunk(stops);
+    while (this.#at >= this.#end && this.peek() !== END) text += this.#readInChunk(stops);
     return text;
+  }
+
+  #readInChunk(stops: Stops): string {
+    const codes = this.#codes;
+    const end = this.#end;
+    const start = this.#at;
+    let at = start;
+    let hash = 0;
+    for (; at < end; at += 1) {
+      const code = codes[at]!;
+      if (code < 128 && stops[code] === 1) break;
+      if (code === LINE_FEED) this.line += 1;
+      hash = (Math.imul(hash, 31) + code) | 0;
+    }
+    this.#at = at;
+    return findText(codes, start, at, hash) ?? addText(this.#buffer.slice(start, at), hash);
   }
 
   cut(expected: string): HistoryError {
@@ -129,8 +203,8 @@ export class Scanner {
 
   #requireEntryLength(): void {
     const { entryLengthMax } = HISTORY_LIMITS;
-    if (this.#entry !== undefined && this.#passed + this.#at - this.#entry.start > entryLengthMax)
-      throw limitError(this.#entry.line, entryLengthMax, "characters in an entry");
+    if (this.#entryStart >= 0 && this.#passed + this.#at - this.#entryStart > entryLengthMax)
+      throw limitError(this.#entryLine, entryLengthMax, "characters in an entry");
   }
 
   #readEscape(): string {
@@ -150,10 +224,6 @@ export class Scanner {
   }
 }
 
-function endsPlainText(code: number): boolean {
-  return code === QUOTE || code === BACKSLASH;
-}
-
 const ESCAPES: Readonly<Record<string, string>> = {
   n: "\n",
   t: "\t",
@@ -164,21 +234,3 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "\\": "\\",
   "/": "/",
 };
-
-function isDelimiter(code: number): boolean {
-  if (code <= 32) return true; // includes END, which is -1
-  switch (code) {
-    case QUOTE:
-    case COMMA:
-    case SEMICOLON:
-    case 40:
-    case 41:
-    case 91:
-    case 93:
-    case 123:
-    case 125:
-      return true;
-    default:
-      return false;
-  }
-}

@@ -108,6 +108,30 @@ describe("values of a file", () => {
     );
   });
 
+  it("JSON is read as JSON.parse reads it, in any chunks", () => {
+    // "Aa" and "BB" have the same hash, so these words compete for the slots of the reader's cache.
+    const unit = fc.constantFrom("Aa", "BB", "AaAaAaAa", "é", "😀", "\\", '"', "\n", "__proto__", "0", "10");
+    const word = fc.string({ unit, maxLength: 3 });
+    const leaf = fc.oneof(word, fc.maxSafeInteger(), fc.nat(20), fc.constantFrom(null, true, 0.5));
+    const value = fc.oneof(leaf, fc.array(leaf), fc.dictionary(word, leaf));
+    fc.assert(
+      fc.property(fc.array(value, { minLength: 1 }), fc.integer({ min: 1, max: 300 }), (values, length) => {
+        const lines = values.map((each) => JSON.stringify({ process: 0, type: "ok", f: "read", value: each }));
+        // The format is detected from the first 4,096 characters, which are read as one chunk.
+        const chunks = [" ".repeat(4_096), ...lines.join("\n").match(new RegExp(`[^]{1,${length}}`, "g"))];
+        for (const format of ["history-jsonl", "jepsen-json"]) {
+          const { events } = readHistory([lines[0], "\n", ...chunks], { format });
+          expect(events.slice(1).map((event) => canonicalText(event.value))).toEqual(values.map(canonicalText));
+        }
+      }),
+      { numRuns: 100, seed: 7 },
+    );
+  });
+
+  it.each(["01", "1x", "1:", "1é", "1.", "-"])("%s is no number of JSON", (token) => {
+    expect(() => verdict(jsonl("1", token))).toThrow(/^line 4: expected a (number|JSON value), found/);
+  });
+
   it("objects are equal whatever the order of their fields", () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 2 })), (fields) => {

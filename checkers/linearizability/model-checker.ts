@@ -95,15 +95,15 @@ export function requireShape(
   model: Pick<Model<never>, "name" | "functions" | "problemWith">,
 ): void {
   const known = new Set(model.functions);
+  const where = ({ id, process }: Operation): string => `operation ${id} of process ${process}`;
   for (const operation of operations) {
-    const where = `operation ${operation.id} of process ${operation.process}`;
     if (!known.has(operation.f)) {
       const expected = `${model.functions.join(", ")} for the model ${model.name}`;
-      throw new HistoryError(0, expected, `${show(operation.f)} (${where})`);
+      throw new HistoryError(0, expected, `${show(operation.f)} (${where(operation)})`);
     }
     const problem = model.problemWith?.(operation);
     if (problem !== undefined) {
-      throw new HistoryError(0, problem, `${show(operation.input)} -> ${show(operation.output)} (${where})`);
+      throw new HistoryError(0, problem, `${show(operation.input)} -> ${show(operation.output)} (${where(operation)})`);
     }
   }
 }

@@ -7,7 +7,8 @@ import * as fs from "node:fs";
 import { afterAll, beforeAll, describe, expect, it, test } from "vitest";
 import { temporaryFolder } from "../../tests/cli/seedbed.ts";
 import { expectRefusal, type CommandResult, told } from "../../tests/broken/project.ts";
-import { checkCommand } from "./check.ts";
+import { build } from "esbuild";
+import { checkCommand } from "./check.fixture.ts";
 
 const before = process.cwd();
 beforeAll(() => process.chdir(fs.realpathSync(temporaryFolder())));
@@ -401,4 +402,18 @@ test("one file among several that cannot be read hides no verdict of the others"
     ["damaged.edn", "error"],
   ]);
   expect(document.totals).toEqual({ valid: 1, invalid: 1, unknown: 0, refused: 2 });
+});
+
+it("the command's own process loads neither the checkers nor the simulator", async () => {
+  const { metafile } = await build({
+    entryPoints: [`${import.meta.dirname}/check.ts`],
+    bundle: true,
+    write: false,
+    metafile: true,
+    platform: "node",
+    format: "esm",
+    packages: "external",
+  });
+  const heavy = /(^|\/)(checkers\/check|sim\/world|campaign\/.*)\.ts$/;
+  expect(Object.keys(metafile.inputs).filter((file) => heavy.test(file))).toEqual([]);
 });

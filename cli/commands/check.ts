@@ -2,8 +2,8 @@
 import { EXIT, UsageError, worstExit } from "../../runtime/command/errors.ts";
 import { unmarked } from "../../checkers/marked-values.ts";
 import { type CheckedHistory, checkLines } from "../report/check.ts";
-import { pairs } from "../arguments.ts";
-import { type CheckRequest, type FileResult, type Refusal, tryFile } from "../check-file.ts";
+import { pairs } from "../../runtime/command/values.ts";
+import type { CheckRequest, FileResult, Refusal } from "../check-file.ts";
 import type { CheckJob, JobResult } from "../check-process.ts";
 import { checkInChild } from "../check-runner.ts";
 import { historyCommand } from "../history-command.ts";
@@ -47,16 +47,6 @@ export async function checkUntilSignal(
   }
 }
 
-/**
- * Checks all files in this process. Unlike `supervisedCheckCommand`, it handles neither signals nor running out of
- * memory.
- */
-export function checkCommand(args: CheckArguments): number {
-  const request = requestOf(args);
-  const results = args.files.map((file) => tryFile(file, request));
-  return printResults(results, args);
-}
-
 export function requestOf({
   format,
   model,
@@ -69,7 +59,7 @@ export function requestOf({
  * Prints the results and returns the exit code. If a file could not be checked, throws UsageError after printing the
  * other results.
  */
-function printResults(results: readonly FileResult[], args: CheckArguments): number {
+export function printResults(results: readonly FileResult[], args: CheckArguments): number {
   const terminal = makeTerminal(args);
   const checked = results.filter((result): result is CheckedHistory => !("refused" in result));
   const refused = results.filter((result): result is Refusal => "refused" in result);

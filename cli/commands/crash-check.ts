@@ -2,8 +2,7 @@
 import * as fs from "node:fs";
 import { CHECKS_MAX, SECTOR_SIZES } from "../../run/crash/check-tasks.ts";
 import { exitOfVerdict, quoted, shownPath, UsageError } from "../../runtime/command/errors.ts";
-import { pairs } from "../arguments.ts";
-import { millisecondsOf, integerOf } from "../../runtime/command/values.ts";
+import { millisecondsOf, integerOf, pairs } from "../../runtime/command/values.ts";
 import { checkScripts } from "../crash-runner.ts";
 import { makeTerminal } from "../terminal.ts";
 

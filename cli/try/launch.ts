@@ -1,7 +1,7 @@
 /** The flags that `try` and `record` share for real processes. */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { millisecondsOf } from "../../runtime/command/values.ts";
+import { millisecondsOf, pairs } from "../../runtime/command/values.ts";
 import { quoted, UsageError } from "../../runtime/command/errors.ts";
 import { shellFlag } from "../../runtime/text/shell.ts";
 import { SERVERS } from "../../servers/kinds.ts";
@@ -15,7 +15,6 @@ import {
 } from "../../services/processes/definition.ts";
 import { requireInstalled } from "../../services/processes/private-server.ts";
 import { readEnvFile } from "../../services/project/env-file.ts";
-import { pairs } from "../arguments.ts";
 
 export type LaunchArguments = {
   readonly start?: readonly string[];

@@ -67,3 +67,18 @@ export function microsecondsOf(name: string, text: string | undefined): number |
   const ms = readValue(name, text, bounded("a positive duration, such as 500ms or 30s", parseDuration, range));
   return ms === undefined ? undefined : 1_000 * ms;
 }
+
+/**
+ * Parses the `name=value` arguments of a flag such as `--set` or `--option`. Throws UsageError if a name is repeated.
+ */
+export function pairs(flag: string, texts: readonly string[]): { [name: string]: string } {
+  const result = new Map<string, string>();
+  for (const text of texts) {
+    const at = text.indexOf("=");
+    if (at <= 0) throw new UsageError(`${flag}: expected name=value, found ${quoted(text)}.`);
+    const name = text.slice(0, at);
+    if (result.has(name)) throw new UsageError(`${flag}: ${name} is given twice.`);
+    result.set(name, text.slice(at + 1));
+  }
+  return Object.fromEntries(result);
+}

@@ -36,7 +36,8 @@ export function* decodeText(chunks: Iterable<Uint8Array>, options: DecodeOptions
   let line = 1;
   let followsReturn = false;
   for (const { raw, flaw } of decoded(chunks, options)) {
-    const text = raw.slice(followsReturn && raw.startsWith("\n") ? 1 : 0).replace(/\r\n?/g, "\n");
+    const rest: string = followsReturn && raw.startsWith("\n") ? raw.slice(1) : raw;
+    const text = rest.includes("\r") ? rest.replace(/\r\n?/g, "\n") : rest;
     if (raw !== "") followsReturn = raw.endsWith("\r");
     const nul = text.indexOf("\0");
     if (nul >= 0) {
@@ -72,7 +73,24 @@ function* decoded(chunks: Iterable<Uint8Array>, { escapesInvalidBytes }: DecodeO
   } else yield (decode ?? decoderOf(encodingOf(rest)))(rest, true);
 }
 
+/** Node's functions for buffers are several times as fast as a streaming TextDecoder, but need whole characters. */
+function utf8Decoder(): Decode {
+  let rest = Buffer.alloc(0);
+  let isAtStart = true;
+  return (chunk, isLast) => {
+    const bytes = Buffer.concat([rest, chunk]);
+    let end = isLast ? bytes.length : Math.max(0, bytes.length - 3);
+    while (end < bytes.length && end + sequenceLength(bytes[end]!) <= bytes.length) end += 1;
+    rest = bytes.subarray(end);
+    const text = bytes.toString("utf8", 0, end);
+    const raw = isAtStart ? text.replace(/^\uFEFF/, "") : text;
+    isAtStart &&= end === 0;
+    return isUtf8(bytes.subarray(0, end)) ? { raw } : { raw, flaw: "a byte that is not UTF-8" };
+  };
+}
+
 function decoderOf(encoding: Encoding): Decode {
+  if (encoding === "utf-8") return utf8Decoder();
   // Decode each chunk twice. The strict decoder detects invalid bytes, and the lenient decoder marks their position
   // with U+FFFD.
   const lenient = new TextDecoder(encoding);
@@ -83,7 +101,7 @@ function decoderOf(encoding: Encoding): Decode {
       strict.decode(bytes, { stream: !isLast });
       return { raw };
     } catch {
-      return { raw, flaw: encoding === "utf-8" ? "a byte that is not UTF-8" : "UTF-16 with half a character" };
+      return { raw, flaw: "UTF-16 with half a character" };
     }
   };
 }

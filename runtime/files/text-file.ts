@@ -11,7 +11,9 @@ export type TextFileOptions = DecodeOptions & {
 
 export const MIB: number = 1 << 20;
 
-const CHUNK_BYTES = MIB;
+/** The first chunk is large, because callers recognize a file by it. Later ones fit into the processor's cache. */
+const FIRST_CHUNK_BYTES = MIB;
+const CHUNK_BYTES = MIB / 16;
 
 /** Returns the whole text of a file, without a byte order mark and with "\n" line endings. Throws UsageError. */
 export function readTextFile(file: string, options: TextFileOptions): string {
@@ -41,11 +43,11 @@ function* readChunks(file: string, bytesMax: number): Generator<Uint8Array> {
   const descriptor = fs.openSync(file, "r");
   try {
     const { size } = fs.fstatSync(descriptor);
-    const buffer = Buffer.allocUnsafe(CHUNK_BYTES); // reused: decodeText copies each chunk before it reads the next
+    const buffer = Buffer.allocUnsafe(FIRST_CHUNK_BYTES); // reused: decodeText copies each chunk before it reads the next
     for (let total = 0; ; ) {
       if (Math.max(size, total) > bytesMax)
         throw new UsageError(`${shownPath(file)} is larger than the limit of ${bytesMax / MIB} MiB for such a file.`);
-      const length = fs.readSync(descriptor, buffer, 0, CHUNK_BYTES, null);
+      const length = fs.readSync(descriptor, buffer, 0, total === 0 ? FIRST_CHUNK_BYTES : CHUNK_BYTES, null);
       if (length === 0) return;
       total += length;
       yield buffer.subarray(0, length);

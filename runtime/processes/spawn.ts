@@ -105,11 +105,13 @@ export function optimizeLate(): void {
 
 /**
  * Returns the arguments with which Node runs one of Seedbed's files, whether from TypeScript or compiled. `name` has no
- * extension, and is relative to `from`, the caller's import.meta.url.
+ * extension, and is relative to `from`, the caller's import.meta.url. `isBundled` says that the published bundle has the
+ * file as an entry (loader/build.mjs).
  */
-export function ownProgram(name: string, from: string): readonly string[] {
-  if (!from.endsWith(".ts")) return [fileURLToPath(new URL(`${name}.js`, from))];
-  return [fileURLToPath(new URL("../boot.mjs", import.meta.url)), new URL(`${name}.ts`, from).href];
+export function ownProgram(name: string, from: string, { isBundled }: { isBundled?: boolean } = {}): readonly string[] {
+  const entry = new URL(`${name}.${from.endsWith(".ts") ? "ts" : "js"}`, from);
+  if (!from.endsWith(".ts") && !isBundled) return [fileURLToPath(entry)];
+  return [fileURLToPath(new URL("../boot.mjs", import.meta.url)), entry.href];
 }
 
 /**

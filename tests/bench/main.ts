@@ -7,6 +7,7 @@ import { UsageError } from "../../runtime/command/errors.ts";
 import { benchBalancer } from "./balancer.ts";
 import { builtPackage } from "./built.ts";
 import { benchCampaign } from "./campaign.ts";
+import { benchCheckFiles } from "./check-files.ts";
 import { benchCheckers } from "./checkers.ts";
 import { benchCrashBugs, benchCrashStates } from "./crashes.ts";
 import { benchCrdt } from "./crdt.ts";
@@ -80,6 +81,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["raft-snapshots", () => benchRaftSnapshots(builtPackage())],
   ["raft-large", () => benchRaftLarge(builtPackage())],
   ["checkers", benchAllCheckers],
+  ["check-files", () => benchCheckFiles()],
   ["tla", benchTla],
   ["crdt-documents", benchDocuments],
   ["crdt-sync", benchDocumentSync],

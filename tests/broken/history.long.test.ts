@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { FORMATS, readHistory } from "../../checkers/formats/read-history.ts";
 import { CHECKERS } from "../../checkers/check.ts";
-import { checkCommand } from "../../cli/commands/check.ts";
+import { checkCommand } from "../../cli/commands/check.fixture.ts";
 import { decodeText } from "../../runtime/files/text-decoder.ts";
 import { seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { changedJson, type Damage, damage, damaged, jsonChange } from "./changes.ts";

@@ -61,7 +61,10 @@ export function contradiction(lines: readonly string[], proof: readonly (Operati
 /** Returns the operations sorted by linearization point, and then by tie-breaker. */
 export function orderByPoint(placed: readonly OrderPoint[]): Operation[] {
   const sorted = placed.slice().sort((left, right) => left.point - right.point || left.tie - right.tie);
-  return sorted.flatMap((one) => one.operations);
+  // A loop is several times as fast as `flatMap`.
+  const order: Operation[] = [];
+  for (const { operations } of sorted) for (const operation of operations) order.push(operation);
+  return order;
 }
 
 /**
