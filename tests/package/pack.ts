@@ -9,7 +9,7 @@ export const repository: string = path.resolve(import.meta.dirname, "../..");
 /** Makes the folder `staged`: what npm would find in the repository after `npm run build`. */
 export function stage(staged: string): void {
   fs.mkdirSync(staged);
-  const words = ["--import", "./runtime/loader/strip.mjs", "cli/report/build.ts", path.join(staged, "dist")];
+  const words = ["--import", "./runtime/loader/strip.mjs", "cli/package/build.ts", path.join(staged, "dist")];
   execFileSync(process.execPath, words, { cwd: repository });
   for (const name of ["package.json", "LICENSE"]) fs.copyFileSync(path.join(repository, name), path.join(staged, name));
   fs.cpSync(path.join(repository, "cli", "bin.mjs"), path.join(staged, "cli", "bin.mjs"));

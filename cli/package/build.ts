@@ -14,8 +14,8 @@ import { BUILT_HASHES, hashLayers } from "../../runtime/sources/sources.ts";
 import { toolRoot } from "../../runtime/sources/version.ts";
 import { BUILT_COMMIT, toolCommit } from "../../runtime/sources/commit.ts";
 import { buildCore } from "./build-core.ts";
-import { collectParts } from "./collect-parts.ts";
-import { buildBundle } from "./html/bundle.ts";
+import { collectParts } from "../report/collect-parts.ts";
+import { buildBundle } from "../report/html/bundle.ts";
 
 // Make Go's garbage collector run less often. The TypeScript compiler and esbuild are Go programs, and by default the
 // compiler spends almost half of its time collecting garbage.
