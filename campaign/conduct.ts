@@ -4,7 +4,7 @@
  */
 import * as fs from "node:fs";
 import * as path from "node:path";
-import type { RealTimeOptions } from "../run/real-time/real-time.ts";
+import type { RealTimeOptions } from "../run/real-time.ts";
 import { EXIT, worstExit } from "../runtime/command/errors.ts";
 import { Aggregate } from "./summary/aggregate.ts";
 import { Campaign } from "./campaign.ts";

@@ -11,7 +11,7 @@ import { resolveSettings, type SettingsSpec, settingsSpec } from "../run/setting
 import { partsOf, specificationFolder } from "../run/specification/specification-files.ts";
 import { UsageError } from "../runtime/command/errors.ts";
 import { chaosEndsUs } from "./runs/given-plan.ts";
-import { demandSimulated } from "../run/real-time/real-time.ts";
+import { demandSimulated } from "../run/real-time.ts";
 import { patternsFor } from "../run/scenario-extension.ts";
 import { ScenarioError } from "../run/definition/scenario-error.ts";
 import { kindWarnings } from "../run/untestable-faults.ts";

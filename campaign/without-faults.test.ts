@@ -1,6 +1,6 @@
 /** The runs without faults that a campaign adds for a workload. */
 import { expect, test } from "vitest";
-import { echo, never, PAUSE, SECOND, throwing } from "../run/calls/calls.fixture.ts";
+import { echo, never, PAUSE, SECOND, throwing } from "../workloads/calls/calls.fixture.ts";
 import { execute } from "../run/execute.ts";
 import { resolveSettings } from "../run/settings.ts";
 import { counter } from "../workloads/index.ts";

@@ -1,10 +1,10 @@
 /** Repeats a run without its faults, to see whether they caused its errors or its failure. */
-import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
 import type { RunOutcome } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { NOTE } from "../run/verdict/denials.ts";
 import { withoutFaults } from "../run/without-faults.ts";
 import type { Execute } from "./undecided.ts";
+import { CALLS_SUCCEED } from "../run/workload-names.ts";
 
 /**
  * Returns true if a scenario can meaningfully run with an empty plan. It cannot if it has its own plan or upgrades, on

@@ -1,6 +1,6 @@
 /** Replays a run against real processes several times, and counts how often its failure recurs. */
 import { CHECKS, gapRecordsOf } from "../run/episodes/episodes.ts";
-import { demandSimulated, withSession } from "../run/real-time/real-time.ts";
+import { demandSimulated, withSession } from "../run/real-time.ts";
 import type { RunInput, RunResult } from "../run/result.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { integerOf } from "../runtime/command/values.ts";

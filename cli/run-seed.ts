@@ -8,7 +8,7 @@ import { validationMode } from "./arguments.ts";
 import type { Inspect } from "./debug/inspect.ts";
 import { commandFor, type InputArguments, inputOf, oneScenario, timed } from "./input.ts";
 import { makeTerminal } from "./terminal.ts";
-import { demandSimulated } from "../run/real-time/real-time.ts";
+import { demandSimulated } from "../run/real-time.ts";
 import { strategyWarnings } from "../run/untestable-faults.ts";
 
 export type SeedArguments = InputArguments & {

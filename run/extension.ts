@@ -6,6 +6,7 @@ import type { Verdict } from "../checkers/verdict.ts";
 import type { Undecided } from "../runtime/engine/undecided.ts";
 import type { Host, Program } from "../sim/host.ts";
 import type { Machine } from "../sim/machine.ts";
+import type { CallRecord } from "./clients/call-records.ts";
 import type { Confirm } from "./reruns.ts";
 import type { Remark, RunInput, RunOutcome } from "./result.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -19,6 +20,9 @@ import type { RunActivity } from "./verdict/denials.ts";
  * called on a separate instance.
  */
 export type Extension = {
+  /** If true, each operation is a group of episodes, which inject their own faults and report crashes themselves. */
+  readonly runsEpisodes?: true;
+
   // Hooks that wrap or replace the whole simulation.
   /** Executes the input in another way. Returns null to let the core simulate it. */
   readonly execute?: (input: RunInput, options: RunOptions, execute: Execute) => Promise<RunOutcome> | null;
@@ -62,6 +66,8 @@ export type Extension = {
   // Hooks that are called after the run has ended.
   /** Returns what the extension contributes to the verdict. */
   readonly findings?: (run: Run) => Findings;
+  /** Returns calls that are in no history, but that the run's statistics count among its operations. */
+  readonly callRecords?: (run: Run) => readonly CallRecord[];
   /** Returns advice for the user, given the names of the properties that have failed. */
   readonly remarks?: (run: Run, failed: readonly string[]) => readonly Remark[];
   /** Wraps the step that decides the verdict and builds the outcome. */
@@ -122,6 +128,10 @@ export function around<T>(run: Run, hookOf: (extension: Extension) => Around<T> 
   const hooks = run.extensions.flatMap((extension) => hookOf(extension) ?? []);
   const from = (i: number): T => (i < hooks.length ? hooks[i]!(run, () => from(i + 1)) : step());
   return from(0);
+}
+
+export function addedCallRecords(run: Run): CallRecord[] {
+  return run.extensions.flatMap(({ callRecords }) => callRecords?.(run) ?? []);
 }
 
 /** Combines the findings of the run's extensions, in their order. */

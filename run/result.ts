@@ -359,8 +359,24 @@ export type RunOutcome = {
    * faults.
    */
   readonly hasDoubtfulErrors?: true;
+  /** @internal The call that a failure of a ready workload blames. Only a traced run has it. */
+  readonly blamed?: BlamedCall | undefined;
   /** The code that guest programs have loaded, by package name. The name "." stands for the programs' own files. */
   readonly packages?: { readonly [name: string]: LoadedPackage };
+};
+
+export type Moment = { readonly event: number; readonly timeUs: number };
+
+/**
+ * The call of a participant's function that violated a property. It either never returned (`calls-return`), or threw an
+ * unexpected error (`calls-succeed`). Only a call that threw has an `end`.
+ */
+export type BlamedCall = {
+  readonly host: string;
+  /** The function with its arguments, such as `add("e1")`. */
+  readonly text: string;
+  readonly start: Moment;
+  readonly end?: Moment & { readonly error: string; readonly isTimeout: boolean };
 };
 
 export type NodeState = {

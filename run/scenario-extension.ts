@@ -68,8 +68,9 @@ const EXTENSIONS = Symbol.for("seedbed.extensions");
 /** The key under which a run's context has the states of its extensions. */
 const STATES = Symbol.for("seedbed.states");
 
-export function extensionsIn(scenario: object): readonly ScenarioExtension[] {
-  return (scenario as { [EXTENSIONS]?: readonly ScenarioExtension[] })[EXTENSIONS] ?? [];
+/** Returns the extensions that the scenario carries, and those that a borrowed `client` brings along. */
+export function extensionsIn(scenario: { readonly client?: unknown }): readonly ScenarioExtension[] {
+  return [...new Set<ScenarioExtension>([scenario, scenario.client].flatMap((each) => Object(each)[EXTENSIONS] ?? []))];
 }
 
 /**

@@ -13,7 +13,6 @@ import type { Host, Program } from "../sim/host.ts";
 import type { NetworkOptions } from "../sim/net/network.ts";
 import type { Random } from "../sim/random.ts";
 import type { Observation, TraceMapping } from "../tla/index.ts";
-import type { EpisodeReport } from "./episodes/episodes.ts";
 import { type FaultPolicy, type FaultsDefinition, withAutoTiming, withHealing } from "./definition/fault-policy.ts";
 import type { Floors, Limits } from "./definition/floors.ts";
 import { withDefaults } from "./definition/optional-parts.ts";
@@ -243,11 +242,6 @@ export type Watch = {
    * among the nodes matters.
    */
   readonly states?: StateReaders;
-  /**
-   * Returns the report of a run of a service's episodes. Called once, at the end. Set by `application`; if present, the
-   * chaos phase ends with the workload.
-   */
-  readonly episodes?: () => EpisodeReport;
 };
 
 export type WatchOptions = {

@@ -1,6 +1,6 @@
 /** The interface through which runs and campaigns use an application under test. `services/` implements it. */
 import type { EpisodeReport, EpisodeRuns, Gap } from "./episodes/episodes.ts";
-import type { RealTime } from "./real-time/real-time.ts";
+import type { RealTime } from "./real-time.ts";
 import type { Scenario } from "./scenario.ts";
 
 export type Service = {

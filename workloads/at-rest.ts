@@ -3,20 +3,38 @@
  * such as a leaked connection.
  */
 import type { PlainJson } from "../checkers/history.ts";
-import { callLogOf } from "../run/calls/call-log.ts";
+import { callLogOf } from "./calls/call-log.ts";
 import type { Eventually } from "../run/scenario.ts";
-import type { Startable } from "./definition.ts";
+import { type ScenarioExtension, stateOf } from "../run/scenario-extension.ts";
+import type { Definition, Startable } from "./definition.ts";
+import { allowingBacklog } from "./load.ts";
 import { describe } from "./participant.ts";
-import { type Problem, participantsOf, polled, type Stage } from "./polling.ts";
+import { PARTICIPANTS, type Problem, polled, type Stage } from "./polling.ts";
 
 const TEXT_MAX = 200;
 const MESSAGES_MAX = 20;
+
+/** The participants are asked twice: in the silence after healing, and once all other conditions hold. */
+export function atRest(definition: Definition<never>): ScenarioExtension {
+  return {
+    start(control, context) {
+      const stage = { control, context, definition };
+      const log = callLogOf(control);
+      const early = restCondition(stage, []);
+      const isWaiting = (): boolean => log!.all.some(({ f, end }) => !end && definition.mayWait?.includes(f));
+      log?.atRest.push(...allowingBacklog(context, [{ ...early, applies: () => early.applies!() && !isWaiting() }]));
+      return {
+        watch: ({ eventually = [] }) => ({ eventually: allowingBacklog(context, [restCondition(stage, eventually)]) }),
+      };
+    },
+  };
+}
 
 /**
  * Returns the condition that no participant's `atRest()` reports a problem. It is polled only after the `others`
  * conditions hold, since polling those keeps the participants busy.
  */
-export function atRest(stage: Stage, others: readonly Eventually[]): Eventually {
+function restCondition(stage: Stage, others: readonly Eventually[]): Eventually {
   const log = callLogOf(stage.control);
   const condition = polled<Startable>(stage, {
     name: "at-rest",
@@ -33,7 +51,7 @@ export function atRest(stage: Stage, others: readonly Eventually[]): Eventually 
   let isQuiet = false;
   return {
     ...condition,
-    applies: () => participantsOf(stage.context).some((participant) => participant.has("atRest")),
+    applies: () => [...stateOf(PARTICIPANTS, stage.context).latest.values()].some((each) => each.has("atRest")),
     pending: () => {
       isQuiet ||= others.every((other) => other.applies?.() === false || other.pending() === null);
       return isQuiet ? condition.pending() : null;

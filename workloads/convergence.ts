@@ -5,7 +5,6 @@
 import type { Difference } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
 import { canonicalText, countsOf } from "../checkers/values.ts";
-import type { ScenarioContext } from "../run/scenario.ts";
 import { lostUpdates } from "./lost-updates.ts";
 import { type Problem, some } from "./polling.ts";
 
@@ -20,14 +19,15 @@ export type Ledger = {
   readonly overwrite: Map<string, Entry[]>;
 };
 
-const ledgers: WeakMap<ScenarioContext, Ledger> = new WeakMap();
-
-export function ledgerOf(context: ScenarioContext): Ledger {
-  if (ledgers.has(context)) return ledgers.get(context)!;
-  const ledger = { add: new Map(), remove: new Map(), updated: new Map(), offered: new Map(), overwrite: new Map() };
-  ledgers.set(context, ledger);
-  return ledger;
-}
+export const LEDGER = {
+  state: (): Ledger => ({
+    add: new Map(),
+    remove: new Map(),
+    updated: new Map(),
+    offered: new Map(),
+    overwrite: new Map(),
+  }),
+};
 
 export type Records = { readonly [item: string]: { readonly [field: string]: PlainJson } };
 

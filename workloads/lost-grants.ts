@@ -6,35 +6,21 @@
 import type { Interval } from "../checkers/holders.ts";
 import { injectedFaults } from "../nemesis/execute/injected.ts";
 import type { Floors, ScenarioContext } from "../run/scenario.ts";
+import { stateOf } from "../run/scenario-extension.ts";
 import type { Control } from "../sim/control.ts";
 
 export const hostOf = (holder: string): string => holder.split("#")[0]!;
 
 type Step = "granted" | "lost";
 
-/**
- * Each run's listener for grants and losses. They are not sent as observations, because the triggers of stored plans
- * count observations.
- */
-const listeners: WeakMap<ScenarioContext, (host: string, step: Step) => void> = new WeakMap();
+type Listeners = {
+  onGrant?: (host: string, step: Step) => void;
+  /** Gets the fencing token of a grant that was already lost when `acquire` returned. The program still has that token. */
+  onLateToken?: (host: string, token: string) => void;
+};
 
-export function noteGrant(context: ScenarioContext, host: string, step: Step): void {
-  listeners.get(context)?.(host, step);
-}
-
-const tokenListeners: WeakMap<ScenarioContext, (host: string, token: string) => void> = new WeakMap();
-
-/**
- * Reports the fencing token of a grant that was already lost when `acquire` returned. The program has still received
- * that token.
- */
-export function noteLateToken(context: ScenarioContext, host: string, token: string): void {
-  tokenListeners.get(context)?.(host, token);
-}
-
-export function onLateToken(context: ScenarioContext, listener: (host: string, token: string) => void): void {
-  tokenListeners.set(context, listener);
-}
+/** Grants and losses are not sent as observations, because the triggers of stored plans count observations. */
+export const GRANTS = { state: (): Listeners => ({}) };
 
 /**
  * Returns a function that counts the grants lost within `noticeUs` without a fault. A loss reported that early may have
@@ -43,12 +29,12 @@ export function onLateToken(context: ScenarioContext, listener: (host: string, t
 export function watchLostGrants(control: Control, context: ScenarioContext, noticeUs: number): () => number {
   const grantedUs = new Map<string, number>();
   const losses: (Interval & { readonly host: string })[] = [];
-  listeners.set(context, (host, step) => {
+  stateOf(GRANTS, context).onGrant = (host, step) => {
     if (step === "granted") grantedUs.set(host, control.nowUs);
     const startUs = grantedUs.get(host)!;
     const endUs = control.nowUs;
     if (step === "lost" && endUs - startUs <= noticeUs) losses.push({ host: hostOf(host), startUs, endUs });
-  });
+  };
   const isProvoked = (loss: (typeof losses)[number]): boolean =>
     injectedFaults(control).some(
       ({ hosts, startUs, endUs }) =>

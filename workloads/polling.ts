@@ -4,24 +4,23 @@
  */
 import type { Mismatch } from "../checkers/differences.ts";
 import type { PlainJson } from "../checkers/history.ts";
-import { callLogOf } from "../run/calls/call-log.ts";
+import { callLogOf } from "./calls/call-log.ts";
 import { simulatedClients } from "../run/clients/client-stage.ts";
 import { running } from "../run/minority.ts";
 import type { Eventually, ScenarioContext } from "../run/scenario.ts";
+import { stateOf } from "../run/scenario-extension.ts";
 import type { Control } from "../sim/control.ts";
 import { type Definition, TIMEOUT_US, WITHIN_US } from "./definition.ts";
 import type { Answer, Participant } from "./participant.ts";
 
-/** The latest boot of each participant, for each run. */
-const booted: WeakMap<ScenarioContext, Map<string, unknown>> = new WeakMap();
+type Participants = {
+  /** The latest boot of each participant, by host. */
+  readonly latest: Map<string, Participant<unknown>>;
+  /** The attempts of all boots for each operation value, with which `Participant.unique` makes a retry's value unique. */
+  readonly attempts: Map<string, number>;
+};
 
-export function participantsOf(context: ScenarioContext): Participant<unknown>[] {
-  return [...(booted.get(context)?.values() ?? [])] as Participant<unknown>[];
-}
-
-export function register<Functions>(context: ScenarioContext, participant: Participant<Functions>): void {
-  booted.set(context, (booted.get(context) ?? new Map()).set(participant.host.name, participant));
-}
+export const PARTICIPANTS = { state: (): Participants => ({ latest: new Map(), attempts: new Map() }) };
 
 /** A condition must hold in every polling round for this long, so that a momentary agreement does not count. */
 const STABLE_US = 1_000_000;
@@ -83,7 +82,7 @@ export function polled<F>({ control, context, definition }: Stage, poll: Poll<F>
     dueUs = control.nowUs + 2 * timeoutUs;
     for (const host of asked)
       clients.schedule(host, 0, () => {
-        const participant = booted.get(context)?.get(host) as Participant<F> | undefined;
+        const participant = stateOf(PARTICIPANTS, context).latest.get(host) as Participant<F> | undefined;
         const asking = "askHost" in poll ? poll.askHost(host) : participant && poll.ask(participant);
         void asking?.then((answer) => answers.set(host, answer));
       });

@@ -1,8 +1,7 @@
 /** The `queue` workload: each participant enqueues jobs, and runs a worker. */
 import { z } from "zod";
 import type { Mismatch } from "../checkers/differences.ts";
-import { MID_JOB } from "../nemesis/draw/job-kills.ts";
-import { callLogOf } from "../run/calls/call-log.ts";
+import { callLogOf } from "./calls/call-log.ts";
 import { watchMonitors } from "../run/monitors.ts";
 import type { Client, Scenario, ScenarioContext } from "../run/scenario.ts";
 import { current } from "../runtime/guards/kit.ts";
@@ -10,11 +9,13 @@ import { childFunctions } from "../runtime/guest-bridge/child-functions.ts";
 import type { Host } from "../sim/host.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
-import { JOB_KILLS, NO_JOB_KILL, workFor } from "./job-kills.ts";
+import { jobKills, NO_JOB_KILL, workFor } from "./job-kills.ts";
 import { type Event, Jobs } from "./jobs.ts";
 import { loadOf, spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
 import { type Participant, toJson } from "./participant.ts";
+import { MID_JOB } from "../run/workload-names.ts";
+import { stateOf } from "../run/scenario-extension.ts";
 
 export type QueueFunctions = {
   /**
@@ -75,8 +76,7 @@ const WORDS = {
 /** The name of the job whose first attempt hangs. A run has at most one, because each may cost the queue a timeout. */
 const HANGING = "hanging";
 const HANGING_PER_MILLION = 500_000;
-/** The runs in which the hanging job's first attempt has begun. */
-const hung: WeakSet<ScenarioContext> = new WeakSet();
+const HANGING_JOB = { state: () => ({ hasBegun: false }) };
 
 /**
  * Builds a scenario that tests a job queue. Jobs must be handled as often as the guarantee says, and none may stay
@@ -142,6 +142,7 @@ export function queue(definition: QueueDefinition): Scenario {
     measuresTime: true,
     usualCalls: JOBS,
     loadMax: 32,
+    extensions: [jobKills],
     invoker: (participant, context) => invoker(participant, context, namesIn(definition, context), jobUs),
     scenario: withNames("queue", definition, {
       title: `each job is ${guarantee.startsWith("started") ? "" : "handled "}${guarantee.replaceAll("-", " ")}`,
@@ -149,7 +150,6 @@ export function queue(definition: QueueDefinition): Scenario {
       settings: {
         ...(hasServers(definition ?? {}) && definition.participants === undefined && { clients: WORKERS }),
         hasBacklog: BACKLOG,
-        hasJobKills: JOB_KILLS,
       },
       leftOut: [
         ...(hasHangingJobs ? [] : [{ what: "a job handler that hangs (hasHangingJobs: true)" }]),
@@ -180,8 +180,9 @@ function watchOf(definition: QueueDefinition, guarantee: (typeof GUARANTEES)[num
   const { withinUs = WITHIN_US } = definition ?? {};
   return (control, context, options) => {
     const log = callLogOf(control);
+    const hanging = stateOf(HANGING_JOB, context);
     const isCalm = (): boolean =>
-      log?.isFaultFree === true && log.firstOutageUs === Infinity && control.exits.length === 0 && !hung.has(context);
+      log?.isFaultFree === true && log.firstOutageUs === Infinity && control.exits.length === 0 && !hanging.hasBegun;
     const jobs = new Jobs(guarantee, () => definition.repeatsOnlyAfterFaults === true && isCalm());
     const { monitors } = watchMonitors(control, context.clients, options, [jobs]);
     const allFinish = {
@@ -209,14 +210,15 @@ function invoker(
   names: readonly Name[],
   jobUs: number,
 ): Client["invoke"] {
+  const hanging = stateOf(HANGING_JOB, context);
   const report = (host: Host, job: string, stage: Event["stage"], queue: Name): void =>
     host.observe("job", () => ({ job, stage, ...(queue && { queue }) }));
   const handle = async (host: Host, queue: Name, given: unknown): Promise<void> => {
     const json = toJson(given);
     const job = typeof json === "string" ? json : JSON.stringify(json).slice(0, 80);
     report(host, job, "started", queue);
-    if (job.split("-")[0] === HANGING && !hung.has(context)) {
-      hung.add(context);
+    if (job.split("-")[0] === HANGING && !hanging.hasBegun) {
+      hanging.hasBegun = true;
       report(host, job, "hangs", queue);
       await new Promise(() => {});
     }

@@ -1,7 +1,7 @@
 /** Lists what the runs of a ready workload leave untested. */
-import { CALLS_SUCCEED } from "../run/calls/accounting.ts";
 import type { Definition } from "./definition.ts";
 import type { LeftOut } from "./stress.ts";
+import { CALLS_SUCCEED } from "../run/workload-names.ts";
 
 /**
  * Returns what a campaign reports as untested: defaults that the test has turned off, and variations that no

@@ -5,7 +5,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
-import { isRealTime } from "../../run/real-time/real-time.ts";
+import { isRealTime } from "../../run/real-time.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { writeOverlay } from "../../runtime/loader/overlay.mjs";
 import { toolRoot, toolVersion } from "../../runtime/sources/version.ts";

@@ -29,9 +29,9 @@ import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
 import { numberedSeeds, type PlannedRun, type RunPlan, type RunSelection, type SeedList } from "./run-plan.ts";
 import { isInShard, shardNumber } from "./shard.ts";
-import { CALLS_SUCCEED } from "../../run/calls/accounting.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
 import { forPlans } from "./chosen-kinds.ts";
+import { CALLS_SUCCEED } from "../../run/workload-names.ts";
 
 /**
  * Maximum number of seeds added per scenario to get a fault with an effect. If half of its runs have no fault, one

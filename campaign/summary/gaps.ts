@@ -23,9 +23,9 @@ import type { TestedReport } from "./tested.ts";
 import { idleMonitors, missedFaults, undrawnValues } from "./never.ts";
 import { runLabel, type RunOrigin } from "../runs/run-name.ts";
 import { isWarnedOf, kindWarnings } from "../../run/untestable-faults.ts";
-import { ACTION_ROW } from "../../run/actions/actions.ts";
 import type { Conclusion } from "./conclude.ts";
 import { forPlans } from "../runs/chosen-kinds.ts";
+import { ACTION_ROW } from "../../run/workload-names.ts";
 
 type Account = ScenarioReport & {
   readonly tested: TestedReport;

@@ -2,13 +2,7 @@
  * Executes runs against real processes from within this process, without workers. The runs mostly wait, and they share
  * one prepared database.
  */
-import {
-  demandRealTime,
-  demandSimulated,
-  isRealTime,
-  type RealTimeOptions,
-  withSession,
-} from "../../run/real-time/real-time.ts";
+import { demandRealTime, demandSimulated, isRealTime, type RealTimeOptions, withSession } from "../../run/real-time.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { StopReason } from "../summary/campaign-report.ts";
 import type { Cataloged } from "../catalog.ts";

@@ -4,7 +4,7 @@ import { type CampaignResult, type CampaignStep, conductCampaign, type ShrinkBud
 import type { RunChoice } from "../../campaign/runs/choose.ts";
 import type { RunLine } from "../../campaign/store/run-line.ts";
 import { campaignIn } from "../../campaign/store/store.ts";
-import type { RealTimeOptions } from "../../run/real-time/real-time.ts";
+import type { RealTimeOptions } from "../../run/real-time.ts";
 import type { PropertyResult } from "../../run/result.ts";
 import { abortOnSignals } from "../abort-on-signals.ts";
 import {

@@ -3,7 +3,7 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { SCENARIO_FILE } from "../../campaign/catalog.ts";
 import { suggestion } from "../../nemesis/issue.ts";
-import { demandRealTime } from "../../run/real-time/real-time.ts";
+import { demandRealTime } from "../../run/real-time.ts";
 import { EXIT, quoted, UsageError } from "../../runtime/command/errors.ts";
 import { shellPath } from "../../runtime/text/shell.ts";
 import { extensionOf, MIB, readTextFile } from "../../runtime/files/text-file.ts";

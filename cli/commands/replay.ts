@@ -9,7 +9,7 @@ import { changedVariables, setVariables, variablesReadBy } from "../environment-
 import { divergenceText, printReplay, repetitionText, variablesText } from "../report/replay.ts";
 import { warningsOf } from "../report/run.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
-import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time/real-time.ts";
+import { demandRealTime, demandSimulated, isRealTime } from "../../run/real-time.ts";
 import type { RunOptions } from "../../run/run-options.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { RunOutcome, RunResult } from "../../run/result.ts";

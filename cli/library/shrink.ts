@@ -12,7 +12,7 @@ import { writeWhole } from "../../campaign/store/store.ts";
 import { storyFileOf } from "../../campaign/store/store-files.ts";
 import { StoredFailure } from "../../campaign/store/stored-failure.ts";
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
-import { demandSimulated } from "../../run/real-time/real-time.ts";
+import { demandSimulated } from "../../run/real-time.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { unhashed } from "../../runtime/sources/sources.ts";
 import { setVariables } from "../environment-reads.ts";

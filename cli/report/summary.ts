@@ -26,8 +26,8 @@ import { unknownLines } from "./unknowns.ts";
 import { gapRemarks, noteLines } from "./untested.ts";
 import { verdictLines } from "./verdict.ts";
 import { SCRIPT_PROPERTY } from "../../run/script/records.ts";
-import { ACTION_ROW } from "../../run/actions/actions.ts";
 import { uncalledLine } from "./uncalled.ts";
+import { ACTION_ROW } from "../../run/workload-names.ts";
 
 export type SummaryOptions = {
   readonly isVerbose: boolean;

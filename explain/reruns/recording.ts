@@ -3,11 +3,8 @@
  * observations, and marks. Recording only listens, so it changes no digest.
  */
 import { withoutSecrets } from "../../run/without-secrets.ts";
-import { CALLS_SUCCEED, describeCall } from "../../run/calls/accounting.ts";
-import { CALLS_RETURN } from "../../run/verdict/progress.ts";
-import { type CallLog, callLogOf } from "../../run/calls/call-log.ts";
 import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
-import type { RunOutcome } from "../../run/result.ts";
+import type { BlamedCall, RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
 import { libraryCalls } from "../../runtime/engine/event-hooks.ts";
@@ -56,20 +53,6 @@ export type Site = {
  * `key` and `json`). The verbs are load, snapshot, append, apply and result.
  */
 type JournalStep = Report & { readonly fields: Fields };
-
-export type Moment = { readonly event: number; readonly timeUs: number };
-
-/**
- * The call of a participant's function that violated a property. It either never returned (`calls-return`), or threw an
- * unexpected error (`calls-succeed`). Only a call that threw has an `end`.
- */
-export type BlamedCall = {
-  readonly host: string;
-  /** The function with its arguments, such as `add("e1")`. */
-  readonly text: string;
-  readonly start: Moment;
-  readonly end?: Moment & { readonly error: string; readonly isTimeout: boolean };
-};
 
 export type Recording = FileSteps & {
   readonly outcome: RunOutcome;
@@ -130,13 +113,11 @@ export async function record(
   const tapped = { contents: new Map<number, string>(), journal: [], agreed: [] };
   let waiting: Recording["waiting"];
   let files: FileSteps = {};
-  let callLog: CallLog | undefined;
   let errors: Control["world"]["properties"]["uncaught"] = [];
   const narrator = await narratorOf(scenario);
   const watch: Scenario["watch"] = (control, context, options) => {
     if (Number.isFinite(sitesFrom)) waiting = followLibraries();
     files = followFiles(control, storing);
-    callLog = callLogOf(control);
     errors = control.world.properties.uncaught;
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
     return scenario.watch?.(control, context, options) ?? {};
@@ -144,31 +125,10 @@ export async function record(
   const outcome = await execute({ ...scenario, watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
   if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
-  const blamed = callLog && blamedIn(callLog, outcome);
+  const { blamed } = outcome;
   const places = { sites, libraryCalls: calls, uncaught: errors[0]?.error };
   const recorded = withoutSecrets({ reports, blamed, ...places, ...files, waiting, ...tapped });
   return { ...recorded, outcome };
-}
-
-function blamedIn({ all, errors }: CallLog, { verdicts }: RunOutcome): BlamedCall | undefined {
-  const { name, verdict } = verdicts.find((each) => each.verdict.kind === "invalid") ?? {};
-  if (verdict?.kind !== "invalid" || (name !== CALLS_SUCCEED && name !== CALLS_RETURN)) return undefined;
-  const { lines, timeUs } = verdict.evidence;
-  const call = all.find(
-    (each) =>
-      each.end?.timeUs === (name === CALLS_SUCCEED ? timeUs : undefined) && lines[0]!.includes(describeCall(each)),
-  );
-  if (call === undefined) return undefined;
-  const { boot, startEvent, startUs, end, hasTimedOut = false } = call;
-  const error = errors.find((each) => each.call === call)?.text ?? "";
-  return {
-    host: boot.host,
-    text: describeCall(call).replace(/ of \S+ at [^()]*$/, ""),
-    start: { event: startEvent, timeUs: startUs },
-    ...(end && {
-      end: { event: end.event, timeUs: end.timeUs, error, isTimeout: hasTimedOut || end.how === "timed-out" },
-    }),
-  };
 }
 
 function listen(

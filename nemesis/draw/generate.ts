@@ -28,11 +28,13 @@ export function drawPatterns(
   const groups = new Set<Pattern["group"]>();
   const bounded = (fault: Fault): Fault =>
     fault.kind === "duplicate" && stage.profile.loadMax !== undefined ? { ...fault, copiesMax: COPIES_MAX } : fault;
+  const excluded: string[] = [];
   let all: Drawn[] = [];
   for (const pattern of patterns) {
     const { name, group, needs = () => true, draw, displaces, endsEarlier, isRequired, stream = name } = pattern;
     if (stage.intensityPerMille === 0 && !isRequired) continue;
-    if (groups.has(group) || !needs(stage, groups, random)) continue;
+    if (groups.has(group) || excluded.includes(name) || !needs(stage, groups, random)) continue;
+    excluded.push(...(pattern.excludes ?? []));
     const soFar = all.map(({ fault }) => fault);
     const result = draw(stream === null ? random : random.fork(stream), stage, soFar) ?? [];
     const drawn = "faults" in result ? result : { faults: result, calmFromUs: null };

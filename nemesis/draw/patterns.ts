@@ -5,7 +5,6 @@
  */
 import type { Random } from "../../sim/random.ts";
 import type { Fault } from "../plan.ts";
-import { drawActions } from "./actions.ts";
 import { AWS_FAULTS, BROKER_FAULTS } from "./broker-faults.ts";
 import { callbackPauses } from "./callback-pauses.ts";
 import {
@@ -33,14 +32,11 @@ import {
   drawLostLeader,
   drawOutlastingCut,
 } from "./lasting-chains.ts";
-import { jobKills } from "./job-kills.ts";
 import { drawRollout } from "./rollout.ts";
 import { type Draw, type Stage, whileBusy } from "./stage.ts";
-import { jointCrashes } from "./storms/joint-crashes.ts";
 import type { Layer } from "./storms/rounds.ts";
 import { lateRequests, lostReplies, noise } from "./storms/silences.ts";
 import { drawLayer, isReplacedByStorm, isStorageTested, THEMES, type Theme } from "./storms/storm.ts";
-import { unreliableNetwork } from "./storms/unreliable-network.ts";
 import { STRANDED_BULK } from "./stranded-bulk.ts";
 import { FULL_DISKS } from "./full-disks.ts";
 import { drawSwarm } from "./swarm.ts";
@@ -60,6 +56,8 @@ export type Pattern = {
    * Returns true if this pattern's faults replace the given fault of an earlier pattern. Default: no fault is replaced.
    */
   readonly displaces?: (fault: Fault, drawn: Chain) => boolean;
+  /** The names of later patterns that a run does not get if this pattern applies to it. */
+  readonly excludes?: readonly string[];
   /** If set, the faults of all earlier patterns are shortened to end by the `calmFromUs` of this pattern's chain. */
   readonly endsEarlier?: true;
   /** If set, no later pattern displaces this pattern's faults, because the scenario asked for them explicitly. */
@@ -130,14 +128,6 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "callback-pauses", needs: (it) => it.isLearned, draw: drawLayer("callback-pauses", callbackPauses) },
   { name: "late-requests", needs: (it) => it.storm !== undefined, draw: drawLayer("late-requests", lateRequests) },
   { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
-  { name: "job-kills", needs: (it) => it.hasJobKills, draw: jobKills },
-  {
-    name: "joint-crashes",
-    needs: (it) => it.hasJointCrashes && !it.isLong,
-    draw: drawLayer("joint-crashes", jointCrashes),
-    displaces: ({ kind }) => kind === "kill" || kind === "power-loss",
-    isKept: true,
-  },
   BROKER_FAULTS,
   { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds !== undefined, draw: drawFavoured },
   // A storm displaces the crashes that expose earlier disk damage, so some plans draw the damage again after the storm.
@@ -162,13 +152,6 @@ export const PATTERNS: readonly Pattern[] = [
   { ...condition("minority-failover", minorityFailover), displaces: breaksCalm },
   // A run whose length or workload was chosen for one purpose gets only the faults for that purpose.
   { name: "extended", needs: (it) => it.isExtended, draw: drawExtended, displaces: () => true, stream: "conditions" },
-  {
-    name: "unreliable-network",
-    needs: (it) => it.hasUnreliableNetwork,
-    draw: drawLayer("unreliable-network", unreliableNetwork),
-    displaces: () => true,
-  },
-  { name: "actions", needs: (it) => it.hasActions, draw: drawActions },
   soleCondition("quiet-period"),
   soleCondition("missed-bulk"),
   STRANDED_BULK,
@@ -191,17 +174,17 @@ export const PATTERNS: readonly Pattern[] = [
   ROLLOUT,
 ];
 
-/** A pattern that only some scenarios have. It stands before the row with the name `before`. Default: "last-loss". */
-export type AddedPattern = Pattern & { readonly before?: string };
+/** A pattern that only some scenarios have. It stands `after` or `before` the named row. Default: before "last-loss". */
+export type AddedPattern = Pattern & { readonly after?: string; readonly before?: string };
 
 /** Returns the table with `added` in their places. A pattern that is added several times appears once. */
 export function patternsWith(added: readonly AddedPattern[]): readonly Pattern[] {
   const table = [...PATTERNS];
   for (const pattern of new Set(added)) {
-    const { name, before = "last-loss" } = pattern;
-    const place = table.findIndex((row) => row.name === before);
-    if (place < 0) throw new Error(`The pattern ${name} cannot stand before ${before}: there is no such pattern.`);
-    table.splice(place, 0, pattern);
+    const { name, after, before = "last-loss" } = pattern;
+    const place = table.findIndex((row) => row.name === (after ?? before));
+    if (place < 0) throw new Error(`The pattern ${name} cannot stand by ${after ?? before}: there is no such pattern.`);
+    table.splice(after === undefined ? place : place + 1, 0, pattern);
   }
   return table;
 }
@@ -269,6 +252,6 @@ function condition(name: Condition, draw: Pattern["draw"] = CONDITION_DRAWS[name
 }
 
 function soleCondition(name: Condition): Pattern {
-  const needs: Pattern["needs"] = (it) => it.conditions?.includes(name) && !it.hasUnreliableNetwork;
+  const needs: Pattern["needs"] = (it) => it.conditions?.includes(name);
   return { ...condition(name), needs, displaces: () => true };
 }

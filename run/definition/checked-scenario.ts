@@ -229,6 +229,5 @@ function guardedWatch(watch: Watch, { nodes, clients }: ScenarioContext): Watch 
       () => watch.witness?.(),
       (found) => found,
     ),
-    ...(watch.episodes === undefined ? {} : { episodes: guard("watch().episodes()", watch.episodes) }),
   };
 }

@@ -1,7 +1,7 @@
 /** Stored inputs of earlier releases. */
 import { expect, test } from "vitest";
 import { keyValue } from "../../workloads/index.ts";
-import { echo, outcomeOf } from "../calls/calls.fixture.ts";
+import { echo, outcomeOf } from "../../workloads/calls/calls.fixture.ts";
 import { run } from "../execute.ts";
 import { resolveSettings } from "../settings.ts";
 import { predates, withEarlierFailovers, withoutRetired } from "./retired-settings.ts";

@@ -150,7 +150,6 @@ export function requireWatch(value: unknown, part: string, targets: readonly str
   if (watch.counts !== undefined) requireFunction(watch.counts, `${part}.counts`, "a function that returns numbers");
   if (watch.canRecover !== undefined) requireFunction(watch.canRecover, `${part}.canRecover`, "a function");
   if (watch.sometimes !== undefined) requireFunction(watch.sometimes, `${part}.sometimes`, "a function");
-  if (watch.episodes !== undefined) requireFunction(watch.episodes, `${part}.episodes`, "a function");
   if (watch.witness !== undefined) requireFunction(watch.witness, `${part}.witness`, "a function");
   for (const [kind, read] of Object.entries(
     requireObject(watch.states ?? {}, `${part}.states`, "an object of functions"),

@@ -35,7 +35,7 @@ export function invariants({ invariants = {} }: Scenario): Extension {
       };
       // Invariants cannot read the clients' calls in a run of episodes. There, an operation is a whole group of
       // executions, and not a call that the system has received.
-      const hasCalls = (): boolean => run.watch.episodes === undefined;
+      const hasCalls = (): boolean => !run.isOfEpisodes;
       for (const [name, holds] of checked) checkerOf(holds).invariants.push(new Invariant(name, holds, hasCalls));
       control.world.listen({
         onState: (boot, read) => checkerOf(read).states.expose(boot, read),
@@ -57,7 +57,7 @@ export function invariants({ invariants = {} }: Scenario): Extension {
 
 function followCalls(run: Run, checkers: ReadonlyMap<string, InvariantChecker>): void {
   run.workload.onRecord = (host, record, event) => {
-    if (run.watch.episodes !== undefined) return;
+    if (run.isOfEpisodes) return;
     for (const [prefix, checker] of checkers)
       if (prefix === "") checker.noteCall(host, record, event);
       else if (event.f.startsWith(prefix))

@@ -59,8 +59,8 @@ export class UncaughtErrors {
  * Returns the hosts that the test allows to be killed, and those that keep no data. Scripts and episodes have none,
  * because their next steps expect the programs to run.
  */
-function supervisedHostsOf({ scenario, context, watch }: Run): string[] {
-  if (scenario.script !== undefined || watch.episodes !== undefined) return [];
+function supervisedHostsOf({ scenario, context, isOfEpisodes }: Run): string[] {
+  if (scenario.script !== undefined || isOfEpisodes) return [];
   const policy = policyOf(scenario.faults, context.settings);
   const { kinds, clientKinds = [], spared } = withAddedKinds(policy, context.nodes);
   const mayBeKilled = (host: string, allowed: readonly string[]): boolean =>

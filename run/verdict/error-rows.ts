@@ -2,8 +2,8 @@
  * Classifies the errors of a run's operations for its `tested` statistics: those that a fault may have caused,
  * and the others.
  */
-import { actionRecords } from "../actions/actions.ts";
 import type { CallRecord } from "../clients/call-records.ts";
+import { addedCallRecords } from "../extension.ts";
 import type { Tested } from "../result.ts";
 import type { Run } from "../run.ts";
 import { ERROR_LENGTH_MAX, errorKind, isOutage } from "./text-kinds.ts";
@@ -32,7 +32,7 @@ export function thrownErrors(run: Run, isDisturbed = false): ThrownErrors {
   const isFaultFree = ({ endUs }: CallRecord): boolean =>
     !hasFaults &&
     (context.settings.healing === "all" || context.nodes.length < 3 || endUs < (run.faultsEndUs ?? Infinity));
-  const thrown = [...workload.callRecords, ...actionRecords(run)].filter(({ isThrown }) => isThrown);
+  const thrown = [...workload.callRecords, ...addedCallRecords(run)].filter(({ isThrown }) => isThrown);
   return {
     calm: thrown.filter(isFaultFree),
     provoked: thrown.filter((call) => !isFaultFree(call) && !isOutage(call.error ?? "")),

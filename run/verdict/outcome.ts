@@ -3,7 +3,6 @@
  * decide.ts, and adds the digest, the statistics and the input that repeats the run.
  */
 import type { Undecided } from "../../runtime/engine/undecided.ts";
-import { missingActions } from "../actions/actions.ts";
 import { invalidVerdict } from "../checks.ts";
 import { insightOf } from "../clients/call-order.ts";
 import { hasFinalOperations } from "../clients/completion.ts";
@@ -124,7 +123,6 @@ function resultOf(run: Run, decision: Decision, { stuck, history, windows, findi
   const plan = nemesis.resolved();
   const faults = withUnplanned(nemesis.stats(), run.unplanned);
   const notes = verdict === "held" ? stuck.flatMap((each) => each.notes) : [];
-  const missing = verdict === "failed" ? [] : missingActions(run);
   const doubts = decision.verdicts.flatMap((each) => (each.verdict.kind === "valid" && each.verdict.warnings) || []);
   const warnings = distinctWarnings([...run.warnings, ...doubts]);
   const failed = decision.properties.flatMap((each) => (each.verdict === "invalid" ? each.name : []));
@@ -146,7 +144,6 @@ function resultOf(run: Run, decision: Decision, { stuck, history, windows, findi
     ...(notes.length === 0 ? {} : { notes }),
     ...(warnings.length === 0 ? {} : { warnings }),
     ...(remarks.length === 0 ? {} : { remarks }),
-    ...(missing.length === 0 ? {} : { missingActions: missing }),
     ...testedPartsOf(run, { ...decision, history, windows, faults, findings }),
     marks: Object.fromEntries(world.properties.marks),
     sometimes: decision.sometimes,

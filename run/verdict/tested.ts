@@ -26,7 +26,7 @@ import { acceptsGap, readTest } from "../definition/floors.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
-import { actionRecords } from "../actions/actions.ts";
+import { addedCallRecords } from "../extension.ts";
 import { ASSERTIONS } from "./claims.ts";
 import type { Decision } from "./decide.ts";
 
@@ -110,7 +110,7 @@ function countsIn(run: Run, facts: Facts): Tested {
   const values = coveredSettings(scenario).map(({ name }) => `${name}=${context.settings[name]}`);
   const { calm, provoked } = thrownErrors(run);
   return {
-    operations: operationRows(run, [...own, ...actionRecords(run)], windows, writes > 0),
+    operations: operationRows(run, [...own, ...addedCallRecords(run)], windows, writes > 0),
     writes,
     reads: workload.callRecords.filter(({ isOk, hasResult, operation }) => isOk && (hasResult || !isWrite(operation)))
       .length,
@@ -188,10 +188,10 @@ export function isExpectedInSomeRuns(reason: string): boolean {
  * Finds the hosts that exited repeatedly while no fault was active. Maps a description of each such crash loop to its
  * last error.
  */
-function crashLoops({ control, watch }: Run, { windows }: Facts, exits: readonly Exit[]): Map<string, string> {
+function crashLoops({ control, isOfEpisodes }: Run, { windows }: Facts, exits: readonly Exit[]): Map<string, string> {
   // Skip runs of episodes. Their faults have no windows, and an episode itself reports an unprovoked exit or a failed
   // restart.
-  if (watch.episodes !== undefined) return new Map();
+  if (isOfEpisodes) return new Map();
   const unprovoked = exits.filter(
     ({ timeUs }) => !windows.some(({ startUs, endUs }) => timeUs >= startUs && timeUs <= endUs + AFTERMATH_US),
   );
@@ -255,9 +255,9 @@ function leftOutParts(run: Run, { verdicts, counts, findings }: Facts): Happened
   };
 }
 
-function monitorActivity({ scenario, control, watch, topics }: Run, { verdicts }: Facts): Happened {
+function monitorActivity({ scenario, control, watch, topics, isOfEpisodes }: Run, { verdicts }: Facts): Happened {
   // Skip a run of episodes, which reports for itself what it left untested.
-  if (acceptsGap(scenario, "monitors") || watch.episodes !== undefined) return {};
+  if (acceptsGap(scenario, "monitors") || isOfEpisodes) return {};
   const required = (watch.monitors ?? []).flatMap(({ name }) => (acceptsGap(scenario, "monitors", name) ? [] : name));
   // Omit monitors with an unknown verdict, which already reports that they checked too little.
   const judged = verdicts

@@ -11,8 +11,8 @@ import { everyPass } from "../../campaign/shrink/passes.ts";
 import { shrink } from "../../campaign/shrink/shrink.ts";
 import { learnTiming, rpc } from "../../index.ts";
 import { set } from "../../workloads/index.ts";
-import { callLogOf } from "../calls/call-log.ts";
-import { echo, never, outcomeOf, QUICK, SECOND, throwing } from "../calls/calls.fixture.ts";
+import { callLogOf } from "../../workloads/calls/call-log.ts";
+import { echo, never, outcomeOf, QUICK, SECOND, throwing } from "../../workloads/calls/calls.fixture.ts";
 
 type Message = { readonly type: string; readonly value: string | null };
 

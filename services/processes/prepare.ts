@@ -1,5 +1,5 @@
 /** Runs a project's own migration and seed commands, and saves the data and files that they leave. */
-import type { RealTimeOptions } from "../../run/real-time/real-time.ts";
+import type { RealTimeOptions } from "../../run/real-time.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import { commandError } from "./advice.ts";
 import type { Launch } from "./definition.ts";

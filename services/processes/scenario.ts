@@ -3,9 +3,11 @@ import * as path from "node:path";
 import { fileURLToPath } from "node:url";
 import type { EpisodeRuns } from "../../run/episodes/episodes.ts";
 import { NO_SIMULATION } from "../../run/definition/optional-parts.ts";
-import type { RealTimeOptions, RealTimeSession } from "../../run/real-time/real-time.ts";
+import { demandSimulated, type RealTimeOptions, type RealTimeSession, withSession } from "../../run/real-time.ts";
+import type { Extension } from "../../run/extension.ts";
 import type { RunInput } from "../../run/result.ts";
 import { type Scenario, scenario } from "../../run/scenario.ts";
+import { carrying } from "../../run/scenario-extension.ts";
 import type { Service } from "../../run/service.ts";
 import { callerIn } from "../../runtime/user-code/caller.ts";
 import { shownPath, UsageError } from "../../runtime/command/errors.ts";
@@ -56,6 +58,7 @@ export function processes(given: Processes): Scenario {
       name,
       title,
       ...NO_SIMULATION,
+      ...carrying([{ hooks: { realTime } }]),
       service: {
         ...more,
         realTime: (options) => sessionOf(subject, options, fixed),
@@ -78,6 +81,20 @@ export function processes(given: Processes): Scenario {
       },
     },
   );
+}
+
+/** Hands each run to real processes instead of the simulator. */
+function realTime(scenario: Scenario): Extension {
+  return {
+    execute(input, options) {
+      demandSimulated(scenario, {
+        "A trace": options.isTracing,
+        "A plan": input.plan,
+        "A setting": Object.keys(input.settings ?? {})[0],
+      });
+      return withSession(scenario, options.realTime ?? {}, (session) => session.execute(input));
+    },
+  };
 }
 
 /** Reads the flows in these files. If two flows have the same name, the one in the earlier file is used. */

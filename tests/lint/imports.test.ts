@@ -42,6 +42,12 @@ test("only the executor makes pools of workers", () => {
   expect(loading.filter((file) => !file.endsWith(".test.ts"))).toEqual(["campaign/workers/executor.ts"]);
 });
 
+test("a run of kv loads no code of workloads or services", () => {
+  const loaded = ["cli/commands/run.ts", "scenarios/kv/kv.ts"].flatMap((file) => [...reachedFrom(false)(file)]);
+  expect(loaded).toEqual(expect.arrayContaining(["run/extensions.ts", "nemesis/draw/patterns.ts"]));
+  expect(loaded.filter((file) => /^(workloads|services)\//.test(file))).toEqual([]);
+});
+
 test("no file imports itself, directly or through others", () => {
   const reach = reachedFrom(false);
   const cyclic = files.filter((file) => !file.includes(".test.") && reach(file).has(file));
@@ -77,7 +83,7 @@ test.each([
   ["systems/kit", "../raft/core.ts", "systems/kit/ imports only sim/host.ts"],
   ["runtime/guards", "../guests/guest.ts", "runtime/ imports only sim"],
   ["run", "../runtime/guests/guest.ts", "run/ imports only"],
-  ["run", "./calls/call-log.ts", "run/ reaches run/calls/ only through the hooks"],
+  ["run", "../workloads/calls/call-log.ts", "run/ imports only"],
   ["run/verdict", "../guests/extension.ts", "run/ reaches run/guests/ only through the hooks"],
   ["run", "../tests/sweep.ts", "run/ imports only"],
   ["runtime/guests/files", "../../../run/execute.ts", "runtime/guests/ imports only"],

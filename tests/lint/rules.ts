@@ -26,9 +26,7 @@ const ZONES: readonly Zone[] = [
 ].sort((a, b) => b.path.length - a.path.length);
 
 /** The core of a run reaches these extensions only through its hooks, so that it can be read without them. */
-const HIDDEN_EXTENSIONS = ["run/calls/", "run/guests/"];
-/** The list of extensions, and compositions, which must know the properties that their parts share. */
-const KNOW_EXTENSIONS = ["run/extensions.ts", "run/compose/"];
+const HIDDEN_EXTENSIONS = ["run/guests/"];
 
 /** Why `file`, given relative to the root, may not import `specifier`. Returns null if it may. */
 export function importProblem(file: string, specifier: string): string | null {
@@ -45,7 +43,7 @@ export function importProblem(file: string, specifier: string): string | null {
 }
 
 function hiddenExtension(file: string, target: string): string | undefined {
-  if (!file.startsWith("run/") || KNOW_EXTENSIONS.some((each) => file.startsWith(each))) return undefined;
+  if (!file.startsWith("run/") || file === "run/extensions.ts") return undefined;
   return HIDDEN_EXTENSIONS.find((folder) => target.startsWith(folder) && !file.startsWith(folder));
 }
 

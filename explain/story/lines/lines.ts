@@ -2,8 +2,6 @@
  * Converts everything that hosts did into the lines of an explanation: sentences, observations, logs, messages, stored
  * data and operations.
  */
-import { MID_JOB } from "../../../nemesis/draw/job-kills.ts";
-import { ACKNOWLEDGED } from "../../../nemesis/draw/storms/joint-crashes.ts";
 import { REPLY_OF, WITHOUT_DISK } from "../../../runtime/engine/undecided.ts";
 import { STATE } from "../../../sim/channel.ts";
 import { isOfClient, isRecord, type Trace, typed } from "../../../sim/trace-records.ts";
@@ -22,6 +20,7 @@ import { restartLines } from "./restart-lines.ts";
 import { stateLines } from "./state-lines.ts";
 import { isChange, type Step, stepsOf } from "../state/steps.ts";
 import { cut, ms, stepText, TEXT_MAX, WHOLE_MAX } from "./words.ts";
+import { ACKNOWLEDGED, MID_JOB } from "../../../run/workload-names.ts";
 
 /**
  * Options for building the lines of an explanation. `values` are the values that must stay visible. With `isWhole`,

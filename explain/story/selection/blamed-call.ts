@@ -1,7 +1,8 @@
 /** Finds the steps of the call that `calls-succeed` or `calls-return` blames, and of its client's connections. */
 import type { TraceRecord } from "../../../sim/trace.ts";
 import { recordsOf } from "../../../sim/trace-records.ts";
-import type { BlamedCall, Moment, Recording } from "../../reruns/recording.ts";
+import type { BlamedCall, Moment } from "../../../run/result.ts";
+import type { Recording } from "../../reruns/recording.ts";
 import type { Line } from "../lines/line.ts";
 import { cut, ms, TEXT_MAX } from "../lines/words.ts";
 import { groupedBy } from "../state/schemas.ts";

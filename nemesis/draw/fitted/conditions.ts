@@ -35,12 +35,6 @@ export type Conditioning = {
   readonly bulksUs?: readonly number[];
   /** Whether a minority of the nodes stays down after healing. */
   readonly keepsMinorityDown?: boolean;
-  /** Whether workers report when they are in the middle of a job, so that kills can be triggered at that moment. */
-  readonly hasJobKills?: boolean;
-  /** Whether participants report their acknowledged edits, so that all hosts can crash together at that moment. */
-  readonly hasJointCrashes?: boolean;
-  /** Whether the run has a very unreliable network in place of its other faults. */
-  readonly hasUnreliableNetwork?: boolean;
   /** A long period in which the workload invokes no operation. */
   readonly quiet?: { readonly fromUs: number; readonly untilUs: number } | undefined;
 };

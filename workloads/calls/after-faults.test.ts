@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../index.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
-import { keyValue, queue, replicas, transactions } from "../../workloads/index.ts";
-import { learnTiming, run } from "../execute.ts";
-import { resolveInput } from "../resolve.ts";
+import { keyValue, queue, replicas, transactions } from "../index.ts";
+import { learnTiming, run } from "../../run/execute.ts";
+import { resolveInput } from "../../run/resolve.ts";
 import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, throwing } from "./calls.fixture.ts";
 
 const project = projects();

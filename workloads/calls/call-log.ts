@@ -5,8 +5,8 @@
 import { hasBuggified } from "../../sim/buggify.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
-import type { Run } from "../run.ts";
-import type { Eventually, PlannedOperation } from "../scenario.ts";
+import type { Run } from "../../run/run.ts";
+import type { Eventually, PlannedOperation } from "../../run/scenario.ts";
 import { Activity } from "./activity.ts";
 
 /** The requirements that a ready workload places on the calls of its participants. */

@@ -1,7 +1,7 @@
 /** The calls of guests: over connections that break, on files, and in long chains of immediates. */
 import { expect, test } from "vitest";
-import { replicas, set, workload } from "../../workloads/index.ts";
-import { run } from "../execute.ts";
+import { replicas, set, workload } from "../index.ts";
+import { run } from "../../run/execute.ts";
 import { outcomeOf, QUICK, SECOND } from "./calls.fixture.ts";
 
 const fixture = (name, FIXED = "") => ({ file: new URL(`fixtures/${name}.cjs`, import.meta.url), env: { FIXED } });

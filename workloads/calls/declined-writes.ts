@@ -3,12 +3,12 @@
  * tests liveness nor proves a bug. The run fails `liveness` only if every rerun without faults passes it.
  */
 import { noteProgress } from "../../runtime/processes/progress.ts";
-import { endOperations } from "../deadlines.ts";
-import type { Extension } from "../extension.ts";
-import { type Confirm, UNCHECKED } from "../reruns.ts";
-import type { RunOptions } from "../run-options.ts";
-import type { Run } from "../run.ts";
-import { withoutFaults } from "../without-faults.ts";
+import { endOperations } from "../../run/deadlines.ts";
+import type { Extension } from "../../run/extension.ts";
+import { type Confirm, UNCHECKED } from "../../run/reruns.ts";
+import type { RunOptions } from "../../run/run-options.ts";
+import type { Run } from "../../run/run.ts";
+import { withoutFaults } from "../../run/without-faults.ts";
 import { type Boot, type CallLog, callLogOf } from "./call-log.ts";
 
 /** The number of reruns without faults. The first keeps the run's own schedule, and the others use new seeds. */
@@ -28,7 +28,7 @@ export function declinedWrites(): Extension {
     confirm,
     async missedDeadline(run, _missed, { limit, startUs }) {
       if (limit !== "livenessUsMax" || isBlamed(run.options)) return false;
-      const calls = callLogOf(run.control)!; // every run has a call log
+      const calls = callLogOf(run.control)!; // the same record lists both hooks
       // The deadline starts before the silent phase, in which clients are idle, but the write attempts began after it.
       calls.declined = declinedSince(calls, startUs + run.silentUs);
       if (calls.declined.length === 0) return false;

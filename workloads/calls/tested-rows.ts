@@ -2,14 +2,15 @@
  * Completes a run's `tested` statistics with the rows for errors and open calls, which the call log knows better
  * than the history does.
  */
-import type { CallRecord } from "../clients/call-records.ts";
-import type { RunOutcome, Tested } from "../result.ts";
-import { UNSUPPORTED_PROPERTY } from "../verdict/denials.ts";
-import { countErrors, ERRORS_MAX, errorRows, thrownErrors } from "../verdict/error-rows.ts";
-import { isOutage } from "../verdict/text-kinds.ts";
-import { CALLS_SUCCEED, overdueCallRows } from "./accounting.ts";
+import type { CallRecord } from "../../run/clients/call-records.ts";
+import type { RunOutcome, Tested } from "../../run/result.ts";
+import { UNSUPPORTED_PROPERTY } from "../../run/verdict/denials.ts";
+import { countErrors, ERRORS_MAX, errorRows, thrownErrors } from "../../run/verdict/error-rows.ts";
+import { isOutage } from "../../run/verdict/text-kinds.ts";
+import { overdueCallRows } from "./accounting.ts";
 import type { CallLog } from "./call-log.ts";
 import type { UnexcusedError } from "./excuses.ts";
+import { CALLS_SUCCEED } from "../../run/workload-names.ts";
 
 /**
  * Returns the run's `tested` statistics, with errors reclassified now that the expected and excused ones are

@@ -2,10 +2,9 @@
  * Supports scenarios that run real processes. Such runs are not pure functions of their input
  * (docs/services/processes.md).
  */
-import { UsageError } from "../../runtime/command/errors.ts";
-import type { Extension } from "../extension.ts";
-import type { RunInput, RunOutcome } from "../result.ts";
-import type { Scenario } from "../scenario.ts";
+import { UsageError } from "../runtime/command/errors.ts";
+import type { RunInput, RunOutcome } from "./result.ts";
+import type { Scenario } from "./scenario.ts";
 
 export type RealTimeOptions = {
   /**
@@ -34,20 +33,6 @@ export type RealTime = (options: RealTimeOptions) => RealTimeSession;
 
 export function isRealTime({ service }: Scenario): boolean {
   return service?.realTime !== undefined;
-}
-
-export function realTime(scenario: Scenario): Extension | null {
-  if (!isRealTime(scenario)) return null;
-  return {
-    execute(input, options) {
-      demandSimulated(scenario, {
-        "A trace": options.isTracing,
-        "A plan": input.plan,
-        "A setting": Object.keys(input.settings ?? {})[0],
-      });
-      return withSession(scenario, options.realTime ?? {}, (session) => session.execute(input));
-    },
-  };
 }
 
 export async function withSession<T>(

@@ -3,20 +3,19 @@
  * passing run must report.
  */
 import type { Verdict } from "../../checkers/verdict.ts";
-import { invalidVerdict, unknownVerdict, validVerdict } from "../checks.ts";
-import type { Tested } from "../result.ts";
-import type { Eventually } from "../scenario.ts";
-import { milliseconds } from "../stuck/stuck.ts";
-import type { RunActivity } from "../verdict/denials.ts";
+import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
+import type { BlamedCall, RunOutcome, Tested } from "../../run/result.ts";
+import type { Eventually } from "../../run/scenario.ts";
+import { milliseconds } from "../../run/stuck/stuck.ts";
+import type { RunActivity } from "../../run/verdict/denials.ts";
 import { beganBeforeEndOf, type CallLog, type LoggedCall } from "./call-log.ts";
-import { CALLS_RETURN, WRITES_ANSWER } from "../verdict/progress.ts";
+import { CALLS_RETURN, WRITES_ANSWER } from "../../run/verdict/progress.ts";
 import { mayBeLost } from "./lost-calls.ts";
 import type { UnexcusedError } from "./excuses.ts";
-import { isMistake } from "../verdict/text-kinds.ts";
-import { acceptsGap } from "../definition/floors.ts";
-import { readyOperations } from "../definition/optional-parts.ts";
-
-export const CALLS_SUCCEED = "calls-succeed";
+import { isMistake } from "../../run/verdict/text-kinds.ts";
+import { acceptsGap } from "../../run/definition/floors.ts";
+import { readyOperations } from "../../run/definition/optional-parts.ts";
+import { CALLS_SUCCEED } from "../../run/workload-names.ts";
 
 /**
  * Maximum wait for open calls, as a multiple of the normal deadline. The deadline is extended only while the system
@@ -173,4 +172,26 @@ export function describeCall({ f, args, boot, startUs }: LoggedCall): string {
     return text.length > ARGUMENT_LENGTH_MAX ? `${text.slice(0, ARGUMENT_LENGTH_MAX - 1)}…` : text;
   });
   return `${f}(${shown.join(", ")}) of ${boot.host} at ${milliseconds(startUs)}`;
+}
+
+/** Returns the call that a failure of `calls-succeed` or `calls-return` is about, for its explanation. */
+export function blamedIn({ all, errors }: CallLog, { verdicts }: RunOutcome): BlamedCall | undefined {
+  const { name, verdict } = verdicts.find((each) => each.verdict.kind === "invalid") ?? {};
+  if (verdict?.kind !== "invalid" || (name !== CALLS_SUCCEED && name !== CALLS_RETURN)) return undefined;
+  const { lines, timeUs } = verdict.evidence;
+  const call = all.find(
+    (each) =>
+      each.end?.timeUs === (name === CALLS_SUCCEED ? timeUs : undefined) && lines[0]!.includes(describeCall(each)),
+  );
+  if (call === undefined) return undefined;
+  const { boot, startEvent, startUs, end, hasTimedOut = false } = call;
+  const error = errors.find((each) => each.call === call)?.text ?? "";
+  return {
+    host: boot.host,
+    text: describeCall(call).replace(/ of \S+ at [^()]*$/, ""),
+    start: { event: startEvent, timeUs: startUs },
+    ...(end && {
+      end: { event: end.event, timeUs: end.timeUs, error, isTimeout: hasTimedOut || end.how === "timed-out" },
+    }),
+  };
 }

@@ -1,7 +1,7 @@
 /** Small workloads and single runs for the tests of this folder. */
 import { describeKinds } from "../../campaign/failures/signature.ts";
-import { workload } from "../../workloads/index.ts";
-import { execute } from "../execute.ts";
+import { workload } from "../index.ts";
+import { execute } from "../../run/execute.ts";
 
 export const SECOND = 1_000_000;
 export const QUICK = { withinUs: 10 * SECOND, limits: { overtimeUs: 1 } };

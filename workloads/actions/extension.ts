@@ -3,23 +3,29 @@
  * (nemesis/kinds/action.ts). Healing waits for running actions, and the run's `tested` statistics count them.
  */
 import { actionCalls, actionsOf, runningActions } from "../../nemesis/kinds/action.ts";
-import type { CallRecord } from "../clients/call-records.ts";
-import type { Extension } from "../extension.ts";
-import type { Run } from "../run.ts";
-import type { Scenario } from "../scenario.ts";
-import { withPresumedExports } from "./presumed.ts";
-
-/** The prefix of an action's row name in `Tested.operations`, which counts the calls of a run by name. */
-export const ACTION_ROW = "actions.";
+import type { CallRecord } from "../../run/clients/call-records.ts";
+import type { Extension } from "../../run/extension.ts";
+import type { Run } from "../../run/run.ts";
+import type { Scenario } from "../../run/scenario.ts";
+import type { ScenarioExtension } from "../../run/scenario-extension.ts";
+import { ACTION_ROW } from "../../run/workload-names.ts";
+import { ACTIONS } from "./pattern.ts";
 
 const WAIT_US_MAX = 30_000_000;
 const POLL_US = 50_000;
 
-export function actions({ faults }: Scenario): Extension {
+export const actions: ScenarioExtension = { patterns: [ACTIONS], hooks: { actions: hooksOf } };
+
+function hooksOf({ faults }: Scenario): Extension {
   return {
     phases: faults.hasActions === true ? { heal } : {},
     findings: (run) => ({ covered: hasAnyAction(run) ? [ACTION_ROW] : [] }),
-    outcome: (run, take) => withPresumedExports(run, take()),
+    callRecords: actionRecords,
+    outcome(run, take) {
+      const outcome = take();
+      const missing = outcome.result.verdict === "failed" ? [] : missingActions(run);
+      return missing.length === 0 ? outcome : { ...outcome, result: { ...outcome.result, missingActions: missing } };
+    },
   };
 }
 
@@ -48,14 +54,14 @@ function hasAnyAction({ control }: Run): boolean {
 }
 
 /** Returns the names of the actions that a stored plan called when it was recorded, but that no program offers now. */
-export function missingActions({ control, input }: Run): string[] {
+function missingActions({ control, input }: Run): string[] {
   const stored = input.plan.faults.flatMap((fault) => (fault.kind === "action" && fault.struck ? fault.name : []));
   const isOffered = (name: string): boolean =>
     actionCalls(control).some((call) => call.name === name) || control.hosts.some((host) => actionsOf(host).has(name));
   return [...new Set(stored)].filter((name) => !isOffered(name));
 }
 
-export function actionRecords({ control }: Run): CallRecord[] {
+function actionRecords({ control }: Run): CallRecord[] {
   return actionCalls(control).map(({ name, startUs, end = { endUs: control.nowUs, error: "it did not end" } }) => {
     const operation = { f: ACTION_ROW + name, value: null, process: 0, afterUs: 0 };
     const flags = { isOk: end.error === undefined, isThrown: false, isOfWorkload: false, hasResult: false };

@@ -2,17 +2,23 @@
  * Draws crashes of all nodes and clients at the same instant. A replica that survives a crash sends its data again, and
  * so repairs a server that has lost an acknowledged edit. After a joint crash, only what is on a disk remains.
  */
-import type { Random } from "../../../sim/random.ts";
-import type { Fault, When } from "../../plan.ts";
-import { CLIENTS } from "../fitted/profile.ts";
-import { CRASHES } from "./crashes.ts";
-import { HALF, hostsFor, type Layer, pickPoint, pointsOf, type Span, type StormStage, THIRD } from "./rounds.ts";
-
-/**
- * The name of the observation that a participant publishes when an edit is acknowledged, in runs with the setting
- * `hasJointCrashes`.
- */
-export const ACKNOWLEDGED = "edit.acknowledged";
+import type { Random } from "../sim/random.ts";
+import type { Fault, When } from "../nemesis/plan.ts";
+import { CLIENTS } from "../nemesis/draw/fitted/profile.ts";
+import { CRASHES } from "../nemesis/draw/storms/crashes.ts";
+import {
+  HALF,
+  hostsFor,
+  pickPoint,
+  pointsOf,
+  type Span,
+  type StormStage,
+  THIRD,
+} from "../nemesis/draw/storms/rounds.ts";
+import { drawLayer } from "../nemesis/draw/storms/storm.ts";
+import type { ScenarioExtension } from "../run/scenario-extension.ts";
+import type { Setting } from "../run/settings.ts";
+import { ACKNOWLEDGED } from "../run/workload-names.ts";
 
 /**
  * The range of the number of times that a run crashes all hosts together. It is small, because each round reboots every
@@ -27,7 +33,33 @@ const SLOW_US = { min: 20_000, max: 400_000 };
 
 type Start = { readonly atUs: number } | { readonly when: When };
 
-export const jointCrashes: Layer = (random, stage) => {
+const hasJointCrashes: Setting = {
+  kind: "boolean",
+  truePerMillion: 250_000,
+  inOlderRepros: false,
+  inProfile: false,
+  inRuns: { 1: true, 4: true, 8: true },
+  // Even an empty `requires` makes this setting a feature, so the seed cannot enable it in a run with a given plan.
+  requires: {},
+  about: "the servers and all participants crash together",
+};
+
+export const jointCrashes: ScenarioExtension = {
+  settings: { hasJointCrashes },
+  isOn: (settings) => settings["hasJointCrashes"] === true,
+  patterns: [
+    {
+      name: "joint-crashes",
+      before: "broker-faults",
+      needs: (it) => it.isLearned && !it.isLong,
+      draw: drawLayer("joint-crashes", drawRounds),
+      displaces: ({ kind }) => kind === "kill" || kind === "power-loss",
+      isKept: true,
+    },
+  ],
+};
+
+function drawRounds(random: Random, stage: StormStage): Fault[] {
   // The pattern needs a node and a client that may crash. Without servers, the nodes are the clients.
   const mayCrash = (side: readonly string[]): boolean => CRASHES.some((kind) => hostsFor(stage, kind, side).length > 0);
   if (!mayCrash(stage.nodes) || (stage.clients.length > 0 && !mayCrash(stage.clients))) return [];
@@ -36,7 +68,7 @@ export const jointCrashes: Layer = (random, stage) => {
   return Array.from({ length: count }, (_, i) => ({ atUs: stage.startUs + i * forUs, forUs })).flatMap((round) =>
     (random.chance(HALF) ? atAcknowledgement : atDiskOperation)(random, stage, round),
   );
-};
+}
 
 /**
  * Draws a crash of all hosts just after an edit is acknowledged. It exposes a server that syncs the edit to disk late

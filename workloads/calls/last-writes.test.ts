@@ -1,17 +1,7 @@
 /** The writes that follow the final reads are in the history, and are read. */
 import { expect, test } from "vitest";
-import { compose } from "../compose/compose.ts";
-import {
-  counter,
-  keyValue,
-  pubSub,
-  queue,
-  replicas,
-  set,
-  transactions,
-  uniqueIds,
-  workload,
-} from "../../workloads/index.ts";
+import { compose } from "../../run/compose/compose.ts";
+import { counter, keyValue, pubSub, queue, replicas, set, transactions, uniqueIds, workload } from "../index.ts";
 import { callLogOf } from "./call-log.ts";
 import { never, outcomeOf, QUICK } from "./calls.fixture.ts";
 

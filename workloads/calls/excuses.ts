@@ -2,8 +2,8 @@
  * A call must return without an error, unless something in the run explains the error. `EXCUSES` lists those
  * explanations. Excuses are decided at the end of the run, when the other calls have ended.
  */
-import type { Run } from "../run.ts";
-import { errorKind, isMistake, isOutage, isProgrammingError } from "../verdict/text-kinds.ts";
+import type { Run } from "../../run/run.ts";
+import { errorKind, isMistake, isOutage, isProgrammingError } from "../../run/verdict/text-kinds.ts";
 import { backloggedCalls } from "./backlog.ts";
 import { beganBeforeEndOf, type CallLog, endUsOf, type LoggedCall, type LoggedError } from "./call-log.ts";
 

@@ -2,9 +2,10 @@
  * If a program exports `state()`, Seedbed may compare it across replicas even though the test did not ask for that. The
  * export may have another purpose, so such a failure gets a note on how to turn the comparison off.
  */
-import type { RunOutcome } from "../result.ts";
-import type { Run } from "../run.ts";
-import { NOTE } from "../verdict/denials.ts";
+import type { Extension } from "../run/extension.ts";
+import type { RunOutcome } from "../run/result.ts";
+import type { Run } from "../run/run.ts";
+import { NOTE } from "../run/verdict/denials.ts";
 
 /**
  * The name of the property that compares the `state()` of replicas. In a composition, it may get a part's name as a
@@ -12,11 +13,15 @@ import { NOTE } from "../verdict/denials.ts";
  */
 export const STATES_PROPERTY = "states-converge";
 
+export function presumedState(): Extension {
+  return { outcome: (run, take) => withPresumedExports(run, take()) };
+}
+
 /**
  * If the failure may come from a `state()` that the test has not declared, prepends a note to its reason. The note is
  * not part of the evidence, so the kind of failure is unchanged.
  */
-export function withPresumedExports({ control }: Run, outcome: RunOutcome): RunOutcome {
+function withPresumedExports({ control }: Run, outcome: RunOutcome): RunOutcome {
   const { result } = outcome;
   const deciding = result.properties.find(({ verdict }) => verdict === "invalid");
   if (!deciding?.name.endsWith(STATES_PROPERTY)) return outcome;

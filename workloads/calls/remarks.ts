@@ -2,8 +2,8 @@
  * Collects the remarks of one run of a ready workload: advice for the user, such as a timer that slows the runs down.
  * campaign/summary/remarks.ts aggregates them.
  */
-import { readyOperations } from "../definition/optional-parts.ts";
-import type { Remark } from "../result.ts";
+import { readyOperations } from "../../run/definition/optional-parts.ts";
+import type { Remark } from "../../run/result.ts";
 import type { CallLog } from "./call-log.ts";
 
 /**

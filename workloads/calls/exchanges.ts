@@ -5,7 +5,7 @@
 import type { ConflictReader } from "../../servers/traffic.ts";
 import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
-import type { Run } from "../run.ts";
+import type { Run } from "../../run/run.ts";
 import type { CallLog } from "./call-log.ts";
 
 /** A connection that a participant has opened. Its bytes are buffered, and decoded only once a call has thrown. */

@@ -3,13 +3,13 @@
  * has succeeded in the run, and must get a response. This finds a deadlock that affects only some functions, and a
  * client that never reconnects. These calls enter the history, and the final reads are repeated after them.
  */
-import { retryPauseUs, simulatedClients } from "../clients/client-stage.ts";
-import { awaitConditions } from "../deadlines.ts";
-import { repeatFinalReads } from "../phases.ts";
-import type { Run } from "../run.ts";
-import type { Eventually } from "../scenario.ts";
+import { retryPauseUs, simulatedClients } from "../../run/clients/client-stage.ts";
+import { awaitConditions } from "../../run/deadlines.ts";
+import { repeatFinalReads } from "../../run/phases.ts";
+import type { Run } from "../../run/run.ts";
+import type { Eventually } from "../../run/scenario.ts";
 import type { Boot, CallLog, LoggedCall } from "./call-log.ts";
-import { WRITES_ANSWER } from "../verdict/progress.ts";
+import { WRITES_ANSWER } from "../../run/verdict/progress.ts";
 import { decideErrors, type ExcuseName } from "./excuses.ts";
 
 /** The progress of one participant through the writes that follow the final reads. */

@@ -4,7 +4,7 @@
  */
 import type { WorldListeners } from "../../sim/world-options.ts";
 import type { DueTimer } from "../../sim/engine.ts";
-import type { Run } from "../run.ts";
+import type { Run } from "../../run/run.ts";
 import type { CallLog, LoggedCall } from "./call-log.ts";
 import { Exchanges } from "./exchanges.ts";
 

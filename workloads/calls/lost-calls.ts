@@ -3,7 +3,7 @@
  * reply is lost and its host is not notified.
  */
 import type { Control } from "../../sim/control.ts";
-import { HALF_OPEN_US_MIN } from "../verdict/connections.ts";
+import { HALF_OPEN_US_MIN } from "../../run/verdict/connections.ts";
 
 /**
  * True if the request or reply of a call that has been open since `startUs` may have been lost. A loss on any host

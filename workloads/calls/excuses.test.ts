@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { rpc } from "../../index.ts";
 import { conflictReader } from "../../servers/traffic.ts";
-import { keyValue } from "../../workloads/index.ts";
+import { keyValue } from "../index.ts";
 import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
 
 const BURSTS = { hasBursts: true, isOpenLoop: false, runSize: 40, loadFactor: 1 };

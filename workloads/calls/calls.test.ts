@@ -1,15 +1,30 @@
 /** Calls that throw or never return: which of them fail a run, and which are only named. */
 import { expect, test } from "vitest";
-import { compose, rpc } from "../../index.ts";
-import { election, keyValue, lock, membership, transactions, workload } from "../../workloads/index.ts";
-import { execute } from "../execute.ts";
-import { resolveSettings } from "../settings.ts";
+import { compose, rpc, scenario } from "../../index.ts";
+import { election, keyValue, lock, membership, transactions, workload } from "../index.ts";
+import { execute } from "../../run/execute.ts";
+import { resolveSettings } from "../../run/settings.ts";
 import { echo, never, outcomeOf, PAUSE, QUICK, SECOND, seventh, throwing } from "./calls.fixture.ts";
 
 test("a call that never returns fails a run without faults, which names the oldest", async () => {
   const { kinds, reason } = await outcomeOf(echo(never));
   expect(kinds).toEqual(["calls-return: call() never returned"]);
   expect(reason).toMatch(/call\(7\) of n1 at [\d.]+ ms has not returned/);
+});
+
+test("a scenario that borrows a workload's client keeps the checks of calls, or says why it cannot", async () => {
+  const ready = echo(never);
+  const { name, title, settings, node, nodesAreClients, operations } = ready;
+  const own = { name, title, settings, node, nodesAreClients, operations, faults: { kinds: [] }, watch: () => ({}) };
+  const wrapped = (host, context) => ready.client(host, context);
+  for (const kept of [
+    { ...own, client: ready.client },
+    { ...ready, client: wrapped },
+  ])
+    expect((await outcomeOf(scenario(kept))).kinds).toEqual(["calls-return: call() never returned"]);
+  const { verdict, reason } = await outcomeOf(scenario({ ...own, client: wrapped }));
+  expect(verdict).toBe("failed");
+  expect(reason).toContain("Copy the whole workload");
 });
 
 test("an error fails a run without faults, with its causes and the calls that it overlapped", async () => {

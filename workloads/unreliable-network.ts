@@ -2,10 +2,12 @@
  * Draws a very unreliable network: each message is late or lost independently, at the scale of the program's own
  * timeouts. A recovery is then disturbed in each of its steps, and a competing recovery begins while it is under way.
  */
-import type { Random } from "../../../sim/random.ts";
-import type { Fault } from "../../plan.ts";
-import { profileOf } from "../fitted/hosts.ts";
-import { HALF, hostsFor, type Layer, type StormStage, THIRD, throughout } from "./rounds.ts";
+import type { Random } from "../sim/random.ts";
+import type { Fault } from "../nemesis/plan.ts";
+import { profileOf } from "../nemesis/draw/fitted/hosts.ts";
+import { HALF, hostsFor, type StormStage, THIRD, throughout } from "../nemesis/draw/storms/rounds.ts";
+import { drawLayer } from "../nemesis/draw/storms/storm.ts";
+import type { ScenarioExtension } from "../run/scenario-extension.ts";
 
 /**
  * The percentages of late and of lost messages from which a run draws. TCP backs off after each lost or late packet,
@@ -22,7 +24,22 @@ const MEAN_DELAY_US_MAX = 700_000;
 /** The shortest timer of the program that counts as a timeout. A shorter timer is assumed to batch work or to poll. */
 const TIMEOUT_US_MIN = 10_000;
 
-export const unreliableNetwork: Layer = (random, stage) => {
+/** Its setting belongs to a class of runs, so classes.ts declares it. */
+export const unreliableNetwork: ScenarioExtension = {
+  isOn: (settings) => settings["hasUnreliableNetwork"] === true,
+  patterns: [
+    {
+      name: "unreliable-network",
+      after: "extended",
+      needs: (it) => it.isLearned,
+      draw: drawLayer("unreliable-network", drawDelaysAndLoss),
+      displaces: () => true,
+      excludes: ["quiet-period", "missed-bulk"],
+    },
+  ],
+};
+
+function drawDelaysAndLoss(random: Random, stage: StormStage): Fault[] {
   const { nodes, clients } = stage;
   const havePeers = nodes.some((node) => profileOf(stage, node).peers.some((peer) => nodes.includes(peer)));
   // If the servers exchange no messages with each other, the clients run the protocol.
@@ -39,7 +56,7 @@ export const unreliableNetwork: Layer = (random, stage) => {
   return [{ ...on("delay"), shape: "exponential" as const, meanUs, endsWithFault: true }, on("loss")].filter(
     ({ links, perMillion }) => links.length > 0 && perMillion > 0,
   );
-};
+}
 
 /** Returns the links between a node and one of `others`, in both directions, on which the test allows this kind. */
 function linksBetween(stage: StormStage, kind: Fault["kind"], others: readonly string[]): string[] {

@@ -3,27 +3,32 @@
  * writes each call to the run's `CallLog`. This extension waits for the calls that must return, and derives verdicts
  * from the log.
  */
-import { awaitConditions, endOperations, POLL_US } from "../deadlines.ts";
-import type { Extension } from "../extension.ts";
-import { HALF_OPEN } from "../verdict/connections.ts";
+import { awaitConditions, endOperations, POLL_US } from "../../run/deadlines.ts";
+import type { Extension } from "../../run/extension.ts";
+import { HALF_OPEN } from "../../run/verdict/connections.ts";
 import { withCallRows } from "./tested-rows.ts";
-import { callsReturn, callsSucceed, describeCalls, refusalsInBlamedCalls } from "./accounting.ts";
-import { CallLog } from "./call-log.ts";
-import { declinedNotes } from "./declined-writes.ts";
+import { blamedIn, callsReturn, callsSucceed, describeCalls, refusalsInBlamedCalls } from "./accounting.ts";
+import { CallLog, callLogOf } from "./call-log.ts";
+import { declinedNotes, declinedWrites } from "./declined-writes.ts";
 import { type DecidedError, decideErrors, hasDoubtfulErrors, unexcusedErrors } from "./excuses.ts";
 import { writeAndReadAgain } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
 import { collectRemarks } from "./remarks.ts";
+import type { ScenarioExtension } from "../../run/scenario-extension.ts";
 
 /** Maximum wait for TCP retransmissions after healing. TCP backs off for at most 120 s between two retransmissions. */
 const RETRANSMISSION_US_MAX = 130_000_000;
 
-/**
- * Returns the extension that logs and checks participants' calls. Every run has it, because a scenario does not show
- * whether it contains a ready workload: a composition or a copy may use only the workload's functions. The hooks have
- * no effect while the log is empty.
- */
-export function loggedCalls(): Extension {
+export const callChecks: ScenarioExtension = {
+  start(control) {
+    callLogOf(control)?.activity.watch();
+    return {};
+  },
+  hooks: { declinedWrites, calls: loggedCalls },
+};
+
+/** The hooks have no effect while the log is empty, as it is if a copy of the scenario has replaced its `client`. */
+function loggedCalls(): Extension {
   let calls: CallLog;
   let errors: readonly DecidedError[] = [];
   return {
@@ -60,7 +65,8 @@ export function loggedCalls(): Extension {
       const outcome = take();
       if (!calls.hasCallers) return outcome;
       const result = { ...outcome.result, tested: withCallRows(calls, outcome, unexcusedErrors(errors)) };
-      return { ...outcome, result, ...(hasDoubtfulErrors(run, errors) && { hasDoubtfulErrors: true }) };
+      const blamed = run.control.world.isTracing && { blamed: blamedIn(calls, outcome) };
+      return { ...outcome, result, ...blamed, ...(hasDoubtfulErrors(run, errors) && { hasDoubtfulErrors: true }) };
     },
   };
 }

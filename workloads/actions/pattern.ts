@@ -2,10 +2,11 @@
  * Draws calls of the programs' actions (such as a compaction), at random times and just before or after other faults.
  */
 import type { Random } from "../../sim/random.ts";
-import { BUSIEST } from "../execute/busiest.ts";
-import type { Fault } from "../plan.ts";
-import { isMesh, profileOf } from "./fitted/hosts.ts";
-import type { Stage } from "./stage.ts";
+import { BUSIEST } from "../../nemesis/execute/busiest.ts";
+import type { Fault } from "../../nemesis/plan.ts";
+import { isMesh, profileOf } from "../../nemesis/draw/fitted/hosts.ts";
+import type { Stage } from "../../nemesis/draw/stage.ts";
+import type { AddedPattern } from "../../nemesis/draw/patterns.ts";
 
 const ENABLED_PER_MILLION = 800_000;
 /** Chance that a plan calls no action, because an action may repair what a fault has broken and so hide a bug. */
@@ -17,7 +18,14 @@ const COUNT_MAX = { alone: 24, atFaults: 12 };
  */
 const GAP_US = { min: 100, max: 300_000 };
 
-export function drawActions(random: Random, stage: Stage, faults: readonly Fault[]): Fault[] {
+export const ACTIONS: AddedPattern = {
+  name: "actions",
+  before: "quiet-period",
+  needs: (it) => it.hasActions,
+  draw: drawActions,
+};
+
+function drawActions(random: Random, stage: Stage, faults: readonly Fault[]): Fault[] {
   const { nodes, clients, startUs, busyUntilUs, endUs } = stage;
   const namesOf = (host: string): readonly string[] => profileOf(stage, host).actions ?? [];
   const names = [...new Set([...nodes, ...clients].flatMap(namesOf))].filter(() => random.chance(ENABLED_PER_MILLION));
