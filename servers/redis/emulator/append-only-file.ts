@@ -47,6 +47,9 @@ export class AppendOnlyFile {
     this.#log = log;
     this.#file = fs.openSync(name, "a");
     this.#size = fs.fstatSync(this.#file).size;
+    // A killed server may have left a command unsynced. Redis omits this sync, so that a client can read that command's
+    // result and a power loss can then undo it. No client can prevent that, so it must not fail a client's test.
+    if (this.#size > 0 && options.appendfsync === "always") fs.fsyncSync(this.#file);
   }
 
   /**

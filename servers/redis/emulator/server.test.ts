@@ -42,6 +42,31 @@ test("a power loss may take what was not synced when that is done once a second"
   expect(Math.max(...next)).toBe(13);
 });
 
+test("a power loss keeps the unsynced commands that a restart has loaded, when each change is synced", async () => {
+  const server = guest(redisServer, { argv: ["--appendonly", "yes", "--appendfsync", "always"] });
+  const counter = guest(new URL("fixtures/counter.mjs", import.meta.url));
+  const tail = Buffer.from("*2\r\n$4\r\nINCR\r\n$5\r\ncount\r\n".repeat(1_000));
+  const n1: Program = async (host) => {
+    if (host.boot.incarnation === 2)
+      await (await host.disk.open("/app/appendonlydir/appendonly.aof.1.incr.aof")).append(tail);
+    await server(host);
+  };
+  const c1: Program = (host) => (host.boot.incarnation === 1 ? undefined : counter(host));
+  const { lines } = await simulate({ n1, c1 }, async (control) => {
+    await control.run(100_000);
+    control.kill("n1");
+    control.boot("n1");
+    await control.run(200_000);
+    control.powerLoss("n1");
+    control.boot("n1");
+    await control.run(300_000);
+    control.kill("c1");
+    control.boot("c1");
+    await control.run(600_000);
+  });
+  expect(lines.find((line) => line.startsWith(":"))).toBe(":1001");
+});
+
 test("a command whose name is damaged begins the corrupt tail", async () => {
   const flags = ["--appendonly", "yes", "--aof-load-corrupt-tail-max-size", "100"];
   const server = guest(redisServer, { argv: flags });
