@@ -171,9 +171,9 @@ export const CASES: { readonly [name: string]: Case } = {
   "redis-watch-after-reconnect": {
     subject: subjects.tickets,
     cause: [
+      /c2 .*GET ticket -> 13/,
       /kill of db .*<- fault/,
       "c2 connects to db:6379 again",
-      /c2 .*GET ticket -> 13/,
       /c1 .*MULTI; SET ticket 14; .*EXEC -> \[OK/,
       /c2 .*MULTI; SET ticket 14; .*EXEC -> \[OK/,
     ],

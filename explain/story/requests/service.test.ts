@@ -33,21 +33,21 @@ test("an expired lock is told in Redis commands, with their source lines, the pa
   const failure = { recording: { outcome, reports: [] }, evidence, end, suspects: [[0]], findings };
   const steps = stepsTo(failure).filter(({ step }) => step !== null);
   expect(steps.map(({ text, step }) => `${text}${step.mark && ` <- ${step.mark}`}`).join("\n")).toMatchInlineSnapshot(`
-    "worker-1 to redis: SET lock 1 NX PX 30000 -> nil  at invoices.cjs:14
-    worker-1 to redis: SET lock 1 NX PX 30000 -> OK  at invoices.cjs:14
-    worker-1 to redis: LLEN invoices -> 1  at invoices.cjs:15
-    pause of worker-1 until 55009.833 ms <- fault
-    worker-2 to redis: SET lock 1 NX PX 30000 -> nil  at invoices.cjs:14
-    redis prints: Key lock has expired.
+    "worker-2 to redis: SET lock 1 NX PX 30000 -> nil  at invoices.cjs:14
     worker-2 to redis: SET lock 1 NX PX 30000 -> OK  at invoices.cjs:14
     worker-2 to redis: LLEN invoices -> 1  at invoices.cjs:15
-    worker-2 to redis: RPUSH invoices inv-1 -> 2  at invoices.cjs:16
-    worker-2 prints: issued inv-1
-    worker-2 to redis: DEL lock -> 1
-    worker-1 resumes (1 queued event)
-    worker-1 to redis: RPUSH invoices inv-1 -> 3  at invoices.cjs:16 <- last write of the value
+    pause of worker-2 until 55011.618 ms <- fault
+    worker-1 to redis: SET lock 1 NX PX 30000 -> nil  at invoices.cjs:14
+    redis prints: Key lock has expired.
+    worker-1 to redis: SET lock 1 NX PX 30000 -> OK  at invoices.cjs:14
+    worker-1 to redis: LLEN invoices -> 1  at invoices.cjs:15
+    worker-1 to redis: RPUSH invoices inv-1 -> 2  at invoices.cjs:16
     worker-1 prints: issued inv-1
-    worker-1 to redis: DEL lock -> 0
+    worker-1 to redis: DEL lock -> 1
+    worker-2 resumes (1 queued event)
+    worker-2 to redis: RPUSH invoices inv-1 -> 3  at invoices.cjs:16 <- last write of the value
+    worker-2 prints: issued inv-1
+    worker-2 to redis: DEL lock -> 0
     c1 completes invariant numbers are unique -> {"rows":[], "reply":["inv-0","inv-1","inv-1","inv-3","inv-4"], "seen":5} <- violation"
   `);
 });
