@@ -11,6 +11,7 @@ import type { Extension, Rank } from "./extension.ts";
 import { mergeWatches } from "./merge-watches.ts";
 import type {
   Check,
+  Client,
   Declaring,
   Floors,
   Scenario,
@@ -50,10 +51,12 @@ export type ScenarioExtension<S extends SettingsSpec = SettingsSpec, State = unk
 
 /** What an extension does in one run. The extensions of a scenario take their turns in the order of its list. */
 export type Started = {
-  /** Called at each boot of a node. It must call `program`, and may give it another host. */
-  readonly node?: (host: Host, program: Program) => ReturnType<Program>;
+  /** Called at each boot of a node in place of `program`. It calls that itself, unless it replaces the program. */
+  readonly node?: (host: Host, program: (host: Host) => unknown) => unknown;
   /** Called at each boot of a client, before the scenario's `client` function. */
   readonly clientBoots?: (host: Host) => void;
+  /** Replaces the scenario's `client` function. No extension's `clientBoots` is then called. */
+  readonly client?: (host: Host) => Client;
   /** Returns what to add to `earlier`, which has the watches of the scenario and of the extensions before this one. */
   readonly watch?: (earlier: Watch) => Watch;
   /** If true, this extension's monitors and conditions precede the earlier ones, so that its failure is reported. */
@@ -147,7 +150,10 @@ function starting(
       program,
     );
   const startClient: ScenarioDefinition["client"] = (host, context) => {
-    for (const { clientBoots } of stateOf(started, context)) clientBoots?.(host);
+    const all = stateOf(started, context);
+    const other = all.find((each) => each.client !== undefined);
+    if (other !== undefined) return other.client!(host);
+    for (const { clientBoots } of all) clientBoots?.(host);
     return client!(host, context);
   };
   return {

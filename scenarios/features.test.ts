@@ -8,11 +8,11 @@ import * as sets from "../systems/crdt-store/sets.ts";
 import * as tree from "../systems/crdt-store/tree.ts";
 import { balancer } from "./balancer/balancer.ts";
 import { SCENARIOS as CRDT } from "./crdt/index.ts";
-import { KV_FEATURES } from "./kv/features.ts";
 import { kv } from "./kv/kv.ts";
 import { membership } from "./membership/membership.ts";
 import { stack } from "./stack/stack.ts";
 
+const FEATURES = ["hasMembershipChanges", "hasLeaseReads", "hasRepair", "hasStorageDrills"];
 const SEEDS = Array.from({ length: 60 }, (_, i) => String(i));
 const drawn = (scenario, held = {}) => SEEDS.map((seed) => resolveSettings(scenario, seed, held));
 
@@ -46,7 +46,7 @@ test("a given plan switches off the features that are not fixed", () => {
   const plan = { format: 1, faults: [{ kind: "clock-rho", hosts: ["n1"], driftPpm: 9_000, atUs: 700_000, forUs: 9 }] };
   for (const seed of SEEDS.slice(0, 10)) {
     const { settings } = resolveInput(kv, { seed, plan });
-    expect(Object.keys(KV_FEATURES).filter((name) => settings[name])).toEqual([]);
+    expect(FEATURES.filter((name) => settings[name])).toEqual([]);
   }
   expect(() => resolveInput(kv, { seed: "1", plan, settings: { hasLeaseReads: true } })).toThrow("clock-rho");
 });

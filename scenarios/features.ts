@@ -128,3 +128,8 @@ export function withOtherProgram(
     }),
   });
 }
+
+/** Returns a function that tells whether a run has the named feature. It is false if the scenario lacks that setting. */
+export function has(name: string): (settings: { readonly [name: string]: unknown }) => boolean {
+  return (settings) => settings[name] === true;
+}

@@ -6,11 +6,13 @@
  */
 import type { Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
+import type { ScenarioExtension } from "../run/scenario-extension.ts";
 import type { Watch, WatchOptions } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 import type { Host } from "../sim/host.ts";
 import { listFolder, orExit, writeAt } from "../systems/kit/files.ts";
 import { readPair, sealOf } from "../systems/kit/journal-files.ts";
+import { has } from "./features.ts";
 
 const KIND = "only-copy";
 const FLIP_PER_MILLION = 500_000;
@@ -72,9 +74,18 @@ async function flipBit<Store>(observer: Host, { host, folder }: OnlyCopy<Store>)
   return name;
 }
 
-/** Adds the monitor "only-copy" to `watch`. The monitor assumes that at most one host runs a store without peers. */
-export function withOnlyCopyMonitor(watch: Watch, control: Control, options: WatchOptions): Watch {
-  if (!options.hasMonitors) return watch;
+/**
+ * The monitor "only-copy", in the runs that have the Boolean setting `setting`. It assumes that at most one host runs a
+ * store without peers.
+ */
+export function onlyCopyMonitor(setting: string): ScenarioExtension {
+  return {
+    isOn: has(setting),
+    start: (control, _context, options) => ({ watch: () => (options.hasMonitors ? watchCopy(control, options) : {}) }),
+  };
+}
+
+function watchCopy(control: Control, options: WatchOptions): Watch {
   const violations: Violation[] = [];
   const acknowledged = new Set<string>();
   let isFlipped = false;
@@ -106,8 +117,5 @@ export function withOnlyCopyMonitor(watch: Watch, control: Control, options: Wat
       },
     },
   };
-  return {
-    ...watch,
-    monitors: [...(watch.monitors ?? []), ...watchMonitors(control, [], options, [monitor]).monitors],
-  };
+  return { monitors: watchMonitors(control, [], options, [monitor]).monitors };
 }

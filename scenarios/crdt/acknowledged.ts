@@ -4,7 +4,7 @@
  */
 import type { Control } from "../../sim/control.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
-import type { Eventually, Watch } from "../../run/scenario.ts";
+import type { Eventually } from "../../run/scenario.ts";
 
 /**
  * Time allowed for all pending updates to be acknowledged, in addition to the time that the liveness phase may take.
@@ -14,10 +14,10 @@ const ACKNOWLEDGED_US_MAX = 10_000_000;
 type Waiting = { readonly host: string; readonly incarnation: number; readonly copies: number };
 
 /**
- * Returns `watch` extended by a liveness condition: every update is eventually acknowledged, unless its host has
- * crashed or restarted since.
+ * Returns the liveness condition that every update is eventually acknowledged, unless its host has crashed or restarted
+ * since.
  */
-export function withAcknowledgements(watch: Watch, control: Control): Watch {
+export function acknowledged(control: Control): Eventually {
   const waiting = new Map<string, Waiting>();
   control.world.onObservation("crdt-store", (host, incarnation, data) => {
     const record = data as StoreRecord;
@@ -33,6 +33,5 @@ export function withAcknowledgements(watch: Watch, control: Control): Watch {
     }
     return null;
   };
-  const claim: Eventually = { name: "crdt-acknowledged", withinUs: ACKNOWLEDGED_US_MAX, pending };
-  return { ...watch, eventually: [...(watch.eventually ?? []), claim] };
+  return { name: "crdt-acknowledged", withinUs: ACKNOWLEDGED_US_MAX, pending };
 }

@@ -28,10 +28,10 @@ const PAYLOADS_MAX = 80;
 const READS_PER_STATE = 8;
 
 /**
- * Returns `watch` extended by the monitor "crdt-any-order". If `appliesAnyOrder` is true, the type is documented to
- * accept operations in any order, so operations are reordered too.
+ * Returns the monitor "crdt-any-order". If `appliesAnyOrder` is true, the type is documented to accept operations
+ * in any order, so operations are reordered too.
  */
-export function withAnyOrder(watch: Watch, control: Control, appliesAnyOrder: boolean, options: WatchOptions): Watch {
+export function watchAnyOrder(control: Control, appliesAnyOrder: boolean, options: WatchOptions): Watch {
   const payloads = new Map<string, Payload>();
   const violations: Violation[] = [];
   let service: Service<unknown, unknown>;
@@ -77,10 +77,7 @@ export function withAnyOrder(watch: Watch, control: Control, appliesAnyOrder: bo
       }
     },
   };
-  return {
-    ...watch,
-    monitors: [...(watch.monitors ?? []), ...watchMonitors(control, [], options, [monitor]).monitors],
-  };
+  return { monitors: watchMonitors(control, [], options, [monitor]).monitors };
 }
 
 /**

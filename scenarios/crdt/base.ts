@@ -9,6 +9,9 @@ import type { CrdtSpec } from "../../checkers/crdt/record.ts";
 import { checkReplicas } from "../../checkers/crdt/replicas.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
+import { extended } from "../../run/scenario-extension.ts";
+import type { Control } from "../../sim/control.ts";
 import type { Random } from "../../sim/random.ts";
 import { KEYED_ROUND_BYTES_MIN } from "../../systems/crdt-store/backend.ts";
 import { StoreClient } from "../../systems/crdt-store/client.ts";
@@ -18,12 +21,12 @@ import { unknownVerdict } from "../../run/checks.ts";
 import { StoreProcess } from "./client.ts";
 import { faultsOf } from "./faults.ts";
 import { type StoreRequest, historyOfClients } from "./history.ts";
-import { converged, type Replication, withProtocolMonitor } from "./protocol-watch.ts";
-import { agreement, survivorsOf, withSurvivors } from "./survivors.ts";
+import { converged, type Replication, watchProtocol } from "./protocol-watch.ts";
+import { agreement, survivors, survivorsOf } from "./survivors.ts";
 import { Tap } from "./tap.ts";
-import { trimmed, withTrimMonitor } from "./trim-watch.ts";
+import { trimmed, watchTrims } from "./trim-watch.ts";
 import { STORE_TARGETS, watchStores } from "./watch.ts";
-import { type CrdtContext, crdtSettings } from "./settings.ts";
+import { type CrdtContext, type CrdtExtension, crdtSettings } from "./settings.ts";
 import { paced } from "../pace.ts";
 import {
   type Declaring,
@@ -32,13 +35,16 @@ import {
   type Scenario,
   type ScenarioContext,
   scenario,
+  type Watch,
+  type WatchOptions,
 } from "../../run/scenario.ts";
 import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { withBootCountOnDisk } from "../boot-count.ts";
-import { withOnlyCopyMonitor } from "../only-copy.ts";
+import { onlyCopyMonitor } from "../only-copy.ts";
 import { floorsOf } from "../floors.ts";
 import { core } from "../listed.ts";
-import { withAnyOrder } from "./any-order.ts";
+import { acknowledged } from "./acknowledged.ts";
+import { watchAnyOrder } from "./any-order.ts";
 import { awkwardCalls } from "./awkward.ts";
 import { runSecondReplica } from "./second-replica.ts";
 
@@ -121,63 +127,81 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
   const names = Object.entries(family.types).flatMap(([name, { weight }]) => Array<string>(weight ?? 1).fill(name));
   const typeOf = ({ settings }: CrdtContext): CrdtType<SettingsSpec> => family.types[settings.type]!;
   const trimmingOf = (settings: Settings): StoreOptions["trimming"] => family.trimming?.(settings) ?? null;
-  return scenario({
-    name: family.name,
-    title: family.title,
-    ...core(family.name),
-    covers: family.covers ?? [],
-    checksLeaks: { files: 2, sockets: 3, timers: 3 },
-    settings: { ...crdtSettings(names), ...family.settings, storm: CORE_STORMS },
-    node: (name, context) => async (real) => {
-      const host = context.settings.countsBootsOnDisk ? await withBootCountOnDisk(real) : real;
-      const tap = new Tap(host, REPLICA_PORT);
-      const options = { ...storeOptions(name, context), trimming: trimmingOf(context.settings) };
-      const { kind, spec } = typeOf(context);
-      const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
-      await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
-      if (context.settings.hasSecondReplica && name === context.nodes[0])
-        await runSecondReplica(real, { isKeyed: kind.isKeyed, host });
-    },
-    client: (host, context) => {
-      const client = new StoreClient(host, {
-        stores: context.nodes,
-        storePort: STORE_PORT,
-        clientPort: CLIENT_PORT,
-        timeoutUs: context.settings.timeoutUs,
-      });
-      const copies = Math.min(context.settings.copies, context.nodes.length - 1);
-      const process = new StoreProcess(client, copies, typeOf(context).resolve);
-      return { invoke: (operation) => process.invoke(operation) };
-    },
-    operations: (random, context) => planned(random, context, typeOf(context)),
-    livenessOperations: (process, context, round) => livenessOf(process, context, typeOf(context), round),
-    finalOperations: (context) => [
-      agreement(0, context),
-      ...survivorsOf(context).map((at) => ({ process: 0, afterUs: 0, f: "final", value: { at } })),
-    ],
-    faults: faultsOf(family),
-    targets: STORE_TARGETS,
-    watch: (control, context, options) => {
-      const { spec } = typeOf(context);
-      const trimming = trimmingOf(context.settings);
-      const main = watchStores(spec)(control, context, options);
-      const stores = context.settings.hasSecondReplica ? withOnlyCopyMonitor(main, control, options) : main;
-      const trims = trimming === null ? stores : withTrimMonitor(stores, spec, control, context, options);
-      const replication = replicationOf(context, typeOf(context), trimming);
-      const steps = withProtocolMonitor(trims, spec, control, replication, options);
-      const watch = options.hasMonitors
-        ? withAnyOrder(steps, control, family.appliesAnyOrder ?? false, options)
-        : steps;
-      const eventually = [converged(control, context), ...(watch.eventually ?? [])];
-      if (trimming !== null) eventually.push(trimmed(control, context));
-      const peersMin = Math.max(context.settings.copies, trimming?.catchUpPeers ?? 0);
-      return withSurvivors({ ...watch, silently: eventually, eventually }, control, context, peersMin);
-    },
-    checks: [{ name: "crdt-spec", check: (run) => checkClientHistory(run, typeOf(run).spec) }],
-    sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).crdtSentences(),
-    floors: floorsOf(15),
-    limits: { livenessUsMax: 5_000_000 },
-  });
+  const protocol: CrdtExtension = {
+    start: (control, context, options) => ({ watch: () => watchReplication(family, control, context, options) }),
+  };
+  const extensions = [
+    onlyCopyMonitor("hasSecondReplica"),
+    protocol,
+    survivors(({ settings }) => Math.max(settings.copies, trimmingOf(settings)?.catchUpPeers ?? 0)),
+  ];
+  return scenario(
+    extended(
+      {
+        name: family.name,
+        title: family.title,
+        ...core(family.name),
+        covers: family.covers ?? [],
+        checksLeaks: { files: 2, sockets: 3, timers: 3 },
+        settings: { ...crdtSettings(names), ...family.settings, storm: CORE_STORMS },
+        node: (name, context) => async (real) => {
+          const host = context.settings.countsBootsOnDisk ? await withBootCountOnDisk(real) : real;
+          const tap = new Tap(host, REPLICA_PORT);
+          const options = { ...storeOptions(name, context), trimming: trimmingOf(context.settings) };
+          const { kind, spec } = typeOf(context);
+          const subject = { type: context.settings.type, spec, decodePeriod: options.decodePeriod };
+          await kind.start(tap.host, { ...options, onStart: (backend) => tap.follow(backend, subject) });
+          if (context.settings.hasSecondReplica && name === context.nodes[0])
+            await runSecondReplica(real, { isKeyed: kind.isKeyed, host });
+        },
+        client: (host, context) => {
+          const client = new StoreClient(host, {
+            stores: context.nodes,
+            storePort: STORE_PORT,
+            clientPort: CLIENT_PORT,
+            timeoutUs: context.settings.timeoutUs,
+          });
+          const copies = Math.min(context.settings.copies, context.nodes.length - 1);
+          const process = new StoreProcess(client, copies, typeOf(context).resolve);
+          return { invoke: (operation) => process.invoke(operation) };
+        },
+        operations: (random, context) => planned(random, context, typeOf(context)),
+        livenessOperations: (process, context, round) => livenessOf(process, context, typeOf(context), round),
+        finalOperations: (context) => [
+          agreement(0, context),
+          ...survivorsOf(context).map((at) => ({ process: 0, afterUs: 0, f: "final", value: { at } })),
+        ],
+        faults: faultsOf(family),
+        targets: STORE_TARGETS,
+        watch: (control, context, options) => watchStores(typeOf(context).spec)(control, context, options),
+        checks: [{ name: "crdt-spec", check: (run) => checkClientHistory(run, typeOf(run).spec) }],
+        sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).crdtSentences(),
+        floors: floorsOf(15),
+        limits: { livenessUsMax: 5_000_000 },
+      },
+      extensions,
+    ),
+  );
+}
+
+/** Returns the monitors of the replication protocol, and the conditions that the replicas must reach after healing. */
+function watchReplication(
+  family: CrdtFamily<SettingsSpec>,
+  control: Control,
+  context: CrdtContext,
+  options: WatchOptions,
+): Watch {
+  const type = family.types[context.settings.type]!;
+  const trimming = family.trimming?.(context.settings) ?? null;
+  const { hasMonitors } = options;
+  const watch = mergeWatches(
+    hasMonitors && trimming !== null && watchTrims(type.spec, control, context, options),
+    hasMonitors && watchProtocol(type.spec, control, replicationOf(context, type, trimming), options),
+    hasMonitors && watchAnyOrder(control, family.appliesAnyOrder ?? false, options),
+  );
+  const conditions = [converged(control, context), acknowledged(control)];
+  if (trimming !== null) conditions.push(trimmed(control, context));
+  return mergeWatches(watch, { silently: conditions, eventually: conditions });
 }
 
 function storeOptions(name: string, { nodes, settings }: CrdtContext): Omit<StoreOptions, "trimming"> {

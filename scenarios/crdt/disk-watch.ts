@@ -28,11 +28,8 @@ type Taken = { readonly id: UpdateId; readonly copies: number; readonly claim: C
  */
 export const DISKS: WeakMap<object, () => Image | null> = new WeakMap();
 
-/**
- * Returns `watch` extended by the monitor "crdt-disks", which compares the stores' durability claims with their disks.
- */
-export function withDiskMonitor(watch: Watch, control: Control, context: CrdtContext, options: WatchOptions): Watch {
-  if (!options.hasMonitors) return watch;
+/** Returns the monitor "crdt-disks", which compares the stores' durability claims with their disks. */
+export function watchDisks(control: Control, context: CrdtContext, options: WatchOptions): Watch {
   const disks = new DiskWatch(control, context);
   const steps: Listeners<CrdtRecords> = { [REPLICA_KIND]: (record, { host }) => disks.step(host, record) };
   const monitor: Monitor<CrdtRecords> = {
@@ -49,7 +46,7 @@ export function withDiskMonitor(watch: Watch, control: Control, context: CrdtCon
     },
   };
   const { monitors } = watchMonitors(control, [], options, [monitor]);
-  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+  return { monitors };
 }
 
 class DiskWatch {

@@ -1,5 +1,5 @@
 /**
- * Adds the monitor "crdt-names". It checks that no id of an update or request is reused, and that each update comes
+ * The monitor "crdt-names". It checks that no id of an update or request is reused, and that each update comes
  * from a distinct request.
  */
 import { nameOf } from "../../checkers/crdt/contents.ts";
@@ -11,8 +11,7 @@ import type { CrdtRecords } from "./records.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
-export function withNameMonitor(watch: Watch, control: Control, options: WatchOptions): Watch {
-  if (!options.hasMonitors) return watch;
+export function watchNames(control: Control, options: WatchOptions): Watch {
   const monitor = new NameMonitor();
   const issuer = ({ host, incarnation }: Moment): string => `boot ${incarnation} of ${host}`;
   const names: Monitor<CrdtRecords> = {
@@ -29,5 +28,5 @@ export function withNameMonitor(watch: Watch, control: Control, options: WatchOp
     },
   };
   const { monitors } = watchMonitors(control, [], options, [names]);
-  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+  return { monitors };
 }

@@ -35,14 +35,12 @@ const WAIT_ROUNDS_MAX = Math.min(32, Math.max(8, ...WAITS));
 /** The replication settings of a run that the protocol monitor needs. `isWatchedClosely` turns on the slower checks. */
 export type Replication = Omit<ProtocolOptions, "waitRoundsMax"> & { readonly isWatchedClosely: boolean };
 
-export function withProtocolMonitor(
-  watch: Watch,
+export function watchProtocol(
   { timeOf }: CrdtSpec,
   control: Control,
   replication: Replication,
   options: WatchOptions,
 ): Watch {
-  if (!options.hasMonitors) return watch;
   const protocol = new ProtocolMonitor({
     ...replication,
     waitRoundsMax: WAIT_ROUNDS_MAX,
@@ -79,7 +77,7 @@ export function withProtocolMonitor(
     },
   };
   const { monitors } = watchMonitors(control, [], options, [monitor, codecMonitor(replication.isWatchedClosely)]);
-  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+  return { monitors };
 }
 
 function codecMonitor(isAltering: boolean): Monitor<CrdtRecords> {

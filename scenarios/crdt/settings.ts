@@ -4,6 +4,7 @@ import { COUNTS_BOOTS_ON_DISK } from "../boot-count.ts";
 import { type Feature, HEALING_ALL, outsiders } from "../features.ts";
 import { lossFeatures } from "../last-losses.ts";
 import { PACE_SETTING } from "../pace.ts";
+import type { ScenarioExtension } from "../../run/scenario-extension.ts";
 
 /**
  * The common settings of the CRDT store scenarios. Their size limits are small and random, which makes rare paths
@@ -135,6 +136,7 @@ export type CrdtSettings = typeof OWN_SETTINGS & {
 };
 
 export type CrdtContext = ScenarioContext<CrdtSettings>;
+export type CrdtExtension = ScenarioExtension<CrdtSettings>;
 
 /**
  * Returns the common settings of a CRDT store scenario. `types` lists the CRDT types from which a run picks one. Repeat

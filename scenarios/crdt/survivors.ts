@@ -2,23 +2,26 @@
  * Support for runs with `healing: core`, in which a minority of the replicas stays down after healing. Clients then use
  * only the surviving replicas, which must converge.
  */
-import type { PlannedOperation, ScenarioContext, Watch } from "../../run/scenario.ts";
+import { stateOf } from "../../run/scenario-extension.ts";
+import type { PlannedOperation, ScenarioContext } from "../../run/scenario.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Control } from "../../sim/control.ts";
+import type { CrdtContext, CrdtExtension } from "./settings.ts";
+
+/** The functions that plan operations after healing receive only the context, but must know which hosts are down. */
+const RUN = { state: (): { control?: Control } => ({}) };
 
 /**
- * Maps each run's context to its `Control`. The functions that plan operations after healing receive only the context,
- * but must know which hosts are down.
+ * Lets replicas stay down after healing if more than `peersMin` survive. That is the number of peers for which an update
+ * may have to wait.
  */
-const controls: WeakMap<ScenarioContext, Control> = new WeakMap();
-
-/**
- * Returns `watch` with the condition for keeping replicas down after healing: more than `peersMin` must survive.
- * `peersMin` is the number of peers for which an update may have to wait.
- */
-export function withSurvivors(watch: Watch, control: Control, context: ScenarioContext, peersMin: number): Watch {
-  controls.set(context, control);
-  return { ...watch, replicas: context.nodes, canRecover: (core) => core.length > peersMin };
+export function survivors(peersMin: (context: CrdtContext) => number): CrdtExtension {
+  return {
+    start(control, context) {
+      stateOf(RUN, context).control = control;
+      return { watch: () => ({ replicas: context.nodes, canRecover: (core) => core.length > peersMin(context) }) };
+    },
+  };
 }
 
 /**
@@ -26,14 +29,14 @@ export function withSurvivors(watch: Watch, control: Control, context: ScenarioC
  * keeps a host down only temporarily.
  */
 export function survivorsOf(context: ScenarioContext): string[] {
-  const control = controls.get(context);
+  const { control } = stateOf(RUN, context);
   const isHealed = control !== undefined && control.nowUs >= chaosEndUs(context.settings);
   return context.nodes.filter((node) => !(isHealed && control.host(node).isHeldDown));
 }
 
 /** Plans an "agree" operation, which succeeds once all surviving replicas have the same updates. */
 export function agreement(process: number, context: ScenarioContext): PlannedOperation {
-  const survivors = survivorsOf(context);
-  const value = survivors.length === context.nodes.length ? { at: "all" } : { at: "survivors", value: survivors };
+  const left = survivorsOf(context);
+  const value = left.length === context.nodes.length ? { at: "all" } : { at: "survivors", value: left };
   return { process, afterUs: 0, f: "agree", value };
 }

@@ -38,19 +38,10 @@ export function trimmed(control: Control, context: CrdtContext): Eventually {
   return { name: "crdt-trimmed", withinUs: 5_000_000, pending };
 }
 
-/**
- * Returns `watch` extended by the monitor "crdt-trimming". Returns it unchanged if the type has no logical times by
- * which to trim, or if monitors are off.
- */
-export function withTrimMonitor(
-  watch: Watch,
-  spec: CrdtSpec,
-  control: Control,
-  context: CrdtContext,
-  options: WatchOptions,
-): Watch {
+/** Returns the monitor "crdt-trimming", unless the type has no logical times by which to trim. */
+export function watchTrims(spec: CrdtSpec, control: Control, context: CrdtContext, options: WatchOptions): Watch {
   const { timeOf } = spec;
-  if (timeOf === undefined || !options.hasMonitors) return watch;
+  if (timeOf === undefined) return {};
   const monitor = new TrimMonitor();
   const steps: Listeners<CrdtRecords> = {
     [REPLICA_KIND]: ({ host, key, seen, trimmed }) =>
@@ -71,5 +62,5 @@ export function withTrimMonitor(
     },
   };
   const { monitors } = watchMonitors(control, [], options, [trims]);
-  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
+  return { monitors };
 }

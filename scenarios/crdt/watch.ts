@@ -23,10 +23,10 @@ import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/replication
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
-import { withAcknowledgements } from "./acknowledged.ts";
-import { withDiskMonitor } from "./disk-watch.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
+import { watchDisks } from "./disk-watch.ts";
 import { contentsOf, contentsOfCounts, declinedOf, updateOf } from "./history.ts";
-import { withNameMonitor } from "./name-watch.ts";
+import { watchNames } from "./name-watch.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
 import { plainDecoded, shown } from "./states.ts";
@@ -48,9 +48,11 @@ const STATES_MAX = 3;
 export function watchStores(spec: CrdtSpec): (control: Control, context: CrdtContext, options: WatchOptions) => Watch {
   return (control, context, options) => {
     markWaste(control);
-    const watch = new StoreWatch(spec, control, context, options).watch();
-    const monitored = withNameMonitor(withDiskMonitor(watch, control, context, options), control, options);
-    return withAcknowledgements(monitored, control);
+    return mergeWatches(
+      new StoreWatch(spec, control, context, options).watch(),
+      options.hasMonitors && watchDisks(control, context, options),
+      options.hasMonitors && watchNames(control, options),
+    );
   };
 }
 

@@ -14,6 +14,7 @@ import { ClusterOperator, VOTERS } from "./cluster-operator.ts";
 import { runOperatedHost } from "./operated-host.ts";
 import { watchEtcd } from "./watch.ts";
 import { etcdOperations } from "./workload.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
 
 /**
  * Time allowed for replacing a lost voter. It covers the operator's timeouts for that voter and a few learners, and a
@@ -59,11 +60,7 @@ export function operatedVariant({
     watch: (control, context, options) => {
       const watch = watchEtcd(control, context, options, VOTERS, !movesMembers);
       const { monitors } = watchMonitors(control, context.nodes, options, [new EtcdMembersMonitor()]);
-      return {
-        ...watch,
-        monitors: [...(watch.monitors ?? []), ...monitors],
-        eventually: [votersReplaced(control), ...(watch.eventually ?? [])],
-      };
+      return mergeWatches({ eventually: [votersReplaced(control)] }, watch, { monitors });
     },
   };
 }

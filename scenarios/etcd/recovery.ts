@@ -8,7 +8,7 @@ import type { Random } from "../../sim/random.ts";
 import { backUpMember } from "../../systems/etcd/open/offline-backup.ts";
 import { STORE_DIRECTORY } from "../../systems/etcd/stored/directory.ts";
 import { orExit } from "../../systems/kit/files.ts";
-import { combineWatches } from "../raft/groups.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
 import { pathsReached, RECOVERY_KINDS, type RecoveryPlan, recoveryPlan } from "../raft/recovery-plan.ts";
 import { APPLIED_US_MAX } from "../raft/watch.ts";
 import { ETCD_MARKS, type EtcdVariant, etcdScenario } from "./base.ts";
@@ -56,7 +56,7 @@ const RECOVERY: EtcdVariant = {
   kinds: RECOVERY_KINDS,
   plan: planRounds,
   watch: (control, context, options) =>
-    combineWatches(watchEtcd(control, context, options), {
+    mergeWatches(watchEtcd(control, context, options), {
       eventually: [tidy(control, context)],
       sometimes: () => pathsReached(control, "etcd", PATHS),
     }),

@@ -23,6 +23,7 @@ import { coverageOf } from "./coverage.ts";
 import { clientLimitsOf, limitsOf, peersOf, serverSettings } from "./options-of.ts";
 import type { EtcdContext } from "./settings.ts";
 import { EtcdStoredMonitor } from "./stored-monitor.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
 
 /**
  * Time allowed for abandoned leases to expire. It covers an election, the new leader's restart of the lease timers, and
@@ -64,15 +65,14 @@ export function watchEtcd(
     ? [new EtcdReplicasMonitor(), new EtcdNamesMonitor(), ofLog, store, ...ofCalls, ...ofDisks]
     : [ofLog, store];
   const { monitors } = watchMonitors<EtcdRecords & RaftRecords>(control, context.nodes, options, all);
-  const watch: Watch = {
-    ...ofRaft,
-    silently: [...(ofRaft.silently ?? []), leasesExpire(store)],
+  const watch = mergeWatches(ofRaft, {
+    silently: [leasesExpire(store)],
     sometimes: (run) => (context.settings.hasCoverage ? coverageOf(run, control.world.properties.marks.keys()) : {}),
-  };
+  });
   if (!options.hasMonitors) return watch;
   const witness = (): RevisionLog | null => (ofLog.violations.length === 0 ? ofLog.log : null);
   const byWitness = { name: "etcd.witness", verdict: ({ history }: RunEnd) => witnessVerdict(history, ofLog) };
-  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors, byWitness], witness };
+  return mergeWatches(watch, { monitors: [...monitors, byWitness], witness });
 }
 
 function monitorsOfCalls(

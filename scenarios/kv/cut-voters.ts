@@ -12,8 +12,7 @@ import type { Random } from "../../sim/random.ts";
 import { invalidVerdict, unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { listenTo } from "../../run/monitors.ts";
 import { kvScenario } from "./base.ts";
-import { type KvContext, type KvSettingsOverride, LASTING_SESSIONS } from "./settings.ts";
-import { watchRaft } from "../raft/watch.ts";
+import { type KvContext, type KvExtension, type KvSettingsOverride, LASTING_SESSIONS } from "./settings.ts";
 import { kvOperations, kvPace } from "./workload.ts";
 import { atPace, type Stretch } from "../pace.ts";
 import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
@@ -74,13 +73,17 @@ const SETTINGS: KvSettingsOverride = {
   ...LASTING_SESSIONS,
 };
 
+const keptLeader: KvExtension = {
+  targets: ["a-follower"],
+  start: (control, _context, options) => ({ watch: (earlier) => watchLeader(earlier, control, options) }),
+};
+
 export const kvCutVoters: Scenario = kvScenario({
   ...listed("kv-cut-voters"),
   kinds: ["partition", "pause"],
-  targets: ["a-follower"],
   settings: SETTINGS,
   plan: drawCut,
-  watch: watchLeader,
+  extensions: [keptLeader],
   operations: (random, context) => atPace(kvOperations(random, context), QUIET, kvPace(context)),
   checks: [{ name: "writes-complete", check: ({ history }) => writesComplete(history) }],
 });
@@ -102,8 +105,7 @@ function drawCut(random: Random, { nodes }: KvContext): unknown {
   return { format: 1, faults: [random.pick(cuts)] };
 }
 
-function watchLeader(control: Control, context: KvContext, options: WatchOptions): Watch {
-  const watch = watchRaft(control, context, options);
+function watchLeader(earlier: Watch, control: Control, options: WatchOptions): Watch {
   const newLeaders: string[] = [];
   let leader: string | null = null;
   if (options.hasMonitors) {
@@ -122,8 +124,8 @@ function watchLeader(control: Control, context: KvContext, options: WatchOptions
       `${leader} led when the cut came at ${CUT_US / 1000} ms, heard a quorum all the while, and was deposed by ${newLeaders[0]}.`,
     ]);
   };
-  const targets = { ...watch.targets, "a-follower": () => watch.targets?.["follower"]?.().slice(0, 1) ?? [] };
-  return { ...watch, targets, monitors: [...(watch.monitors ?? []), { name: "keeps-the-leader", verdict }] };
+  const targets = { "a-follower": () => earlier.targets?.["follower"]?.().slice(0, 1) ?? [] };
+  return { targets, monitors: [{ name: "keeps-the-leader", verdict }] };
 }
 
 /**

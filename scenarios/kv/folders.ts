@@ -4,15 +4,17 @@
  */
 import type { RaftTurnRecord } from "../../checkers/raft/record.ts";
 import type { Channel, Host } from "../../sim/host.ts";
-import { replaceFile } from "../../systems/kit/files.ts";
+import { orExit, replaceFile } from "../../systems/kit/files.ts";
 import { emptyStore, STORE_CODEC } from "../../systems/kv/store.ts";
 import { openDisk } from "../../systems/raft/boot.ts";
 import { FROM_INITIAL } from "../../systems/raft/group-id.ts";
 import { REPLICA_DEFAULTS } from "../../systems/raft/index.ts";
 import { recordFounders } from "../../systems/raft/replica/founders.ts";
 import { discardStorage } from "../../systems/raft/storage.ts";
-
-export const FOLDER = "/raft";
+import { feature, has } from "../features.ts";
+import { firstPositionOf } from "../raft/options.ts";
+import { FOLDER } from "./options.ts";
+import type { KvExtension } from "./settings.ts";
 
 export type FolderCopy = readonly { readonly path: string; readonly bytes: Uint8Array }[];
 
@@ -26,8 +28,25 @@ export type FolderChange =
     }
   | { readonly kind: "other-store"; readonly founders: readonly string[] };
 
+export const oldLog: KvExtension = {
+  settings: {
+    hasOldLog: feature(350_000, "the folders are of release 0.11.0, with terms and indexes near 2^31 or 2^32", {
+      hasMembershipChanges: [false],
+      hasRepair: [false],
+      isReplica: [false],
+    }),
+  },
+  isOn: has("hasOldLog"),
+  start: (_control, { nodes, settings }) => ({
+    async node(host, program) {
+      if (host.boot.isClusterFirst) await orExit(host, () => formatOldFolder(host, nodes, firstPositionOf(settings)!));
+      return program(host);
+    },
+  }),
+};
+
 /** Creates the data folder of an empty store in the format of release 0.11.0. Its log begins at `firstPosition`. */
-export async function formatOldFolder(
+async function formatOldFolder(
   host: Host,
   nodes: readonly string[],
   firstPosition: { readonly index: number; readonly term: number },

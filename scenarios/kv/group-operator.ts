@@ -8,7 +8,7 @@
  * only candidates that lack a committed entry, and is cut off from the peers that have the entry.
  */
 import { pairsBetween } from "../../nemesis/execute/targets.ts";
-import type { Watch } from "../../run/scenario.ts";
+import type { Eventually } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
@@ -18,9 +18,11 @@ import { membersOf } from "../../systems/raft/configuration.ts";
 import { ReplicaError } from "../../systems/raft/index.ts";
 import { decodeBackup } from "../../systems/raft/replica/backup.ts";
 import type { Request } from "../../systems/raft/replica/decision.ts";
-import { ignoreReplicaError, Ledger } from "../raft/replica/ledger.ts";
-import { changeFolder, FOLDER, type FolderChange, type FolderCopy } from "./folders.ts";
-import { has, type KvContext } from "./settings.ts";
+import { ignoreReplicaError, type Ledger, openLedger } from "../raft/replica/ledger.ts";
+import { type Feature, feature, has } from "../features.ts";
+import { changeFolder, type FolderChange, type FolderCopy } from "./folders.ts";
+import { FOLDER, storeOf } from "./options.ts";
+import type { KvContext, KvExtension } from "./settings.ts";
 
 const PAUSE_US_MAX = 120_000;
 const EAGER_PAUSE_US_MAX = 20_000;
@@ -43,21 +45,38 @@ const EXIT_REASON = "The operator changes the folder.";
  */
 const CONTESTED_BOOTS = 4;
 
-const operators: WeakMap<KvContext, GroupOperator> = new WeakMap();
+export const HAS_MEMBERSHIP_CHANGES: Feature = feature(
+  250_000,
+  "three nodes form the group, and an operator adds, replaces and removes members",
+  { nodes: [5, 4, 6, 7], hasPreVote: [true], hasCheckQuorum: [true], healing: ["all"] },
+);
 
-/** Returns the operator of a run, or undefined if its group does not change. */
-export function groupOperatorOf(context: KvContext): GroupOperator | undefined {
-  return operators.get(context);
+/**
+ * With `changesFolders`, the operator may erase or replace data folders. That restarts the host, so it is allowed only
+ * if the host runs nothing but the KV server.
+ */
+export function membershipChanges({ changesFolders }: { readonly changesFolders: boolean }): KvExtension {
+  return {
+    settings: { hasMembershipChanges: HAS_MEMBERSHIP_CHANGES },
+    isOn: has("hasMembershipChanges"),
+    episodes: () => ({ damage: ["disk-rot", "wipe"] }),
+    start(control, context) {
+      // A store on `startReplica` has its own operators.
+      if (context.settings["isReplica"]) return {};
+      const operator = new GroupOperator(control, context, changesFolders);
+      return {
+        ...(changesFolders && { node: async (host, program) => program(await operator.prepareServer(host)) }),
+        clientBoots: (host) => host.name === context.clients[0] && operator.start(host, storeOf(context)),
+        watch: () => ({ eventually: operator.conditions() }),
+      };
+    },
+  };
 }
 
-export class GroupOperator {
+class GroupOperator {
   readonly ledger: Ledger;
   readonly #control: Control;
   readonly #context: KvContext;
-  /**
-   * True if the operator may erase or replace data folders. That restarts the host, so it is allowed only if the host
-   * runs nothing but the KV server.
-   */
   readonly #changesFolders: boolean;
   readonly #folderChanges: Map<string, FolderChange> = new Map();
   /** Describes what the operator is waiting for after the faults. It is reported if the deadline passes. */
@@ -67,9 +86,7 @@ export class GroupOperator {
     this.#control = control;
     this.#context = context;
     this.#changesFolders = changesFolders;
-    const settings = { ...context.settings, hasMembershipChanges: true };
-    this.ledger = new Ledger(control, { ...context, settings });
-    operators.set(context, this);
+    this.ledger = openLedger(control, context);
   }
 
   #repairs(): boolean {
@@ -77,16 +94,16 @@ export class GroupOperator {
   }
 
   /**
-   * Adds a liveness condition to `watch`: the operator must finish repairing the group after the faults. The first
+   * Returns the liveness condition, if the run has it, that the operator must finish repairing the group after the faults. The first
    * evaluation of that condition starts the repair.
    */
-  withRepair(watch: Watch): Watch {
+  conditions(): Eventually[] {
     const pending = (): string | null => {
       if (this.ledger.phase === "faults") this.ledger.phase = "repair";
       return this.ledger.phase === "done" ? null : this.#step;
     };
     const condition = { name: "store-operable", withinUs: REPAIR_US_MAX, pending };
-    return this.#repairs() ? { ...watch, eventually: [...(watch.eventually ?? []), condition] } : watch;
+    return this.#repairs() ? [condition] : [];
   }
 
   #isWorking(): boolean {
@@ -114,7 +131,7 @@ export class GroupOperator {
     if (brief !== undefined) {
       this.#folderChanges.set(host.name, brief.next);
       host.timers.after(brief.forUs, poll);
-    } else if (this.#changesFolders) poll();
+    } else poll();
     return prepared;
   }
 
@@ -124,7 +141,7 @@ export class GroupOperator {
     const admin = createKvAdmin(host, { ...store, timeoutUs: TIMEOUT_US });
     const random = new Random(String(settings.transferDraw), `group/${host.boot.incarnation}`);
     // A run with `losesLeader` stops the leader during a particular kind of change, so it needs many changes.
-    const pauseUsMax = has(settings, "losesLeader") ? EAGER_PAUSE_US_MAX : PAUSE_US_MAX;
+    const pauseUsMax = settings["losesLeader"] ? EAGER_PAUSE_US_MAX : PAUSE_US_MAX;
     const work = async (): Promise<void> => {
       while (this.ledger.isUnderFaults()) {
         await host.timers.sleep(random.between(1, pauseUsMax));

@@ -72,7 +72,7 @@ export const SCENARIOS: readonly Listed[] = [
     name: "kv-load",
     title: "a group of seedbed/raft under a steady load or overload, on links of limited bandwidth",
     default: true,
-    load: async () => (await import("../raft/load.ts")).kvLoad,
+    load: async () => (await import("./load.ts")).kvLoad,
   },
   {
     name: "kv-late-answers",

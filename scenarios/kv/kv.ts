@@ -1,33 +1,60 @@
 /** The scenarios of the Raft-based KV store: one with every kind of fault, and one for each family of faults. */
 import { FAULT_KINDS, kindsOfFamily } from "../../nemesis/kinds/registry.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { withOutsiders, withStorms } from "../features.ts";
-import { lossesInModes, lossFeatures } from "../last-losses.ts";
+import { lastLoss, lossesInModes, lossFeatures } from "../last-losses.ts";
+import { raftWork } from "../raft/work.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
-import { DATA_FEATURES, KV_FEATURES, REPLICA_FEATURES, RESTORE_SETTINGS } from "./features.ts";
-import { losesLeader } from "./lost-leader.ts";
-import { FREQUENT_INPUT_CHECKS, KV_SETTINGS } from "./settings.ts";
-import type { Scenario } from "../../run/scenario.ts";
+import { leaseReads, repairs } from "./features.ts";
+import { oldLog } from "./folders.ts";
+import { fullDisks } from "./full-disk.ts";
+import { HAS_MEMBERSHIP_CHANGES, membershipChanges } from "./group-operator.ts";
 import { listed } from "./index.ts";
+import { longCuts } from "./long-cuts.ts";
+import { lostLeader } from "./lost-leader.ts";
+import { onReplica } from "./on-replica.ts";
+import { restores } from "./restore-drill.ts";
+import { FREQUENT_INPUT_CHECKS, KV_SETTINGS, type KvExtension } from "./settings.ts";
+import { soleCandidates } from "./sole-candidates.ts";
+import { storageDrills } from "./storage.ts";
+import { strays } from "./strays.ts";
+import { untidyData } from "./workload.ts";
+
+/**
+ * The features of `kv`. If the settings of two features conflict, the earlier one is drawn. They also take their turns
+ * in this order, so a new one goes at the end, where it changes no run without it.
+ */
+const EXTENSIONS: readonly KvExtension[] = [
+  raftWork,
+  lostLeader(120_000, {
+    ...HAS_MEMBERSHIP_CHANGES.requires,
+    hasMembershipChanges: [true],
+    // Require five nodes or more. Joint consensus occurs only while a member with a lost disk is replaced, and a
+    // smaller group cannot survive the loss of its leader in addition to that member.
+    nodes: [5, 6, 7],
+    storm: ["none"],
+  }),
+  onReplica,
+  membershipChanges({ changesFolders: true }),
+  leaseReads,
+  repairs,
+  untidyData,
+  oldLog,
+  restores,
+  strays,
+  storageDrills,
+  longCuts,
+  soleCandidates,
+  // There is no feature for wiped disks: a wiped member stays out of the group, so there is no recovery to test.
+  { settings: lossFeatures({ kill: 40_000, "power-loss": 40_000, "disk-rot": 40_000 }), episodes: lastLoss },
+  fullDisks,
+];
 
 const underAllFaults = kvScenario({
   ...listed("kv"),
   kinds: [...FAULT_KINDS, "reader-stall"],
   settings: {
-    losesLeader: losesLeader(120_000, {
-      ...KV_FEATURES.hasMembershipChanges.requires,
-      hasMembershipChanges: [true],
-      // Require five nodes or more. Joint consensus occurs only while a member with a lost disk is replaced, and a
-      // smaller group cannot survive the loss of its leader in addition to that member.
-      nodes: [5, 6, 7],
-      storm: ["none"],
-    }),
-    ...REPLICA_FEATURES,
-    ...KV_FEATURES,
-    ...DATA_FEATURES,
-    // There is no feature for wiped disks: a wiped member stays out of the group, so there is no recovery to test.
-    ...lossFeatures({ kill: 40_000, "power-loss": 40_000, "disk-rot": 40_000 }),
-    ...RESTORE_SETTINGS,
     ...FREQUENT_INPUT_CHECKS,
     transport: { ...KV_SETTINGS.transport, isCovered: true },
     isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },
@@ -39,9 +66,7 @@ const underAllFaults = kvScenario({
     ...lossesInModes(["disk-rot"], [{ hasRepair: [true] }]),
   ],
   intensityPerMille: 1700,
-  hasLastingChains: true,
-  fillsDisks: true,
-  countsWork: true,
+  extensions: EXTENSIONS,
 });
 
 export const kv: Scenario = withStorms(
@@ -55,7 +80,7 @@ export const kvPartitions: Scenario = withStorms(
     ...listed("kv-partitions"),
     kinds: kindsOfFamily("network"),
     intensityPerMille: 1600,
-    hasLastingChains: true,
+    extensions: [longCuts],
   }),
 );
 
@@ -68,7 +93,7 @@ export const kvCrashes: Scenario = kvScenario({
 export const kvDisk: Scenario = kvScenario({
   ...listed("kv-disk"),
   kinds: [...kindsOfFamily("disk"), "power-loss", "kill"],
-  fillsDisks: true,
+  extensions: [fullDisks],
   intensityPerMille: 1800,
 });
 

@@ -9,6 +9,7 @@ import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 import { kvScenario, leaseKinds } from "./base.ts";
+import { leaseReads } from "./features.ts";
 import { FREQUENT_INPUT_CHECKS } from "./settings.ts";
 
 const LATE_US = 1_000_000;
@@ -24,12 +25,14 @@ const DELAY_US = 260_000;
  */
 const STEADY_US = 600_000;
 const FOR_US = 1_500_000;
+const hasLeaseReads = { kind: "choice", of: [true], about: "the leader serves reads under a lease" } as const;
 
 export const kvLateAnswers: Scenario = kvScenario({
   ...listed("kv-late-answers"),
   kinds: ["delay", "partition"],
   settings: {
     ...FREQUENT_INPUT_CHECKS,
+    hasLeaseReads,
     nodes: { kind: "choice", of: [3, 5], about: "members of the group" },
     chaosUs: { kind: "choice", of: [3_200_000], about: "long enough for the old leader and a new one" },
     pace: { kind: "choice", of: ["usual"], about: "clients are active throughout the run" },
@@ -56,7 +59,7 @@ export const kvLateAnswers: Scenario = kvScenario({
       },
     ],
   }),
-  features: { hasLeaseReads: true },
+  extensions: [leaseReads],
 });
 
 export const kvLeaseReads: Scenario = kvScenario({
@@ -64,9 +67,10 @@ export const kvLeaseReads: Scenario = kvScenario({
   kinds: leaseKinds(FAULT_KINDS),
   settings: {
     ...FREQUENT_INPUT_CHECKS,
+    hasLeaseReads,
     hasCheckQuorum: { kind: "choice", of: [true], about: "followers ignore candidates while they have a live leader" },
   },
-  features: { hasLeaseReads: true },
+  extensions: [leaseReads],
   intensityPerMille: 1500,
   storms: true,
 });

@@ -15,19 +15,25 @@ import type { KvRecords } from "../../checkers/kv/record.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
-import type { Settings } from "../../run/settings.ts";
 import type { Control } from "../../sim/control.ts";
 import { lastingChains } from "../features.ts";
 import { outlasted } from "../floors.ts";
 import { raftOptions } from "../raft/options.ts";
-import type { KvContext } from "./settings.ts";
+import type { KvContext, KvExtension } from "./settings.ts";
 
 /** Name of the fault target that selects the leader and as many other nodes as possible without forming a quorum. */
-export const ALMOST_QUORUM = "almost-quorum";
+const ALMOST_QUORUM = "almost-quorum";
 
 const OPTIONAL = ["hasPreVote", "hasLeaseReads", "hasRepair", "hasFollowerReads", "isReplica", "transferEveryUs"];
 
-export function kvLastingChains(settings: KvContext["settings"], isChanging: boolean): FaultChains {
+export const longCuts: KvExtension = {
+  targets: [ALMOST_QUORUM],
+  episodes: chainsOf,
+  start: (...run) => ({ watch: (earlier) => watchLongCuts(earlier, ...run) }),
+};
+
+function chainsOf(settings: KvContext["settings"]): FaultChains {
+  const isChanging = settings["hasMembershipChanges"] === true;
   const states = [...(isChanging ? ["joint", "learner"] : []), ...(settings.transferEveryUs > 0 ? ["transfer"] : [])];
   const chains = lastingChains(settings, [settings.transport === "datagrams" ? "snapshot-chunk" : "stream"], {
     // Add two election timeouts to the limit, because a leader may notice the loss of its quorum only at its second
@@ -41,7 +47,7 @@ export function kvLastingChains(settings: KvContext["settings"], isChanging: boo
   return hasHandovers ? { ...chains, handovers: ["timeout-now"] } : chains;
 }
 
-export function withLongCuts(watch: Watch, control: Control, { settings }: KvContext, options: WatchOptions): Watch {
+function watchLongCuts(earlier: Watch, control: Control, { settings }: KvContext, options: WatchOptions): Watch {
   const states = new Map<string, RaftStateRecord>();
   const point = (name: string, host: string): void => {
     control.world.point("state", name, control.host(host).incarnation);
@@ -57,13 +63,9 @@ export function withLongCuts(watch: Watch, control: Control, { settings }: KvCon
     "kv.transfer": (_record, { host }) => point("transfer", host),
   });
   const side = (): string[] =>
-    watch.targets!["leader"]!().flatMap((host) => almostQuorum(states.get(host)!, [...states.values()]));
+    earlier.targets!["leader"]!().flatMap((host) => almostQuorum(states.get(host)!, [...states.values()]));
   const bounds = options.hasMonitors && settings.hasInputChecks ? followBounds(control, settings) : {};
-  return {
-    ...watch,
-    targets: { ...watch.targets, [ALMOST_QUORUM]: side },
-    counts: () => ({ ...watch.counts?.(), ...outlasted(bounds) }),
-  };
+  return { targets: { [ALMOST_QUORUM]: side }, counts: () => outlasted(bounds) };
 }
 
 /**
@@ -99,8 +101,7 @@ type Leadership = {
  */
 function followBounds(control: Control, settings: KvContext["settings"]): { readonly [name: string]: boolean } {
   const boundUs = ELECTION_TIMEOUTS_MAX * raftOptions(settings).electionTimeoutUsMax;
-  const all: Settings = settings;
-  const features = OPTIONAL.filter((name) => all[name]).map((name) => `resignation with ${name}`);
+  const features = OPTIONAL.filter((name) => settings[name]).map((name) => `resignation with ${name}`);
   const bounds: { [name: string]: boolean } = { retransmission: false };
   const noteResignation = ({ learners, outgoing }: RaftConfigurationRecord, isDue: boolean): void => {
     for (const name of ["resignation", ...features]) bounds[name] ||= isDue;

@@ -7,10 +7,11 @@ import { isSameConfiguration, membersIn } from "../../checkers/raft/configuratio
 import type { RaftConfigurationRecord, RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { listenTo } from "../../run/monitors.ts";
-import type { ScenarioContext, Watch } from "../../run/scenario.ts";
+import type { Watch } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
-import { type Feature, feature } from "../features.ts";
+import { type Feature, feature, has } from "../features.ts";
 import { outlasted } from "../floors.ts";
+import type { KvExtension } from "./settings.ts";
 
 /**
  * The kind of a configuration entry: it enters a joint configuration, leaves it ("final"), changes one voter, or
@@ -27,25 +28,24 @@ type Change = { readonly step: Step; readonly index: number; readonly configurat
  */
 const STEPS: readonly Step[] = ["joint", "joint", "final", "final", "voter", "voter", "learner"];
 
-/**
- * Defines the feature setting in which the leader stops permanently during a membership change. `requires` lists the
- * values that it needs of the scenario's other settings.
- */
-export function losesLeader(perMillion: number, requires: Feature["requires"] = {}): Feature {
-  const about = "the leader stops for good while a member lacks its latest configuration";
-  return feature(perMillion, about, { ...requires, hasFaults: [true], healing: ["core"] });
-}
+const CHAINS: FaultChains = {
+  lostLeader: STEPS.flatMap((step) => [
+    { crashAt: `${step}-appended` },
+    { cutAt: `${step}-begun`, crashAt: `${step}-appended` },
+    // Cut the network first, because otherwise the leader seldom commits an entry that some follower still lacks.
+    { cutAt: `${step}-begun`, crashAt: `${step}-committed` },
+    { cutAt: `${step}-begun`, crashAt: `${step}-committed` },
+  ]),
+};
 
-export function lostLeaderChain(settings: { readonly [name: string]: unknown }): FaultChains {
-  if (settings["losesLeader"] !== true) return {};
+/** `requires` lists the values that the feature needs of the scenario's other settings. */
+export function lostLeader(perMillion: number, requires: Feature["requires"] = {}): KvExtension {
+  const about = "the leader stops for good while a member lacks its latest configuration";
   return {
-    lostLeader: STEPS.flatMap((step) => [
-      { crashAt: `${step}-appended` },
-      { cutAt: `${step}-begun`, crashAt: `${step}-appended` },
-      // Cut the network first, because otherwise the leader seldom commits an entry that some follower still lacks.
-      { cutAt: `${step}-begun`, crashAt: `${step}-committed` },
-      { cutAt: `${step}-begun`, crashAt: `${step}-committed` },
-    ]),
+    settings: { losesLeader: feature(perMillion, about, { ...requires, hasFaults: [true], healing: ["core"] }) },
+    isOn: has("losesLeader"),
+    episodes: () => CHAINS,
+    start: (control) => ({ watch: () => watchChanges(control) }),
   };
 }
 
@@ -54,8 +54,7 @@ export function lostLeaderChain(settings: { readonly [name: string]: unknown }):
  * "begun" when the leader has it, "appended" when a peer has it too, and "committed" at its commit. The last two are
  * reported only while some member lacks the entry.
  */
-export function withLostLeader(watch: Watch, control: Control, { settings }: ScenarioContext): Watch {
-  if (settings["losesLeader"] !== true) return watch;
+function watchChanges(control: Control): Watch {
   const states = new Map<number, RaftStateRecord>();
   let leading: { readonly leader: RaftStateRecord; readonly change: Change; hasSpread: boolean } | null = null;
   let isLost = false;
@@ -89,7 +88,7 @@ export function withLostLeader(watch: Watch, control: Control, { settings }: Sce
     offer(`${change.step}-begun`, record);
   };
   listenTo<RaftRecords>(control, { "raft.state": onState });
-  return { ...watch, counts: () => ({ ...watch.counts?.(), ...outlasted({ "a leader lost in a change": isLost }) }) };
+  return { counts: () => outlasted({ "a leader lost in a change": isLost }) };
 }
 
 /** Returns the last configuration entry that a leader appended in the given state record, or null if there is none. */

@@ -5,10 +5,11 @@
 import { Random } from "../../sim/random.ts";
 import type { Host } from "../../sim/host.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
-import type { KvAdmin } from "../../systems/kv/index.ts";
+import { createKvAdmin, type KvAdmin } from "../../systems/kv/index.ts";
 import { ignoreReplicaError } from "../raft/replica/ledger.ts";
 import { bootUsOf } from "../untidy.ts";
-import type { KvContext } from "./settings.ts";
+import { storeOf } from "./options.ts";
+import type { KvContext, KvExtension } from "./settings.ts";
 
 /**
  * Maximum number of leadership transfers per boot of the operator's host. It limits how long a host that boots late
@@ -16,8 +17,16 @@ import type { KvContext } from "./settings.ts";
  */
 const TRANSFERS_MAX = 30;
 
+export const leadershipTransfers: KvExtension = {
+  start: (_control, context) => ({
+    clientBoots(host) {
+      if (host.name === context.clients[0]) operate(host, context, createKvAdmin(host, storeOf(context)));
+    },
+  }),
+};
+
 /** Starts a task that transfers the leadership to random members during the faults, unless `transferEveryUs` is 0. */
-export function operate(host: Host, { settings, nodes }: KvContext, admin: KvAdmin): void {
+function operate(host: Host, { settings, nodes }: KvContext, admin: KvAdmin): void {
   const everyUs = settings.transferEveryUs;
   if (everyUs === 0 || nodes.length === 1) return;
   const random = new Random(String(settings.transferDraw), `transfers/${host.boot.incarnation}`);

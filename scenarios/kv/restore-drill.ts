@@ -8,7 +8,7 @@
  */
 import type { KvRecords } from "../../checkers/kv/record.ts";
 import { listenTo } from "../../run/monitors.ts";
-import type { Watch } from "../../run/scenario.ts";
+import type { Eventually } from "../../run/scenario.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
@@ -22,10 +22,12 @@ import {
 } from "../../systems/kv/index.ts";
 import { settingsOf } from "../../systems/kv/options.ts";
 import type { ReplicaBackup } from "../../systems/raft/index.ts";
+import { feature, has } from "../features.ts";
 import { withCrowd } from "../raft/replica/crowd.ts";
 import { ignoreReplicaError } from "../raft/replica/ledger.ts";
+import { storeOf } from "./options.ts";
 import { POLL_US, RestoredServers } from "./restored-servers.ts";
-import type { KvContext } from "./settings.ts";
+import type { KvContext, KvExtension } from "./settings.ts";
 
 type Write = { readonly index: number; readonly key: string; readonly value: string | null };
 type Values = Map<string, string | null>;
@@ -45,14 +47,35 @@ const CROWD_SESSIONS = 112_500 - 3 * SESSIONS_PER_CLIENT;
 const BALLAST_BYTES = 8_000;
 const PROPERTY = "kv.restores-backup";
 
-const drills: WeakMap<KvContext, RestoreDrill> = new WeakMap();
+export const restores: KvExtension = {
+  settings: {
+    hasRestores: feature(150_000, "a backup is restored as a second store on three nodes", {
+      isReplica: [false],
+      nodes: [3, 4, 5, 6, 7],
+      healing: ["all"],
+    }),
+    restoresNear: {
+      kind: "choice",
+      of: ["nothing", "nothing", "nothing", "snapshot", "snapshot", "snapshot", "sessions"],
+      inOlderRepros: "nothing",
+      about: "with hasRestores: the limit that the store crosses after a second restore",
+    },
+  },
+  isOn: has("hasRestores"),
+  start(control, context) {
+    const drill = new RestoreDrill(control, context);
+    return {
+      node(host, program) {
+        drill.servers.operate(host);
+        return program(host);
+      },
+      clientBoots: (host) => host.name === context.clients.at(-1) && drill.start(host, storeOf(context)),
+      watch: () => ({ eventually: [drill.ends()] }),
+    };
+  },
+};
 
-/** Returns the run's test of backup and restore, or undefined if the run restores no backup. */
-export function restoreDrillOf(context: KvContext): RestoreDrill | undefined {
-  return drills.get(context);
-}
-
-export class RestoreDrill {
+class RestoreDrill {
   readonly servers: RestoredServers;
   readonly #control: Control;
   readonly #context: KvContext;
@@ -66,7 +89,6 @@ export class RestoreDrill {
     this.#control = control;
     this.#context = context;
     this.servers = new RestoredServers(control, context.nodes);
-    drills.set(context, this);
     listenTo<KvRecords>(control, {
       "kv.applied": ({ index, write, result }, { isQuarantined }) => {
         if (isQuarantined || !result?.isSwapped || result.isRepeated) return;
@@ -77,18 +99,17 @@ export class RestoreDrill {
   }
 
   /**
-   * Adds a liveness condition to `watch`: the restore test must end after the faults. The test is abandoned instead if
-   * a disk of the restored store's hosts is damaged.
+   * Returns the liveness condition that the restore test ends after the faults. The test is abandoned instead if a
+   * disk of the restored store's hosts is damaged.
    */
-  withDeadline(watch: Watch): Watch {
+  ends(): Eventually {
     const pending = (): string | null => {
       this.#isSilenceOver = true;
       if (!this.servers.names.every((name) => this.#isSound(name))) this.#step = null;
       if (this.#step === null) this.servers.retire();
       return this.#step ?? (this.servers.isAnyRunning() ? "a restored server has not stopped" : null);
     };
-    const condition = { name: "store-restores", withinUs: WITHIN_US, pending };
-    return { ...watch, eventually: [...(watch.eventually ?? []), condition] };
+    return { name: "store-restores", withinUs: WITHIN_US, pending };
   }
 
   #isSound(name: string): boolean {
@@ -111,7 +132,7 @@ export class RestoreDrill {
       await this.#restore(host, client, { ...store, restore: bytes }, values);
       await this.#insist(host, client, { f: "put", key: "drill", value: "restored" });
       values.set("drill", "restored");
-      const limit = (settings as { readonly restoresNear?: string }).restoresNear;
+      const limit = settings["restoresNear"];
       if (limit === "sessions") await this.#evictSessions(host, client, store, values);
       if (limit === "snapshot") await this.#shrinkSnapshot(host, client, store, values);
       client.close();

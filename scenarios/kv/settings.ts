@@ -1,7 +1,11 @@
 /** The settings that all scenarios of the KV store have. */
 import type { ScenarioContext } from "../../run/scenario.ts";
-import type { SettingsOverride } from "../../run/settings.ts";
+import type { ScenarioExtension } from "../../run/scenario-extension.ts";
+import type { SettingsOverride, SettingsSpec } from "../../run/settings.ts";
 import { RAFT_SETTINGS } from "../raft/settings.ts";
+
+/** Up to this value of `chunkBytes`, the store's small snapshots have several chunks. */
+export const SMALL_CHUNK_BYTES = 100;
 
 const OWN_SETTINGS = {
   sessionTtlUs: {
@@ -49,11 +53,6 @@ const OWN_SETTINGS = {
     truePerMillion: 300_000,
     about: "with generated faults, two clients stay with a silent server for 1.5 s, as with a deposed leader",
   },
-  hasStrays: {
-    kind: "boolean",
-    truePerMillion: 250_000,
-    about: "the Raft ports get messages of another group or version",
-  },
 } as const;
 
 export const KV_SETTINGS: Omit<typeof RAFT_SETTINGS, "chunkBytes"> & typeof OWN_SETTINGS = {
@@ -61,7 +60,13 @@ export const KV_SETTINGS: Omit<typeof RAFT_SETTINGS, "chunkBytes"> & typeof OWN_
   ...OWN_SETTINGS,
 };
 
-export type KvContext = ScenarioContext<typeof KV_SETTINGS>;
+/** The settings that a run has: those above, and any that its extensions add. */
+export type KvSettings = typeof KV_SETTINGS & SettingsSpec;
+
+export type KvContext = ScenarioContext<KvSettings>;
+
+/** A feature of the KV scenarios. kv.ts lists those of `kv`. */
+export type KvExtension = ScenarioExtension<KvSettings>;
 
 /** The settings that a specialized KV scenario redefines, usually with a narrower range. */
 export type KvSettingsOverride = SettingsOverride<typeof KV_SETTINGS>;
@@ -90,8 +95,3 @@ export const LASTING_SESSIONS = {
     about: "longer than a run, so that no client is replaced",
   },
 } as const;
-
-/** Returns true if the run has the named feature. It is false in scenarios that do not define that setting. */
-export function has(settings: object, name: "hasRestores" | "hasUntidyData" | "isReplica" | "losesLeader"): boolean {
-  return (settings as ScenarioContext["settings"])[name] === true;
-}

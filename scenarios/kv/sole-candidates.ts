@@ -6,10 +6,12 @@
 import { isQuorumOf, isSameConfiguration, isVoterOf } from "../../checkers/raft/configurations.ts";
 import type { RaftRecords, RaftStateRecord } from "../../checkers/raft/record.ts";
 import { listenTo } from "../../run/monitors.ts";
-import type { ScenarioContext, Watch } from "../../run/scenario.ts";
+import type { Eventually } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
 import { configurationOf } from "../../systems/raft/configuration.ts";
+import { feature, has } from "../features.ts";
 import { APPLIED_US_MAX } from "../raft/watch.ts";
+import type { KvExtension } from "./settings.ts";
 
 /**
  * A period in which only one voter can win an election. `quorum` has the states of the nodes that this voter reaches,
@@ -20,9 +22,30 @@ type Turn = { readonly quorum: readonly RaftStateRecord[]; readonly releases: re
 /** The delay of a message that is held back. It outlasts the run. */
 const HELD = { shape: "constant", minUs: 600_000_000, meanUs: 600_000_000 } as const;
 
-export function withSoleCandidates(watch: Watch, control: Control, { nodes, settings }: ScenarioContext): Watch {
-  if (settings["hasSoleCandidates"] !== true) return watch;
-  const { silently = [] } = watch;
+export const soleCandidates: KvExtension = {
+  settings: {
+    // Only with the datagram transport can the simulated network delay messages by their type.
+    hasSoleCandidates: feature(
+      150_000,
+      "after the faults, each voter in turn is the only one that can win an election",
+      {
+        transport: ["datagrams"],
+        hasPreVote: [true],
+        hasCheckQuorum: [true],
+        healing: ["all"],
+      },
+    ),
+  },
+  isOn: has("hasSoleCandidates"),
+  start: (control, { nodes }) => ({
+    watch: ({ silently = [] }) => ({ silently: [eachVoterCanLead(control, nodes, silently)] }),
+    // If the sole candidate fails to win, the other liveness conditions fail too.
+    isReportedFirst: true,
+  }),
+};
+
+/** Returns the condition that every voter has won its turn. The turns begin once the conditions in `silently` hold. */
+function eachVoterCanLead(control: Control, nodes: readonly string[], silently: readonly Eventually[]): Eventually {
   const random = control.random("sole-candidates");
   const states = new Map<string, RaftStateRecord>();
   const winners = new Set<string>();
@@ -91,8 +114,5 @@ export function withSoleCandidates(watch: Watch, control: Control, { nodes, sett
     turn = begin(leader);
     return turn === null ? null : "a voter has not had its turn";
   };
-  // If the sole candidate fails to win, the other liveness conditions fail too. This condition is listed first, so that
-  // it is the one reported.
-  const condition = { name: "each-voter-can-lead", withinUs: APPLIED_US_MAX, pending };
-  return { ...watch, silently: [condition, ...silently] };
+  return { name: "each-voter-can-lead", withinUs: APPLIED_US_MAX, pending };
 }

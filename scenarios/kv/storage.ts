@@ -7,9 +7,11 @@ import type { Verdict } from "../../checkers/verdict.ts";
 import { unknownVerdict, validVerdict } from "../../run/checks.ts";
 import { type Client, type PlannedOperation, type Scenario, scenario } from "../../run/scenario.ts";
 import type { Codec, Host } from "../../sim/host.ts";
+import { feature, has } from "../features.ts";
 import { floorsOf } from "../floors.ts";
 import { storageWriter, WRITES, type Write } from "../raft/storage/writer.ts";
 import { listed } from "./index.ts";
+import type { KvExtension } from "./settings.ts";
 
 const DRILLED = "storage.drilled";
 const PORT = 7000;
@@ -61,11 +63,19 @@ export const kvStorage: Scenario = scenario({
   floors: floorsOf(20),
 });
 
+export const storageDrills: KvExtension = {
+  settings: {
+    hasStorageDrills: feature(200_000, "the last client's host also recovers Raft's storage from damaged files"),
+  },
+  isOn: has("hasStorageDrills"),
+  start: (_control, { clients }) => ({ clientBoots: (host) => host.name === clients.at(-1) && drillStorage(host) }),
+};
+
 /**
  * Runs random storage operations and recovery drills on a host that no fault targets. Runs only at the first boot,
  * because the model of the expected contents does not survive a restart.
  */
-export function drillStorage(host: Host): void {
+function drillStorage(host: Host): void {
   if (!host.boot.isClusterFirst) return;
   const writeAll = async (perform: (write: Write) => Promise<void>): Promise<void> => {
     for (let i = 0; i < WRITES_ALONE; i++) await perform(host.random.pick(WEIGHTED));

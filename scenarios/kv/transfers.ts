@@ -6,13 +6,11 @@
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { handOverMonitor } from "../../checkers/kv/transfer-monitor.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
-import type { Control } from "../../sim/control.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import { kvScenario } from "./base.ts";
-import { type KvContext, type KvSettingsOverride, LASTING_SESSIONS } from "./settings.ts";
-import { watchRaft } from "../raft/watch.ts";
-import type { Scenario, Watch, WatchOptions } from "../../run/scenario.ts";
+import { type KvExtension, type KvSettingsOverride, LASTING_SESSIONS } from "./settings.ts";
+import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
 
 const SETTINGS: KvSettingsOverride = {
@@ -31,21 +29,21 @@ const SETTINGS: KvSettingsOverride = {
   healing: { kind: "choice", of: ["all"], about: "there are no faults to heal" },
 };
 
+const handOvers: KvExtension = {
+  start(control, { settings }, options) {
+    if (!options.hasMonitors) return {};
+    const monitor = handOverMonitor(2 * settings.electionTimeoutUsMin);
+    return { watch: () => ({ monitors: watchMonitors(control, [], options, [monitor]).monitors }) };
+  },
+};
+
 export const kvTransfers: Scenario = kvScenario({
   ...listed("kv-transfers"),
   kinds: [],
   settings: SETTINGS,
-  watch: watchTransfers,
+  extensions: [handOvers],
   checks: [{ name: "operations-complete", check: ({ history }) => operationsComplete(history) }],
 });
-
-function watchTransfers(control: Control, context: KvContext, options: WatchOptions): Watch {
-  const watch = watchRaft(control, context, options);
-  if (!options.hasMonitors) return watch;
-  const monitor = handOverMonitor(2 * context.settings.electionTimeoutUsMin);
-  const { monitors } = watchMonitors(control, [], options, [monitor]);
-  return { ...watch, monitors: [...(watch.monitors ?? []), ...monitors] };
-}
 
 function operationsComplete(history: readonly HistoryEvent[]): Verdict {
   const name = "operations-complete";

@@ -4,12 +4,17 @@
  */
 import type { Random } from "../../sim/random.ts";
 import { type KvOperation, refuseOperation } from "../../systems/kv/operation.ts";
+import { feature } from "../features.ts";
 import { paced, type PaceOptions } from "../pace.ts";
 import type { PlannedOperation } from "../../run/scenario.ts";
 import { UNTIDY_TEXTS } from "../untidy.ts";
-import { has, type KvContext } from "./settings.ts";
+import type { KvContext, KvExtension } from "./settings.ts";
 
 type Kind = KvOperation["f"];
+
+export const untidyData: KvExtension = {
+  settings: { hasUntidyData: feature(100_000, "keys and values are any text, also empty or large") },
+};
 
 /**
  * Base weight of each kind of operation. A run doubles, keeps or zeroes each weight, but never disables both put and
@@ -30,7 +35,7 @@ const PREPARED_PER_MILLION = 750_000;
 const OPERATIONS_PER_PROCESS = 220;
 
 export function kvKeys({ settings }: KvContext): string[] {
-  const names = has(settings, "hasUntidyData") ? UNTIDY_TEXTS : [];
+  const names = settings["hasUntidyData"] ? UNTIDY_TEXTS : [];
   return Array.from({ length: settings.keys }, (_, i) => names[i] ?? `k${i}`);
 }
 
@@ -88,7 +93,7 @@ export function kvPace({ settings }: KvContext): PaceOptions {
  * span several snapshot chunks. All values except the empty string are unique.
  */
 function valueNamed(name: string, random: Random, { settings }: KvContext): string {
-  if (!has(settings, "hasUntidyData")) return name;
+  if (!settings["hasUntidyData"]) return name;
   if (random.chance(50_000)) return "";
   if (random.chance(750_000)) return name;
   const length = random.chance(50_000) ? Math.min(4 * settings.chunkBytes, 5_000) : 0;
@@ -105,7 +110,7 @@ function drawComparison(
   random: Random,
   { settings }: KvContext,
 ): { readonly stored: string | null; readonly expected: string | null } {
-  if (!has(settings, "hasUntidyData") || random.chance(500_000)) return { stored: name, expected: name };
+  if (!settings["hasUntidyData"] || random.chance(500_000)) return { stored: name, expected: name };
   const similar = random.pick<readonly (string | null)[]>([
     [null, ""],
     [null, "", "null", "0", " "],

@@ -17,7 +17,8 @@ import { startMembership } from "../../systems/membership/node.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { CORE_DISK_POINTS, HEALING_ALL, outsiders } from "../features.ts";
 import { floorsOf } from "../floors.ts";
-import { withOnlyCopyMonitor } from "../only-copy.ts";
+import { extended } from "../../run/scenario-extension.ts";
+import { onlyCopyMonitor } from "../only-copy.ts";
 import { listed } from "./index.ts";
 import { runLoneNode } from "./lone-node.ts";
 
@@ -60,44 +61,46 @@ const CLIENT_PORT = 7180;
  * The served scenario without the setting `hasOutsiders`, for embedding in the `membership` scenario. That scenario
  * decides itself whether a minority stays down after healing.
  */
-export const servedPart: Scenario = scenario({
-  ...listed("membership-served"),
-  checksLeaks: { files: 1, sockets: 3, timers: 16 },
-  sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
-  settings: SETTINGS,
-  node: (_name, context) => (host) => startNode(host, context),
-  client,
-  operations: (random) =>
-    Array.from({ length: 40 }, (_, id) => {
-      const large = random.pick([WHOLE_BYTES_MAX + random.between(-200, 600), random.between(30_000, 100_000)]);
-      const value = { id, key: random.pick(KEYS), bytes: random.chance(150_000) ? large : 10 };
-      return { process: id % 2, afterUs: random.between(10_000, 1_000_000), f: "add", value };
-    }),
-  livenessOperations: (process) => [
-    { process, afterUs: 0, f: "add", value: { id: 100 + process, key: "a", bytes: 10 } },
-  ],
-  faults: {
-    kinds: [
-      ...(["partition", "loss", "delay", "duplicate", "reorder", "corrupt", "hold"] as const),
-      ...(["kill", "power-loss", "pause", "disk-torn", "disk-stall", "disk-full"] as const),
-    ],
-    points: { disk: CORE_DISK_POINTS, message: ["envelope"], mark: ["pieces.repeated"] },
-    // Declare a timeout for faults to outlast, long enough for SWIM to declare a node dead.
-    timing: () => ({ timeoutsUs: [3_000_000] }),
-    episodes: ({ healing }) => ({
-      recovery: { message: ["envelope"] },
-      transfers: ["envelope"],
-      ...(healing !== "all" && { abandoned: { transfers: ["envelope"], perMillion: 500_000 } }),
-    }),
-  },
-  watch: (control, context, options) =>
-    context.settings.hasLoneNode
-      ? withOnlyCopyMonitor(watch(control, context), control, options)
-      : watch(control, context),
-  checks: [],
-  limits: { livenessUsMax: 60_000_000 },
-  floors: floorsOf(8),
-});
+export const servedPart: Scenario = scenario(
+  extended(
+    {
+      ...listed("membership-served"),
+      checksLeaks: { files: 1, sockets: 3, timers: 16 },
+      sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).membershipSentences(),
+      settings: SETTINGS,
+      node: (_name, context) => (host) => startNode(host, context),
+      client,
+      operations: (random) =>
+        Array.from({ length: 40 }, (_, id) => {
+          const large = random.pick([WHOLE_BYTES_MAX + random.between(-200, 600), random.between(30_000, 100_000)]);
+          const value = { id, key: random.pick(KEYS), bytes: random.chance(150_000) ? large : 10 };
+          return { process: id % 2, afterUs: random.between(10_000, 1_000_000), f: "add", value };
+        }),
+      livenessOperations: (process) => [
+        { process, afterUs: 0, f: "add", value: { id: 100 + process, key: "a", bytes: 10 } },
+      ],
+      faults: {
+        kinds: [
+          ...(["partition", "loss", "delay", "duplicate", "reorder", "corrupt", "hold"] as const),
+          ...(["kill", "power-loss", "pause", "disk-torn", "disk-stall", "disk-full"] as const),
+        ],
+        points: { disk: CORE_DISK_POINTS, message: ["envelope"], mark: ["pieces.repeated"] },
+        // Declare a timeout for faults to outlast, long enough for SWIM to declare a node dead.
+        timing: () => ({ timeoutsUs: [3_000_000] }),
+        episodes: ({ healing }) => ({
+          recovery: { message: ["envelope"] },
+          transfers: ["envelope"],
+          ...(healing !== "all" && { abandoned: { transfers: ["envelope"], perMillion: 500_000 } }),
+        }),
+      },
+      watch,
+      checks: [],
+      limits: { livenessUsMax: 60_000_000 },
+      floors: floorsOf(8),
+    },
+    [onlyCopyMonitor("hasLoneNode")],
+  ),
+);
 
 export const membershipServed: Scenario = scenario({
   ...servedPart,

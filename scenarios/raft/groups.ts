@@ -86,22 +86,3 @@ function applied(states: GroupStates, isDue: (label: string) => boolean): Eventu
   };
   return { name: "raft-applied", withinUs: APPLIED_US_MAX, pending };
 }
-
-/**
- * Merges several watches into one. If two define the same single value, such as a fault target or `witness`, the later
- * watch wins.
- */
-export function combineWatches(...watches: readonly Watch[]): Watch {
-  const merged = <T>(part: (watch: Watch) => T | undefined): T => Object.assign({}, ...watches.map(part));
-  return {
-    ...merged((watch) => watch),
-    targets: merged((watch) => watch.targets),
-    states: merged((watch) => watch.states),
-    monitors: watches.flatMap((watch) => watch.monitors ?? []),
-    silently: watches.flatMap((watch) => watch.silently ?? []),
-    eventually: watches.flatMap((watch) => watch.eventually ?? []),
-    canRecover: (core) => watches.every((watch) => watch.canRecover?.(core) ?? true),
-    counts: () => merged((watch) => watch.counts?.()),
-    sometimes: (run) => merged((watch) => watch.sometimes?.(run)),
-  };
-}

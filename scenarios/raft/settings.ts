@@ -1,4 +1,6 @@
 /** The settings that all Raft-based scenarios share. */
+import type { ScenarioContext } from "../../run/scenario.ts";
+import type { Setting, SettingsSpec } from "../../run/settings.ts";
 import { PACE_SETTING } from "../pace.ts";
 
 /**
@@ -117,3 +119,8 @@ export const RAFT_SETTINGS: typeof OWN_SETTINGS & { readonly pace: typeof PACE_S
   ...OWN_SETTINGS,
   pace: PACE_SETTING,
 };
+
+/** The context of a run on `startReplica`. `transferDraw` seeds the choices of its simulated operators. */
+export type ReplicaContext = ScenarioContext<
+  typeof RAFT_SETTINGS & SettingsSpec & { readonly transferDraw: Extract<Setting, { readonly kind: "integer" }> }
+>;

@@ -5,6 +5,7 @@
  */
 import type { RaftRecords, RaftTurnRecord } from "../../checkers/raft/record.ts";
 import { listenTo } from "../../run/monitors.ts";
+import type { ScenarioExtension } from "../../run/scenario-extension.ts";
 import type { Control } from "../../sim/control.ts";
 
 type Count = (name: string, amount?: number) => void;
@@ -25,10 +26,17 @@ type Leadership = {
 };
 
 /**
- * Starts counting Raft's work in a run. The counts are stored as marks that cannot trigger faults, so counting does not
- * change the run.
+ * Counts Raft's work in every run. The counts are stored as marks that cannot trigger faults, so counting does not
+ * change the run. It needs a record of each input of a node, which slows the run down.
  */
-export function countRaftWork(control: Control): void {
+export const raftWork: ScenarioExtension = {
+  start(control) {
+    countRaftWork(control);
+    return {};
+  },
+};
+
+function countRaftWork(control: Control): void {
   const { marks } = control.world.properties;
   const count: Count = (name, amount = 1) => {
     if (amount > 0) marks.set(name, (marks.get(name) ?? 0) + amount);

@@ -27,7 +27,7 @@ import { BUILT_IN } from "../listed.ts";
 import { groupsSpecification } from "../raft/group-specification.ts";
 import { rangesSpecification } from "./specification.ts";
 import type { Listing } from "../listed.ts";
-import { combineWatches } from "../raft/groups.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
 import { STORAGE_MARKS } from "../raft/recovery-plan.ts";
 import { RAFT_STATES } from "../raft/watch.ts";
 import { engineOptions } from "./engine.ts";
@@ -113,7 +113,7 @@ export function rangesScenario(variant: RangesVariant): Scenario {
     },
     targets: RANGES_TARGETS,
     watch: (control, context, options) =>
-      combineWatches(
+      mergeWatches(
         watchRanges(control, context, options, {
           services: variant.services(context),
           hasFaultKinds: kinds.length > 0,

@@ -14,7 +14,8 @@ import { type Control, EPOCH_US } from "../../sim/control.ts";
 import { METADATA_RANGE } from "../../systems/ranges/descriptor.ts";
 import { metadataService } from "../../systems/ranges/metadata.ts";
 import type { AnyService } from "../../systems/ranges/service.ts";
-import { combineWatches, watchRaftGroups } from "../raft/groups.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
+import { watchRaftGroups } from "../raft/groups.ts";
 import { RAFT_TARGETS } from "../raft/watch.ts";
 import { inspectNodes } from "./nodes.ts";
 import { type RangesContext, rangeLimits } from "./settings.ts";
@@ -89,7 +90,7 @@ export function watchRanges(
     named: { "metadata-leader": `r${METADATA_RANGE}` },
     isDue: (label) => layout.ranges.has(Number(label.slice(1))),
   });
-  return combineWatches(raft, {
+  return mergeWatches(raft, {
     monitors,
     targets: { leaseholder: () => leaseholder },
     silently: [settledRanges(control, context, { layout, services, nodes: inspectNodes(control) })],

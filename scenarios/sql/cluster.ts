@@ -13,7 +13,7 @@ import { FIRST_ID } from "../../systems/sql/catalog/database.ts";
 import { dataPrefix, keyPart, RELATIONS } from "../../systems/sql/storage/keys.ts";
 import { TYPES } from "../../systems/sql/types/index.ts";
 import { transactionClient, transactionService } from "../../systems/transactions/index.ts";
-import { combineWatches } from "../raft/groups.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
 import { rangesScenario } from "../ranges/cluster.ts";
 import type { RangesContext } from "../ranges/settings.ts";
 import { TXN_SETTINGS } from "../txn/settings.ts";
@@ -97,7 +97,7 @@ function clusterScenario(name: string, workload?: Workload): Scenario {
     finalOperations: (context) => finalOperations(context, workloadOf(context)),
     checks: workload === undefined ? [DRAWN_CHECKS] : checksOf(workload),
     watch: (control, context, options) =>
-      combineWatches(
+      mergeWatches(
         watchTransactions(control, context, options, ["one-phase", "commit"]),
         watchFrontEnds(control, options),
       ),

@@ -16,7 +16,8 @@ import { addressText } from "../../systems/kit/single-port.ts";
 import type { Membership } from "../../systems/membership/membership.ts";
 import type { ReplicaStatus } from "../../systems/raft/index.ts";
 import { choiceMonitor, startTappedProxy } from "../balancer/tcp-tap.ts";
-import { CLIENT_PORT } from "../kv/base.ts";
+import { CLIENT_PORT } from "../kv/options.ts";
+import type { KvExtension } from "../kv/settings.ts";
 
 export const PROXY_PORT = 80;
 const HEALTH_PORT = 81;
@@ -26,10 +27,21 @@ const THROW_EVERY = 17;
 /** The proxy's options, with timeouts that suit a run of a few seconds. */
 const PROXY = proxyOptions({ connectTimeoutUs: 150_000, idleUs: 800_000, failuresMax: 2, backoffUs: 500_000 });
 
+type Server = { status(): ReplicaStatus };
 type Health = { readonly type: "health"; readonly isLeader: boolean };
 type Records = { readonly "stack.directory": Directory; readonly "stack.server": () => boolean };
 
-export function reportHealth(host: Host, replica: { status(): ReplicaStatus }): void {
+export const healthReports: KvExtension = {
+  start: () => ({
+    async node(host, program) {
+      // Let the machine's other programs begin first.
+      await Promise.resolve();
+      reportHealth(host, (await program(host)) as Server);
+    },
+  }),
+};
+
+function reportHealth(host: Host, replica: Server): void {
   const isLeader = (): boolean => replica.status().role === "leader";
   const socket = host.net.open<Health>({ port: 0, codec: jsonCodec(), onMessage: () => {} });
   const report = (): void => {
@@ -65,11 +77,10 @@ export function startBalancer(host: Host, membership: Membership): void {
 }
 
 /**
- * Adds the proxy's monitors and liveness conditions to `watch`. Within `healUs` after healing, and before clients
+ * Returns the proxy's monitors and liveness conditions. Within `healUs` after healing, and before clients
  * resume, every balancer must list the correct backends and weights.
  */
-export function withBalancerMonitors(
-  watch: Watch,
+export function watchBalancers(
   control: Control,
   nodes: readonly string[],
   options: WatchOptions & { readonly healUs: number },
@@ -100,16 +111,9 @@ export function withBalancerMonitors(
   };
   const proxy = new ProxyMonitor(PROXY);
   return {
-    ...watch,
-    monitors: [
-      ...(watch.monitors ?? []),
-      ...watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY)]).monitors,
-    ],
-    silently: [...(watch.silently ?? []), { name: "balancer-directory", withinUs: options.healUs, pending }],
-    eventually: [
-      ...(watch.eventually ?? []),
-      { name: "proxy-releases", withinUs: options.healUs, pending: () => proxy.held() },
-    ],
+    monitors: watchMonitors(control, nodes, options, [proxy, choiceMonitor(PROXY)]).monitors,
+    silently: [{ name: "balancer-directory", withinUs: options.healUs, pending }],
+    eventually: [{ name: "proxy-releases", withinUs: options.healUs, pending: () => proxy.held() }],
   };
 }
 

@@ -4,17 +4,21 @@ import { FAULT_KINDS } from "../../nemesis/kinds/registry.ts";
 import { CORE_STORMS } from "../../run/definition/storm-settings.ts";
 import { compose } from "../../run/compose/compose.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { MembershipOptions } from "../../systems/membership/options.ts";
 import { productionOptions } from "../../systems/membership/production.ts";
 import { crdtSets } from "../crdt/sets.ts";
 import { withoutCovering } from "../features.ts";
 import { kvScenario } from "../kv/base.ts";
-import { KV_FEATURES } from "../kv/features.ts";
+import { leaseReads, repairs } from "../kv/features.ts";
+import { HAS_MEMBERSHIP_CHANGES, membershipChanges } from "../kv/group-operator.ts";
 import { FREQUENT_INPUT_CHECKS } from "../kv/settings.ts";
+import { storageDrills } from "../kv/storage.ts";
+import { strays } from "../kv/strays.ts";
 import { healUsOf, membershipScenario } from "../membership/base.ts";
 import { VALUE_BYTES_MAX } from "../membership/workload.ts";
-import { PROXY_PORT, reportHealth, startBalancer, withBalancerMonitors } from "./balancing.ts";
+import { healthReports, PROXY_PORT, startBalancer, watchBalancers } from "./balancing.ts";
 import { listed } from "./index.ts";
 import { mirror } from "../membership/mirror.ts";
 import { plainNode } from "../membership/program.ts";
@@ -30,13 +34,13 @@ const kv = kvScenario({
   ...listed("stack"),
   kinds,
   settings: {
-    ...KV_FEATURES,
     ...FREQUENT_INPUT_CHECKS,
     // Draw membership changes less often here, because they need five machines, which take twice as long to simulate as
     // three.
-    hasMembershipChanges: { ...KV_FEATURES.hasMembershipChanges, truePerMillion: 120_000 },
+    hasMembershipChanges: { ...HAS_MEMBERSHIP_CHANGES, truePerMillion: 120_000 },
   },
-  proxy: { port: PROXY_PORT, onServing: reportHealth },
+  extensions: [healthReports, membershipChanges({ changesFolders: false }), leaseReads, repairs, strays, storageDrills],
+  proxyPort: PROXY_PORT,
 });
 
 /**
@@ -66,12 +70,8 @@ const membership: Scenario = {
     // Omit the check for overlay links that only one side has. It needs seconds of idle time after convergence, which
     // would double the cost of a run.
     const monitors = (watch.monitors ?? []).filter(({ name }) => name !== "membership-half-links");
-    return withBalancerMonitors(
-      { ...watch, monitors, eventually: watch.silently ?? [] },
-      control,
-      context.nodes,
-      options,
-    );
+    const ofMembership = { ...watch, monitors, eventually: watch.silently ?? [] };
+    return mergeWatches(ofMembership, watchBalancers(control, context.nodes, options));
   },
 };
 

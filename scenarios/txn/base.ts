@@ -13,7 +13,7 @@ import { AmbiguousCommitError, type Operations, TransactionRetryError } from "..
 import { LockError, type Session, transactionClient, transactionService } from "../../systems/transactions/index.ts";
 import type { Listing } from "../listed.ts";
 import { type PaceOptions, paced } from "../pace.ts";
-import { combineWatches } from "../raft/groups.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
 import { type RangesVariant, rangesScenario } from "../ranges/cluster.ts";
 import { runLocking } from "./locking.ts";
 import { withMishaps } from "./mishaps.ts";
@@ -103,7 +103,7 @@ export function txnScenario(variant: TxnVariant): Scenario {
         ? watchLocks(control, [...nodes, ...clients], options, variant.kinds?.length === 0)
         : {};
       const transactions = watchTransactions(control, context, options, variant.paths ?? ALL_PATHS);
-      return combineWatches(transactions, anomalies, locks, variant.watch?.(control, context, options) ?? {});
+      return mergeWatches(transactions, anomalies, locks, variant.watch?.(control, context, options) ?? {});
     },
     ...(variant.kinds === undefined ? {} : { kinds: variant.kinds }),
     sentences: async () => (await import("./sentences.ts")).txnSentences(),

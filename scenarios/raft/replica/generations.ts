@@ -18,9 +18,9 @@ import { hiddenHosts } from "../hidden-host.ts";
 import { applyOnce, type Command, type Counter, CounterClient, type Id, type State } from "./counter.ts";
 import { backupOf, type Crowd, drawCrowd } from "./crowd.ts";
 import { checkProblem } from "./health.ts";
-import { ignoreReplicaError, ledgerOf } from "./ledger.ts";
+import { ignoreReplicaError, type Ledger } from "./ledger.ts";
 import { replicaRaftOptions, withoutSizeLimit } from "./snapshots.ts";
-import type { KvContext } from "../../kv/settings.ts";
+import type { ReplicaContext } from "../settings.ts";
 
 /** One of the successive Raft groups that run the test's counter. Each is created from scratch or from a backup. */
 type Generation = {
@@ -52,6 +52,8 @@ type Generation = {
 };
 
 type History = {
+  readonly context: ReplicaContext;
+  readonly ledger: Ledger;
   readonly generations: Generation[];
   /**
    * For each host, the group (generation) whose replica it has last started. The entry is removed when that replica is
@@ -59,6 +61,8 @@ type History = {
    */
   readonly running: Map<string, Generation>;
   readonly issued: Id[];
+  /** True once any host has started its operator. */
+  isBegun: boolean;
 };
 
 const PORT = 7002;
@@ -74,8 +78,6 @@ const CROWD_GENERATIONS_MAX = 2;
 const PAUSE_US_MAX = 150_000;
 const FOUNDED_US_MAX = 20_000_000;
 
-const histories: WeakMap<KvContext, History> = new WeakMap();
-
 /**
  * Returns a tag that differs on each host and in each boot. `initial` puts it in the state, to show whose initial state
  * a member has.
@@ -84,41 +86,44 @@ export function founderOf(host: Host): string {
   return `${host.name}/${host.boot.incarnation}`;
 }
 
-/**
- * Starts a task that runs this host's replica of a test counter, in the runs that have such a counter. The task ends
- * after the faults, once the last group has served a read.
- */
-export function operateGenerations(host: Host, context: KvContext): void {
-  const members = context.nodes.slice(0, MEMBERS);
+/** Returns the record of a run's counter, or null if the run has none. */
+export function drawGenerations(context: ReplicaContext, ledger: Ledger): History | null {
   const random = new Random(String(context.settings.transferDraw), "generations");
-  if (!random.chance(RUNS_PER_MILLION) || members.length < MEMBERS || !members.includes(host.name)) return;
-  const history = histories.get(context) ?? { generations: [firstGeneration(random)], running: new Map(), issued: [] };
-  histories.set(context, history);
-  host.spawn("generations", () => new CounterOperator(host, context, history).work());
+  if (!random.chance(RUNS_PER_MILLION) || context.nodes.length < MEMBERS) return null;
+  return { context, ledger, generations: [firstGeneration(random)], running: new Map(), issued: [], isBegun: false };
+}
+
+/**
+ * Starts a task that runs this host's replica of the counter. The task ends after the faults, once the last group has
+ * served a read.
+ */
+export function operateGenerations(host: Host, history: History): void {
+  if (!history.context.nodes.slice(0, MEMBERS).includes(host.name)) return;
+  history.isBegun = true;
+  host.spawn("generations", () => new CounterOperator(host, history).work());
 }
 
 /**
  * Returns the liveness condition that the counter's last group serves a read, even if faults have interrupted its
  * creation or its restore from a backup.
  */
-export function lastGenerationServes(context: KvContext): Eventually {
+export function lastGenerationServes(history: History | null): Eventually {
   const pending = (): string | null => {
-    const { generations, running } = histories.get(context)!;
+    const { generations, running } = history!;
     const { number, restore } = generations.at(-1)!;
-    if (!isAwaited(context)) return running.size === 0 ? null : "a replica of the counter has not stopped";
+    if (!isAwaited(history!)) return running.size === 0 ? null : "a replica of the counter has not stopped";
     return `generation ${number} of the counter, which is ${restore === null ? "new" : "restored"}, serves no read`;
   };
-  const applies = (): boolean => histories.has(context) && canRecover(context);
+  const applies = (): boolean => history?.isBegun === true && canRecover(history);
   return { name: "replica-founds", withinUs: FOUNDED_US_MAX, applies, pending };
 }
 
-function canRecover(context: KvContext): boolean {
-  const { nodes, settings } = context;
-  return settings.healing === "all" && nodes.slice(0, MEMBERS).every((name) => ledgerOf(context).isSound(name));
+function canRecover({ context: { nodes, settings }, ledger }: History): boolean {
+  return settings.healing === "all" && nodes.slice(0, MEMBERS).every((name) => ledger.isSound(name));
 }
 
-function isAwaited(context: KvContext): boolean {
-  return histories.get(context)!.generations.at(-1)!.readers.size === 0 && canRecover(context);
+function isAwaited(history: History): boolean {
+  return history.generations.at(-1)!.readers.size === 0 && canRecover(history);
 }
 
 function firstGeneration(random: Random): Generation {
@@ -135,14 +140,15 @@ function generationOf(number: number, survivor: string | null): Generation {
 
 class CounterOperator {
   readonly #host: Host;
-  readonly #context: KvContext;
+  readonly #context: ReplicaContext;
   readonly #history: History;
   readonly #members: readonly string[];
   readonly #random: Random;
   readonly #hiddenHost: (isClusterFirst: boolean) => Host;
   readonly #client: CounterClient;
 
-  constructor(host: Host, context: KvContext, history: History) {
+  constructor(host: Host, history: History) {
+    const { context } = history;
     this.#host = host;
     this.#context = context;
     this.#history = history;
@@ -165,7 +171,7 @@ class CounterOperator {
   }
 
   #isWorking(): boolean {
-    return ledgerOf(this.#context).isUnderFaults() || isAwaited(this.#context);
+    return this.#history.ledger.isUnderFaults() || isAwaited(this.#history);
   }
 
   /**
@@ -288,7 +294,7 @@ class CounterOperator {
     const { generations } = this.#history;
     const isFounded = generation.founded.size >= MEMBERS - 1;
     const countMax = generation.crowd === null ? GENERATIONS_MAX : CROWD_GENERATIONS_MAX;
-    const isLast = generations.length >= countMax || !ledgerOf(this.#context).isUnderFaults();
+    const isLast = generations.length >= countMax || !this.#history.ledger.isUnderFaults();
     return generation === generations.at(-1) && isFounded && !isLast;
   }
 

@@ -37,15 +37,9 @@ type Known = {
  */
 const ONE_WAY_KINDS: readonly string[] = ["vote", "pre-vote", "forward"];
 
-const checks: WeakMap<Ledger, HealthCheck> = new WeakMap();
-
-export function watchHealth(control: Control, ledger: Ledger): void {
-  checks.set(ledger, new HealthCheck(control, ledger));
-}
-
 /** Asserts the property "replica-health" for a host's replica. Call it at the start of an event of that host. */
 export function checkHealth(
-  ledger: Ledger,
+  check: HealthCheck,
   host: Host,
   replica: Pick<Replica<never, never, unknown>, "status" | "health" | "leader" | "members">,
 ): void {
@@ -53,7 +47,6 @@ export function checkHealth(
   checkProblem(host, replica.status());
   const { members, ...figures } = replica.health();
   if (!isServing({ role, problem })) return void expectEqual(host, "replica-health", "health().members", members, []);
-  const check = checks.get(ledger)!;
   const expected = { ...figures, members, applied, ...check.expected(host, members) };
   expectEqual(host, "replica-health", "health()", { ...figures, members }, expected);
   const listed = members.map(({ name, isVoter }) => ({ name, isVoter }));
@@ -69,7 +62,7 @@ export function checkProblem(host: Host, { role, problem }: ReplicaStatus): void
   expectEqual(host, "replica-health", "status()", { role, problem }, { role, problem: expected });
 }
 
-class HealthCheck {
+export class HealthCheck {
   readonly #control: Control;
   readonly #ledger: Ledger;
   readonly #nodes: Map<string, Known> = new Map();

@@ -5,6 +5,7 @@
  */
 import type { RaftRecords } from "../../../checkers/raft/record.ts";
 import { listenTo } from "../../../run/monitors.ts";
+import { stateOf } from "../../../run/scenario-extension.ts";
 import { chaosEndUs } from "../../../run/timeline.ts";
 import type { Control } from "../../../sim/control.ts";
 import { configurationOf, membersOf } from "../../../systems/raft/configuration.ts";
@@ -12,11 +13,11 @@ import { type Replica, ReplicaError, type ReplicaStatus } from "../../../systems
 import type { Request } from "../../../systems/raft/replica/decision.ts";
 import type { RosterRecord } from "../../../systems/raft/replica/group.ts";
 import { firstRoster, type Seat } from "../../../systems/raft/replica/roster.ts";
-import { foundersOf, type KvFeatures } from "../../kv/features.ts";
+import { foundersOf } from "../features.ts";
 import { Changes } from "./changes.ts";
 import { Releases } from "./deploys.ts";
 import { History } from "./history.ts";
-import type { KvContext } from "../../kv/settings.ts";
+import type { ReplicaContext } from "../settings.ts";
 
 export type RosterRecords = { readonly "raft.roster": RosterRecord };
 
@@ -31,16 +32,15 @@ export type Running = {
 /** Minimum number of voters that the operators keep. With fewer, one lost disk would cost the group its quorum. */
 const VOTERS_MIN = 3;
 
-const ledgers: WeakMap<object, Ledger> = new WeakMap();
+const OPENED = { state: (): { ledger?: Ledger } => ({}) };
 
-export function openLedger(control: Control, context: KvContext): Ledger {
-  const ledger = new Ledger(control, context);
-  ledgers.set(context, ledger);
-  return ledger;
+export function openLedger(control: Control, context: ReplicaContext): Ledger {
+  return (stateOf(OPENED, context).ledger = new Ledger(control, context));
 }
 
-export function ledgerOf(context: KvContext): Ledger {
-  return ledgers.get(context)!;
+/** Returns the run's ledger, or undefined if no operator has opened one. */
+export function ledgerOf(context: ReplicaContext): Ledger | undefined {
+  return stateOf(OPENED, context).ledger;
 }
 
 export class Ledger {
@@ -79,8 +79,8 @@ export class Ledger {
    */
   #repairCall: Request | null = null;
 
-  constructor(control: Control, { nodes, settings }: KvContext) {
-    const count = foundersOf(settings as KvFeatures, nodes.length);
+  constructor(control: Control, { nodes, settings }: ReplicaContext) {
+    const count = foundersOf(settings, nodes.length);
     this.#control = control;
     this.#chaosEndUs = chaosEndUs(settings);
     this.nodes = nodes;

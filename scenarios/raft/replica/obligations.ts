@@ -17,7 +17,7 @@ import type { Ledger, RosterRecords, Running } from "./ledger.ts";
  */
 const WITHIN_US = 20_000_000;
 
-export function withObligations(watch: Watch, control: Control, ledger: Ledger, options: WatchOptions): Watch {
+export function watchObligations(control: Control, ledger: Ledger, options: WatchOptions): Watch {
   const monitor = new GroupMonitor(ledger);
   const { monitors } = watchMonitors(control, ledger.nodes, options, [monitor]);
   const silently: Eventually[] = [
@@ -36,12 +36,7 @@ export function withObligations(watch: Watch, control: Control, ledger: Ledger, 
     if (ledger.phase === "faults") ledger.phase = "repair";
     return ledger.missingStep();
   };
-  return {
-    ...watch,
-    monitors: [...(watch.monitors ?? []), ...monitors],
-    silently: [...(watch.silently ?? []), ...silently],
-    eventually: [...(watch.eventually ?? []), { name: "replica-operable", withinUs: 2 * WITHIN_US, pending: repair }],
-  };
+  return { monitors, silently, eventually: [{ name: "replica-operable", withinUs: 2 * WITHIN_US, pending: repair }] };
 }
 
 /**

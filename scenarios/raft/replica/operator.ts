@@ -10,12 +10,12 @@ import type { Request } from "../../../systems/raft/replica/decision.ts";
 import { discardStorage } from "../../../systems/raft/storage.ts";
 import { orExit } from "../../../systems/kit/files.ts";
 import { Callbacks } from "./callbacks.ts";
-import { checkHealth } from "./health.ts";
-import { ignoreReplicaError, type Ledger, ledgerOf } from "./ledger.ts";
+import { checkHealth, type HealthCheck } from "./health.ts";
+import { ignoreReplicaError, type Ledger } from "./ledger.ts";
 import { CheckedReplica, type Timing } from "./model.ts";
 import { drawLimits } from "./retries.ts";
 import { withoutSizeLimit } from "./snapshots.ts";
-import type { KvContext } from "../../kv/settings.ts";
+import type { ReplicaContext } from "../settings.ts";
 
 type Options<State, Command, Result> = Omit<ReplicaOptions<State, Command, Result>, "members"> & Timing;
 
@@ -44,12 +44,15 @@ const CALLS_PER_MILLION = { restart: 700_000, turn: 100_000 };
 const EARLY_RESTART_PER_MILLION = 200_000;
 const LIMIT_PER_MILLION = 500_000;
 
+/** What the operators of all hosts share in one run. */
+export type Operated = { readonly context: ReplicaContext; readonly ledger: Ledger; readonly health: HealthCheck };
+
 export async function operateReplica<State, Command, Result>(
   host: Host,
-  context: KvContext,
+  run: Operated,
   options: Options<State, Command, Result>,
 ): Promise<Operator<State, Command, Result>> {
-  const operator = new Operator(host, context, options);
+  const operator = new Operator(host, run, options);
   await operator.start();
   host.spawn("operator", () => operator.work());
   return operator;
@@ -61,6 +64,7 @@ class Operator<State, Command, Result> {
   readonly #host: Host;
   readonly #options: Options<State, Command, Result>;
   readonly #ledger: Ledger;
+  readonly #health: HealthCheck;
   readonly #random: Random;
   #callbacks!: Callbacks<State, Command, Result>;
   /**
@@ -71,9 +75,10 @@ class Operator<State, Command, Result> {
   #hasList = false;
   #hasSizeLimit = false;
 
-  constructor(host: Host, context: KvContext, options: Options<State, Command, Result>) {
+  constructor(host: Host, { context, ledger, health }: Operated, options: Options<State, Command, Result>) {
     this.#host = host;
-    this.#ledger = ledgerOf(context);
+    this.#ledger = ledger;
+    this.#health = health;
     this.#options = { ...options, timeoutUs: options.timeoutUs + (this.#ledger.canChange ? CHANGE_US : 0) };
     this.#random = new Random(String(context.settings.transferDraw), `${host.name}/${host.boot.incarnation}`);
   }
@@ -133,7 +138,7 @@ class Operator<State, Command, Result> {
       // the final repair.
       const isAlert = ledger.isUnderFaults() ? this.replica.status().role === "waiting" : ledger.phase !== "faults";
       await this.#host.timers.sleep(this.#random.between(1, isAlert ? SHORT_PAUSE_US_MAX : PAUSE_US_MAX));
-      checkHealth(ledger, this.#host, this.replica.unchecked);
+      checkHealth(this.#health, this.#host, this.replica.unchecked);
       const { role, term, divergence } = this.replica.status();
       // A listener has stopped the replica. If its term is 0, erase its disk too: such a learner has acknowledged
       // nothing, so it cannot have become a voter.

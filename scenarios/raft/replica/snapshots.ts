@@ -14,7 +14,7 @@ import { jsonState } from "../../../systems/raft/replica-json.ts";
 import { APPLIED_US_MAX } from "../watch.ts";
 import type { Ledger } from "./ledger.ts";
 import { raftOptions } from "../options.ts";
-import type { KvContext } from "../../kv/settings.ts";
+import type { ReplicaContext } from "../settings.ts";
 
 const TURNS_PER_MILLION = 300_000;
 const GROWTH_PER_MILLION = 200_000;
@@ -28,7 +28,7 @@ const SIZE_LIMIT_PER_MILLION = 120_000;
 const SIZES = [100, 200, 400, 800, 1_600, 3_200];
 
 /** Returns the Raft options of a run on `startReplica`. They are the same on every host, and at every boot. */
-export function replicaRaftOptions(settings: KvContext["settings"]): RaftOptions {
+export function replicaRaftOptions(settings: ReplicaContext["settings"]): RaftOptions {
   const random = new Random(String(settings.transferDraw), "snapshots");
   return {
     ...raftOptions(settings),
@@ -58,7 +58,7 @@ export function withoutSizeLimit({ snapshotBytesMax: _, ...options }: RaftOption
  * member may postpone it while a peer takes one, while it hands over its leadership, or after a failed attempt. It must
  * not do so forever, even if the peer that it waits for has crashed.
  */
-export function snapshotsTaken(control: Control, ledger: Ledger, settings: KvContext["settings"]): Eventually {
+export function snapshotsTaken(control: Control, ledger: Ledger, settings: ReplicaContext["settings"]): Eventually {
   const { snapshotThresholdEntries, snapshotBytesPerEntry = Infinity } = replicaRaftOptions(settings);
   // After a member has failed to serialize its state, it retries the snapshot only 10 s later. To save time, only some
   // runs with such a failure check this condition, which has to wait for the retry.

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { run } from "../../../run/execute.ts";
-import { Random } from "../../../sim/random.ts";
-import { segmentName } from "../../../systems/raft/recovery.ts";
-import { encodeSnapshot, snapshotName } from "../../../systems/raft/snapshot-file.ts";
-import { encodeBatch, encodeExtentFile } from "../../../systems/raft/wal-format.ts";
-import { kvStorage } from "../../kv/storage.ts";
-import { runDrill } from "./drill.ts";
-import { FIRST_STORED } from "./model.ts";
+import { run } from "../../run/execute.ts";
+import { Random } from "../../sim/random.ts";
+import { segmentName } from "../../systems/raft/recovery.ts";
+import { encodeSnapshot, snapshotName } from "../../systems/raft/snapshot-file.ts";
+import { encodeBatch, encodeExtentFile } from "../../systems/raft/wal-format.ts";
+import { kvStorage } from "./storage.ts";
+import { runDrill } from "../raft/storage/drill.ts";
+import { FIRST_STORED } from "../raft/storage/model.ts";
 
 const { hardState, snapshot } = FIRST_STORED;
 const BATCH = { ...hardState, segment: 1, number: 1, syncedBytes: 0, isCheckpoint: true, entries: [] };

@@ -1,9 +1,9 @@
 /** After the faults, the operators repair the group and the leader hands over. A host may die at any point of that. */
 import { expect, test } from "vitest";
-import { execute } from "../../../run/execute.ts";
-import { sweep } from "../../../tests/sweep.ts";
-import { kv } from "../../kv/kv.ts";
-import { ledgerOf } from "./ledger.ts";
+import { execute } from "../../run/execute.ts";
+import { sweep } from "../../tests/sweep.ts";
+import { kv } from "./kv.ts";
+import { ledgerOf } from "../raft/replica/ledger.ts";
 
 const SETTINGS = { changesReplicas: true, chaosUs: 1_000_000, hasFaults: false };
 const POLL_US = 200;

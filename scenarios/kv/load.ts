@@ -7,13 +7,14 @@ import { linearizable } from "../../run/named-checks.ts";
 import { linkOf } from "../../run/environment.ts";
 import type { Client, Eventually, Outcome, Scenario, ScenarioContext } from "../../run/scenario.ts";
 import { scenario } from "../../run/scenario.ts";
+import { extended, type ScenarioExtension } from "../../run/scenario-extension.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
 import type { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { type ReplicaError, startReplica } from "../../systems/raft/index.ts";
 import { floorsOf } from "../floors.ts";
-import { listed } from "../kv/index.ts";
+import { listed } from "./index.ts";
 
 const SETTINGS = {
   nodes: { kind: "choice", of: [3], about: "members of the group" },
@@ -37,6 +38,7 @@ type Message = {
 };
 /** The state of the background load: the times at which its commands have succeeded, and whether it has ended. */
 type Load = { readonly control: Control; readonly successesUs: number[]; isOver: boolean };
+type Sender = { submit(command: string): Promise<unknown> };
 
 const RAFT_PORT = 7000;
 const CLIENT_PORT = 7001;
@@ -54,38 +56,47 @@ const MEASURED_US = 6 * SECOND_US;
 const SHARE_MIN = 0.75;
 const WITHIN_US = 30 * SECOND_US;
 const codec = jsonCodec<Message>();
-const loads: WeakMap<Context, Load> = new WeakMap();
 
-export const kvLoad: Scenario = scenario({
-  ...listed("kv-load"),
-  settings: SETTINGS,
-  node: (_name, context) => (host) => runMember(host, context),
-  client: clientOf,
-  operations: (random, { clients }) =>
-    Array.from({ length: 60 }, () => ({
-      process: random.below(clients.length),
-      afterUs: random.between(1_000, 400_000),
-      ...(random.chance(500_000) ? { f: "inc", value: random.between(1, 1_000) } : { f: "read", value: null }),
-    })),
-  livenessOperations: (process) => [{ process, afterUs: 0, f: "inc", value: 1 }],
-  finalOperations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
-  faults: { kinds: ["pause", "kill", "power-loss", "partition", "delay", "loss"] },
-  network: ({ settings }) => ({
-    link: { ...linkOf(settings), bytesPerSecond: settings.capacity * settings.commandBytes },
-    // Make the TCP buffers about as large as those of the production host.
-    stream: { sendBufferBytes: 2_000_000, receiveBufferBytes: 2_000_000 },
-  }),
-  watch: (control, context) => {
+/** Starts the load on each sender once its replica has started. */
+const steadyLoad: ScenarioExtension<typeof SETTINGS> = {
+  start(control, context) {
     const load: Load = { control, successesUs: [], isOver: false };
-    loads.set(context, load);
-    return { silently: [throughputReturns(load, context)] };
+    return {
+      node: async (host, program) => sendLoad(host, (await program(host)) as Sender, load, context),
+      watch: () => ({ silently: [throughputReturns(load, context)] }),
+    };
   },
-  checks: [linearizable("counter")],
-  floors: floorsOf(10),
-});
+};
 
-async function runMember(host: Host, context: Context): Promise<void> {
-  const { nodes, settings } = context;
+export const kvLoad: Scenario = scenario(
+  extended(
+    {
+      ...listed("kv-load"),
+      settings: SETTINGS,
+      node: (_name, context) => (host) => runMember(host, context),
+      client: clientOf,
+      operations: (random, { clients }) =>
+        Array.from({ length: 60 }, () => ({
+          process: random.below(clients.length),
+          afterUs: random.between(1_000, 400_000),
+          ...(random.chance(500_000) ? { f: "inc", value: random.between(1, 1_000) } : { f: "read", value: null }),
+        })),
+      livenessOperations: (process) => [{ process, afterUs: 0, f: "inc", value: 1 }],
+      finalOperations: () => [{ process: 0, afterUs: 0, f: "read", value: null }],
+      faults: { kinds: ["pause", "kill", "power-loss", "partition", "delay", "loss"] },
+      network: ({ settings }) => ({
+        link: { ...linkOf(settings), bytesPerSecond: settings.capacity * settings.commandBytes },
+        // Make the TCP buffers about as large as those of the production host.
+        stream: { sendBufferBytes: 2_000_000, receiveBufferBytes: 2_000_000 },
+      }),
+      checks: [linearizable("counter")],
+      floors: floorsOf(10),
+    },
+    [steadyLoad],
+  ),
+);
+
+async function runMember(host: Host, { nodes }: Context): Promise<Sender> {
   const replica = await startReplica(host, {
     members: nodes,
     port: RAFT_PORT,
@@ -106,8 +117,12 @@ async function runMember(host: Host, context: Context): Promise<void> {
       socket.send(from, { type: "reply", id, outcome });
     },
   });
+  return replica;
+}
+
+async function sendLoad(host: Host, replica: Sender, load: Load, context: Context): Promise<void> {
+  const { nodes, settings } = context;
   if (nodes.indexOf(host.name) >= settings.senders) return;
-  const load = loads.get(context)!;
   const command = " ".repeat(settings.commandBytes);
   const pauseUs = Math.ceil((SECOND_US * settings.senders) / offeredRate(context));
   for (; !load.isOver; await host.timers.sleep(pauseUs))

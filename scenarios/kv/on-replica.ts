@@ -2,31 +2,72 @@
  * A KV store written as a user of `seedbed/raft` would write it: any member serves any operation, and clients retry
  * only the writes that have a client id.
  */
-import type { Client, Outcome, PlannedOperation, Watch, WatchOptions } from "../../../run/scenario.ts";
-import type { Control } from "../../../sim/control.ts";
-import type { Host, Program } from "../../../sim/host.ts";
-import { Random } from "../../../sim/random.ts";
-import { jsonCodec } from "../../../systems/kit/json-codec.ts";
-import { refuseOperation } from "../../../systems/kv/operation.ts";
-import { ReplicaError } from "../../../systems/raft/index.ts";
-import { type KvFeatures, watchFeatures } from "../../kv/features.ts";
-import { watchHealth } from "./health.ts";
-import { ledgerOf, openLedger } from "./ledger.ts";
-import { founderOf, lastGenerationServes, operateGenerations } from "./generations.ts";
-import type { CheckedReplica } from "./model.ts";
-import { withObligations } from "./obligations.ts";
-import { operateReplica } from "./operator.ts";
-import { callOptions, type Request, withRetries } from "./retries.ts";
-import { replicaRaftOptions, snapshotsTaken } from "./snapshots.ts";
-import type { KvContext } from "../../kv/settings.ts";
-import { asKv } from "../../kv/workload.ts";
+import { mergeWatches } from "../../run/merge-watches.ts";
+import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
+import type { Host, Program } from "../../sim/host.ts";
+import { Random } from "../../sim/random.ts";
+import { jsonCodec } from "../../systems/kit/json-codec.ts";
+import { refuseOperation } from "../../systems/kv/operation.ts";
+import { ReplicaError } from "../../systems/raft/index.ts";
+import { feature, has } from "../features.ts";
+import { drawGenerations, founderOf, lastGenerationServes, operateGenerations } from "../raft/replica/generations.ts";
+import { HealthCheck } from "../raft/replica/health.ts";
+import { openLedger } from "../raft/replica/ledger.ts";
+import type { CheckedReplica } from "../raft/replica/model.ts";
+import { watchObligations } from "../raft/replica/obligations.ts";
+import { type Operated, operateReplica } from "../raft/replica/operator.ts";
+import { callOptions, type Request, withRetries } from "../raft/replica/retries.ts";
+import { replicaRaftOptions, snapshotsTaken } from "../raft/replica/snapshots.ts";
+import { CLIENT_PORT, RAFT_PORT } from "./options.ts";
+import type { KvContext, KvExtension } from "./settings.ts";
+import { asKv } from "./workload.ts";
 
 type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: Request | Outcome };
 type Command = Request & { readonly throws?: true };
 type State = { values?: { [key: string]: string | null }; overhead?: number; founder?: string };
 
-const PORT = 7001;
 const codec = jsonCodec<Message>();
+
+const REQUIRED = {
+  ...{ hasMembershipChanges: [false], hasRepair: [false], hasUntidyData: [true] },
+  ...{ hasLeaseReads: [false], hasStorageDrills: [false], hasStrays: [false], transferEveryUs: [0] },
+  ...{ sessions: [], sessionTtlUs: [], hasFollowerReads: [], hasLoyalClients: [], readsMax: [], batchBytesMax: [] },
+};
+
+/**
+ * Replaces the nodes and the clients. List it before the features that conflict with it, so that about a third of the
+ * runs test the library's public API.
+ */
+export const onReplica: KvExtension = {
+  settings: {
+    changesReplicas: feature(
+      250_000,
+      "isReplica with hasMembershipChanges: every member is asked to change the group",
+      {
+        ...REQUIRED,
+        ...{ isReplica: [true], hasMembershipChanges: [true] },
+        ...{ nodes: [5, 4, 6, 7], hasPreVote: [true], hasCheckQuorum: [true] },
+      },
+    ),
+    isReplica: feature(200_000, "the nodes are a store that a user has built on startReplica", REQUIRED),
+  },
+  isOn: has("isReplica"),
+  start(control, context, options) {
+    const ledger = openLedger(control, context);
+    const run = { context, ledger, health: new HealthCheck(control, ledger) };
+    const generations = drawGenerations(context, ledger);
+    return {
+      node: replicaNode(run, (host) => generations && operateGenerations(host, generations)),
+      client: (host) => replicaClient(host, context),
+      watch: () =>
+        mergeWatches(
+          { silently: [snapshotsTaken(control, ledger, context.settings)] },
+          { eventually: [lastGenerationServes(generations)] },
+          watchObligations(control, ledger, options),
+        ),
+    };
+  },
+};
 
 /**
  * Thrown on purpose by an `apply` or query callback after it has done its work. The callback's changes to the state
@@ -59,8 +100,8 @@ function write(state: State, operation: PlannedOperation): Outcome {
   return f === "cas" ? { type: "ok", result: true } : { type: "ok" };
 }
 
-export function replicaNode(context: KvContext, port: number): Program {
-  const { settings } = context;
+function replicaNode(run: Operated, onStarted: (host: Host) => void): Program {
+  const { settings } = run.context;
   // The ids of handled requests, kept across restarts. A request that the network duplicates is thus submitted only
   // once, so a second effect must be a bug in Raft.
   const seen = new Set<string>();
@@ -68,14 +109,14 @@ export function replicaNode(context: KvContext, port: number): Program {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
     const apply = (state: State, command: Command): Outcome => deliver(write(state, command), command);
     const options = {
-      port,
+      port: RAFT_PORT,
       raft: replicaRaftOptions(settings),
       timeoutUs,
       initial: (): State => ({ founder: founderOf(host) }),
       apply,
     };
-    const node = await operateReplica(host, context, options);
-    operateGenerations(host, context);
+    const node = await operateReplica(host, run, options);
+    onStarted(host);
     const onMessage = async ({ id, body }: Message, from: { host: string; port: number }): Promise<void> => {
       if (seen.has(id)) return;
       seen.add(id);
@@ -96,14 +137,14 @@ export function replicaNode(context: KvContext, port: number): Program {
       // Sometimes read through `readLocal`. Directly after a linearizable read, the local state is at least as recent
       // as that read.
       const isLocal = isAwkward();
-      const limits = callOptions(host, op, random, ledgerOf(context).isUnderFaults());
+      const limits = callOptions(host, op, random, run.ledger.isUnderFaults());
       const read = (): Promise<Outcome> =>
         isLocal ? replica.read(() => null).then(() => replica.readLocal(query)) : replica.read(query, limits);
       const call = (): Promise<Outcome> => (op.f === "get" ? read() : replica.submit(op, limits));
       const outcome = await settled(isAwkward() ? insideQuery(replica, call) : call());
       socket.send(from, { type: "reply", id, body: outcome });
     };
-    const socket = host.net.open({ port: PORT, codec, onMessage });
+    const socket = host.net.open({ port: CLIENT_PORT, codec, onMessage });
   };
 }
 
@@ -118,7 +159,7 @@ async function insideQuery(
   return nested!;
 }
 
-export function replicaClient(host: Host, { nodes, settings }: KvContext): Client {
+function replicaClient(host: Host, { nodes, settings }: KvContext): Client {
   let count = 0;
   let place = host.random.below(nodes.length);
   let onReply = (_: Message): void => {};
@@ -129,7 +170,7 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
     let resolve: (outcome: Outcome) => void;
     const timer = host.timers.after(3 * settings.attemptTimeoutUs, () => resolve({ type: "info", error: "no reply" }));
     onReply = (reply) => (reply.id === id ? resolve(reply.body as Outcome) : undefined);
-    socket.send({ host: nodes[place % nodes.length]!, port: PORT }, { type: "request", id, body });
+    socket.send({ host: nodes[place % nodes.length]!, port: CLIENT_PORT }, { type: "request", id, body });
     const outcome = await new Promise<Outcome>((settle) => (resolve = settle));
     timer.cancel();
     if (outcome.type !== "ok") place += 1;
@@ -145,20 +186,4 @@ export function replicaClient(host: Host, { nodes, settings }: KvContext): Clien
       });
     },
   };
-}
-
-/**
- * Creates the monitors of the KV store that runs on `startReplica`. They use `snapshotsTaken` instead of the usual
- * check that snapshots are taken after healing. The usual check would fail if the last write left a state that cannot
- * be serialized.
- */
-export function watchReplicas(control: Control, context: KvContext, options: WatchOptions): Watch {
-  const settings = { ...context.settings, snapshotThresholdEntries: Infinity };
-  const ledger = openLedger(control, context);
-  watchHealth(control, ledger);
-  const isSpare = (host: string): boolean => ledger.isSpare(host);
-  const watch = watchFeatures(control, { ...context, settings }, options, settings as KvFeatures, isSpare);
-  const silently = [...(watch.silently ?? []), snapshotsTaken(control, ledger, context.settings)];
-  const eventually = [...(watch.eventually ?? []), lastGenerationServes(context)];
-  return withObligations({ ...watch, silently, eventually }, control, ledger, options);
 }

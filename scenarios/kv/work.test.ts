@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { run } from "../../run/execute.ts";
-import { kv } from "../kv/kv.ts";
+import { kv } from "./kv.ts";
 
 const SETTINGS = { nodes: 3, clients: 8, chaosUs: 1_000_000, hasFaults: false, pace: "usual", isReplica: false };
 const SLOW = { ...SETTINGS, latencyUs: 10_000, thinkUsMax: 25_000, batchBytesMax: 60_000, hasUntidyData: false };
