@@ -71,6 +71,7 @@ test.each([
   ["sim", "node:fs", "sim/ imports no Node module"],
   ["sim/a/b/c/d/e", "../../../../../../index.ts", "sim/ imports no other layer"],
   ["systems", "../checkers/raft/monitor.ts", "systems/ imports only sim/host.ts"],
+  ["scenarios/raft/replica", "../../kv/settings.ts", "scenarios/kv/ builds on scenarios/raft/"],
   ["systems/sql", "./node/start.ts", "systems/ imports only"],
   ["checkers/kv", "../../systems/kv/store.ts", "checkers/ imports only sim/plain-data.ts"],
   [

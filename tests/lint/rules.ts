@@ -37,6 +37,8 @@ export function importProblem(file: string, specifier: string): string | null {
   const target = path.posix.join(file, "..", specifier);
   const extension = hiddenExtension(file, target);
   if (extension !== undefined) return `run/ reaches ${extension} only through the hooks of run/extension.ts`;
+  if (file.startsWith("scenarios/raft/") && target.startsWith("scenarios/kv/"))
+    return "scenarios/kv/ builds on scenarios/raft/, and not the other way round";
   if (mayImport(zone, target)) return null;
   const allowed = zone.imports.length === 0 ? "no other layer" : `only ${zone.imports.join(", ")}`;
   return `${zone.path}/ imports ${allowed} (runtime/sources/layers.ts)`;
