@@ -6,6 +6,7 @@ import * as path from "node:path";
 import { expect, test } from "vitest";
 import { IMPORTS, importsIn, reachedFrom } from "./imports.ts";
 import { importProblem } from "./rules.ts";
+import { SOURCES } from "./sources.ts";
 
 /** Mutually recursive cases of a grammar, and indexes that load their scenarios lazily. */
 const MAY_CYCLE = /^tla\/(eval|syntax)\/|^scenarios\/[^/]+\/[^/]+\.ts$/;
@@ -100,4 +101,17 @@ test("systems import only types from checkers", () => {
     .flatMap(([, imports]) => imports.filter(({ specifier }) => /^[./]+checkers\//.test(specifier)));
   expect(fromCheckers.length).toBeGreaterThan(4);
   expect(fromCheckers.filter(({ isType }) => !isType)).toEqual([]);
+});
+
+/** Matches a weak collection whose keys have the type of a run's context, or which is asked for a `context`. */
+function isKeyedByContext(text: string): boolean {
+  const names = [...text.matchAll(/(\w+)(?:: Weak(?:Map|Set)<| = new Weak(?:Map|Set)\b)/g)].map(([, name]) => name);
+  const isAsked = (name: string): boolean => new RegExp(`\\b${name}\\.(get|has)\\(context\\)`).test(text);
+  return /Weak(Map|Set)<\w*Context\b/.test(text) || (text.includes("/scenario.ts") && names.some(isAsked));
+}
+
+test("no map is keyed by a run's context: the state of a run belongs to an extension (run/scenario-extension.ts)", () => {
+  expect(isKeyedByContext("const drills = new WeakMap<KvContext, Drill>();")).toBe(true);
+  expect(isKeyedByContext('from "../run/scenario.ts"; const all: WeakSet<object>; all.has(context)')).toBe(true);
+  expect([...SOURCES].filter(([, text]) => isKeyedByContext(text)).map(([file]) => file)).toEqual([]);
 });
