@@ -49,10 +49,14 @@ function startEtcd(cleanups: (() => unknown)[]): Promise<Side> {
   return sideOfEtcd(servers);
 }
 
-function report(what: string, ours: Figures, name: string, theirs: Figures): void {
+/** Reports the figures of the full store. The details also have the ratios for the small store. */
+function report(what: string, ours: readonly Figures[], name: string, theirs: readonly Figures[]): void {
   const text = ({ cpuUs, peakMb }: Figures): string => `${cpuUs.toFixed(0)} us, ${peakMb.toFixed(0)} MB`;
-  const ratios = `time ${(ours.cpuUs / theirs.cpuUs).toFixed(2)}, memory ${(ours.peakMb / theirs.peakMb).toFixed(2)}`;
-  headline(`${what}, relative to ${name}`, ratios, `${text(ours)}; ${name} ${text(theirs)}`);
+  const [small, full] = ours.map(({ cpuUs, peakMb }, i) =>
+    [cpuUs / theirs[i]!.cpuUs, peakMb / theirs[i]!.peakMb].map((ratio) => ratio.toFixed(2)).join(", "),
+  );
+  const details = `${text(ours[1]!)}; ${name} ${text(theirs[1]!)}; at ${STORE_MEGABYTES[0]} MB: ${small}`;
+  headline(`${what}: time, memory`, full!, details);
 }
 
 /** `built` is the folder of a built package. `against` is another checkout or package, which must be built. */
@@ -62,8 +66,6 @@ export async function benchKvGrowth(built: string, against: string | undefined):
   if (against !== undefined) others.set("the other build", (cleanups) => sideOfStore(path.resolve(against), cleanups));
   for (const kilobytes of VALUE_KILOBYTES) {
     const ours = await grow((cleanups) => sideOfStore(built, cleanups), kilobytes);
-    for (const [name, start] of others)
-      for (const [i, theirs] of (await grow(start, kilobytes)).entries())
-        report(`puts of ${kilobytes} kB up to ${STORE_MEGABYTES[i]} MB`, ours[i]!, name, theirs);
+    for (const [name, start] of others) report(`${kilobytes} kB`, ours, name, await grow(start, kilobytes));
   }
 }
