@@ -81,18 +81,6 @@ export type GivenOutcome = Outcome | { readonly type: "fail" | "info"; readonly 
 export type Client = {
   /** Performs one operation, and resolves to its outcome. */
   invoke(operation: PlannedOperation): Promise<Outcome>;
-  /**
-   * Returns the argument to record in the history in place of the planned `value`. Called right before `invoke`. Set by
-   * `workload`.
-   */
-  argumentOf?(operation: PlannedOperation): PlainJson;
-  /** Returns the operation to try next when one that must succeed has ended with this error. Set by `workload`. */
-  nextAttempt?(operation: PlannedOperation, error: string | null): PlannedOperation;
-  /**
-   * How work is spread over clients: `peers` receive the operations that this client refuses, `renew` gives a forwarded
-   * operation a new `value`, and `callsMax` limits concurrent calls. Set by ready workloads.
-   */
-  readonly load?: { peers: readonly string[]; renew: ((value: PlainJson) => PlainJson) | undefined; callsMax: number };
 };
 
 /** The settings and host names of a run. Outside `scenario()`, write `ScenarioContext<typeof SETTINGS>`. */
@@ -117,8 +105,8 @@ export type RunData<S extends SettingsSpec = SettingsSpec> = ScenarioContext<S> 
    */
   readonly witness?: unknown;
   /**
-   * The simulator's hints about the order in which calls took effect. Only `linearizable` uses it, and its form may
-   * change.
+   * @internal The simulator's hints about the order in which calls took effect. Only `linearizable` uses it, and its
+   * form may change.
    */
   readonly insight?: unknown;
   /**
@@ -157,8 +145,8 @@ export type Check<S extends SettingsSpec = SettingsSpec> = {
    */
   readonly needsFinal?: boolean;
   /**
-   * If true, the run tracks the order of calls, and passes it to the check as `insight`. Set by `linearizable` for most
-   * models.
+   * @internal If true, the run tracks the order of calls, and passes it to the check as `insight`. Set by
+   * `linearizable` for most models.
    */
   readonly needsInsight?: boolean;
 };
@@ -398,9 +386,9 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
   readonly sentences?: () => Sentences | Promise<Sentences>;
   /** Returns a custom fault plan. If absent, Seedbed generates one from `faults`. */
   readonly plan?: (random: Random, context: ScenarioContext<S>) => unknown;
-  /** The script that runs before the chaos phase, with its options. Set by `scripted`. */
+  /** @internal The script that runs before the chaos phase, with its options. Set by `scripted`. */
   readonly script?: { readonly play: (t: never) => Promise<void>; readonly withinUs: number; readonly search: boolean };
-  /** The hooks for testing an application, such as its episodes and flows. Set by `application` and `processes`. */
+  /** The episodes and flows of a scenario that `application` or `processes` has returned. */
   readonly service?: Service;
   /** The work that a run must do to pass. Default: one successful operation. */
   readonly floors?: Floors;

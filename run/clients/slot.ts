@@ -1,7 +1,8 @@
 /** The state of one client of the workload. */
-import type { Client, PlannedOperation } from "../scenario.ts";
+import type { PlannedOperation } from "../scenario.ts";
 import type { CallRecord } from "./call-records.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
+import type { SteeringClient } from "./steering-client.ts";
 
 /** An outstanding operation. If it threw, `thrown` has the error's message; the history has only the error's name. */
 export type Call = {
@@ -20,7 +21,7 @@ export type Slot = {
   readonly host: string;
   readonly place: number;
   readonly clientCount: number;
-  client: Client | null;
+  client: SteeringClient | null;
   isRetired?: boolean;
   /**
    * The client's current process number in the history. It is replaced after an operation with an unknown outcome

@@ -8,7 +8,7 @@
  */
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { requireOutcome } from "../definition/return-checks.ts";
-import type { Client, GivenOutcome, Outcome, PlannedOperation } from "../scenario.ts";
+import type { GivenOutcome, Outcome, PlannedOperation } from "../scenario.ts";
 import { type CallRecord, settle, WAITS } from "./call-records.ts";
 import { type Assignment, type ClientStage, retryPauseUs } from "./client-stage.ts";
 import { entryOf, type CallEvent } from "./entry.ts";
@@ -28,6 +28,7 @@ import {
   type Slot,
 } from "./slot.ts";
 import { ThrownErrors } from "./thrown.ts";
+import type { SteeringClient } from "./steering-client.ts";
 
 /**
  * The error text of an operation that a client declines, as a follower does. A liveness or final operation with this
@@ -76,7 +77,7 @@ export class Workload {
    * Sets the client of a host that has booted, or null if the host stays down. Operations that were outstanding in an
    * earlier boot stay pending forever. One that must succeed is invoked again.
    */
-  setClient(place: number, client: Client | null): void {
+  setClient(place: number, client: SteeringClient | null): void {
     const slot = this.#slots[place]!;
     slot.client = client;
     if ([...slot.outstanding].some((call) => isRequired(slot, call))) repeatLast(slot);

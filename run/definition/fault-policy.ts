@@ -82,37 +82,34 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    */
   readonly variant?: (settings: Settings<S>) => FaultVariant<S>;
   /**
-   * True if the timing is learned from a run without faults. `scenario()` sets it in place of `timing: "auto"`. A
-   * `timing` function takes precedence.
+   * @internal True if the timing is learned from a run without faults. `scenario()` sets it in place of `timing:
+   * "auto"`. A `timing` function takes precedence.
    */
   readonly learnsTiming?: boolean;
   /**
-   * The fault kinds that a ready workload or an application enabled without the user naming them. Seedbed does not
-   * warn if these cannot be tested.
+   * @internal The fault kinds that a ready workload or an application enabled without the user naming them. Seedbed
+   * does not warn if these cannot be tested.
    */
   readonly impliedKinds?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
   /**
-   * For each host, the fault kinds that a ready workload or an application enables by default. A "learned" kind is
-   * enabled only if a trial run shows a reason, such as a host that keeps its data across a restart.
+   * @internal For each host, the fault kinds that a ready workload or an application enables by default. A "learned"
+   * kind is enabled only if a trial run shows a reason, such as a host that keeps its data across a restart.
    */
   readonly addedKinds?: AddedKinds;
   /** @internal The programs that a trial run restarts, to learn whether they keep data. Ready workloads set this. */
   readonly trials?: readonly RestartTrial[];
-  /**
-   * Fault kinds that should be frequent: with `timing: "auto"`, most plans get additional faults of these kinds. A
-   * ready workload sets this to the kinds that its `faults` lists explicitly.
-   */
+  /** Fault kinds that should be frequent: with `timing: "auto"`, most plans get additional faults of these kinds. */
   readonly favouredKinds?: readonly FaultKind[];
-  /** If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */
+  /** @internal If true, plans also call the functions that programs export as `actions`. Set by ready workloads. */
   readonly hasActions?: boolean;
-  /** The classes of runs, such as small or long runs, and how often each is drawn. Ready workloads set this. */
+  /** The classes of runs, such as small or long runs, and how often each is drawn. */
   readonly classes?: readonly RunClass[];
   /**
-   * The fault kinds that any part of a composition names. A warning lists those that the composition lacks. Set by
-   * `compose`.
+   * @internal The fault kinds that any part of a composition names. A warning lists those that the composition lacks.
+   * Set by `compose`.
    */
   readonly kindsOfParts?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
-  /** The timers and messages that were learned from a run without faults. Set by `learnTiming`. */
+  /** @internal The timers and messages that were learned from a run without faults. Set by `learnTiming`. */
   readonly profile?: Profile;
 };
 
