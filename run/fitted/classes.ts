@@ -9,7 +9,7 @@ import type { RunClass } from "../definition/run-class.ts";
 import type { Scenario } from "../scenario.ts";
 import { canDraw, drawnSetting, type SettingValue, settingsOfRun, settingsSpec } from "../settings.ts";
 import { longerChaosOf } from "./longer-chaos.ts";
-import { costOf, meanLoad } from "./sizes.ts";
+import { costOf, meanLoad, sizesOf } from "./sizes.ts";
 
 type Values = { readonly [name: string]: unknown };
 
@@ -36,9 +36,18 @@ export function classOf(scenario: Scenario, profile: Profile, seed: string, fixe
   return allowed.find(agreesWith(wanted)) ?? allowed[0];
 }
 
+/** Returns the classes of a scenario that declares none: each entry of its settings with `isSize` gets an equal share. */
+function sizeClasses(scenario: Scenario): RunClass[] {
+  const sizes = sizesOf(scenario);
+  return Array.from({ length: Math.max(0, ...sizes.map(({ setting }) => setting.of.length)) }, (_, i) => {
+    const settings = Object.fromEntries(sizes.map(({ name, setting: { of } }) => [name, Number(of[i % of.length])]));
+    return { name: `size-${i}`, share: 1, cost: { size: Math.max(...Object.values(settings)) }, settings };
+  });
+}
+
 /** Returns the classes that the scenario can have. A test that redeclares a setting may rule some out. */
 function candidatesOf(scenario: Scenario, profile: Profile, seed: string): Candidate[] {
-  const { classes = [] } = scenario.faults;
+  const { classes = sizeClasses(scenario) } = scenario.faults;
   const spec = settingsSpec(scenario);
   const largest = Math.max(...classes.map(({ cost }) => cost.size));
   const isDrawable = ([name, value]: [string, SettingValue]): boolean => name in spec && canDraw(spec[name]!, value);

@@ -1,6 +1,5 @@
 /**
- * Handles settings with `isSize`: how often a seed draws each size of run, and how long the chaos phase of a smaller
- * run is.
+ * Handles settings with `isSize`: how much a run of each size costs, and how long its chaos phase is.
  */
 import { type Profile, timeoutsOf } from "../../nemesis/draw/fitted/profile.ts";
 import { US_MAX } from "../definition/setting-rules.ts";
@@ -20,11 +19,6 @@ const SHORTEST_CHAOS = { us: 2_000_000, timeouts: 1.5 };
  * The fixed cost of a run's booting, healing and checking, modelled as `us` of idle time plus a `share` of a usual run.
  */
 const OVERHEAD = { us: 2_000_000, share: 0.1 };
-/**
- * The number of copies of the largest size in the list from which sizes are drawn. More copies allow finer
- * probabilities.
- */
-const WEIGHT_OF_LARGEST = 4;
 
 /** Returns the scenario's settings with `isSize`, each with its largest value. */
 export function sizesOf({ settings = {} }: Scenario): { name: string; setting: Choice; largest: number }[] {
@@ -71,19 +65,4 @@ export function costOf(profile: Profile, size: number, load: number, stretch: nu
 export function meanLoad({ settings = {} }: Scenario, loadMax: number = 1): number {
   const loads = Object.values(settings).flatMap((it) => (it.kind === "choice" && it.isLoad ? it.of : []));
   return loads.reduce<number>((sum, load) => sum + Math.min(loadMax, Number(load)) / loads.length, 0) || 1;
-}
-
-/**
- * Makes small runs more likely, so that a campaign spends about the same number of events on each size. It repeats the
- * smaller values in the list `of` of each `isSize` setting. Scenarios with run classes use classes.ts instead.
- */
-export function withWeightedSizes(scenario: Scenario, profile: Profile): Scenario {
-  const load = meanLoad(scenario, profile.loadMax);
-  const weighted = sizesOf(scenario).map(({ name, setting, largest }) => {
-    const times = (size: number): number =>
-      size === largest ? 1 : costOf(profile, largest, load) / costOf(profile, size, 1);
-    const of = setting.of.flatMap((size) => Array(Math.round(WEIGHT_OF_LARGEST * times(Number(size)))).fill(size));
-    return [name, { ...setting, of }];
-  });
-  return { ...scenario, settings: { ...scenario.settings, ...Object.fromEntries(weighted) } };
 }
