@@ -31,6 +31,7 @@ const codec = jsonCodec<Message>();
 const REQUIRED = {
   ...{ hasMembershipChanges: [false], hasRepair: [false], hasUntidyData: [true] },
   ...{ hasLeaseReads: [false], hasStorageDrills: [false], hasStrays: [false], transferEveryUs: [0] },
+  hasCommitNotices: [],
   ...{ sessions: [], sessionTtlUs: [], hasFollowerReads: [], hasLoyalClients: [], readsMax: [], batchBytesMax: [] },
 };
 

@@ -10,9 +10,8 @@ export const FOLDER = "/raft";
 
 export function storeOf({ nodes, settings }: KvContext): KvOptions {
   const [hasLeaseReads, hasRepair] = [settings["hasLeaseReads"] === true, settings["hasRepair"] === true];
-  const { batchBytesMax, readsMax, attemptTimeoutUs } = settings;
+  const { batchBytesMax, readsMax, hasCommitNotices, attemptTimeoutUs } = settings;
   const founders = foundersOf(settings, nodes.length);
-  const hasCommitNotices = settings.transferDraw % 2 === 0;
   return {
     members: nodes,
     raftPort: RAFT_PORT,

@@ -47,6 +47,11 @@ const OWN_SETTINGS = {
     about: "maximum bytes of commands per append message",
   },
   readsMax: { kind: "choice", of: [4_096, 4_096, 4_096, 4_096, 2], about: "maximum reads that wait at one node" },
+  hasCommitNotices: {
+    kind: "boolean",
+    inOlderRepros: false,
+    about: "the leader tells its followers of each commit at once",
+  },
   bufferBytes: { kind: "choice", of: [65_536, 65_536, 1_024], about: "send and receive buffers of a connection" },
   hasLoyalClients: {
     kind: "boolean",
