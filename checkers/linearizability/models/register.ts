@@ -33,20 +33,32 @@ export function kvModel(options: RegisterOptions = {}): Model<PlainJson> {
 
 /** Specializes a register model to one history, without changing verdicts. Pass all operations of all keys. */
 export function refineRegister(model: Model<PlainJson>, operations: readonly Operation[]): Model<PlainJson> {
-  const seen = new Set<string | number>();
-  for (const operation of operations) {
-    if (operation.f === "cas" && problemOf(operation) === undefined) seen.add(keyOfValue(casArgument(operation)[0]));
-    else if (isRead(operation) && !operation.isPending) seen.add(keyOfValue(operation.output));
-  }
-  const blur = (value: PlainJson): PlainJson => (seen.has(keyOfValue(value)) ? value : UNSEEN);
+  // The set is built on first use, because it is large, and most histories are decided without a search.
+  let seen: Set<string | number> | undefined;
+  const blur = (value: PlainJson): PlainJson => {
+    seen ??= new Set(
+      operations
+        .map(seenBy)
+        .filter((each) => each !== undefined)
+        .map(keyOfValue),
+    );
+    return seen.has(keyOfValue(value)) ? value : UNSEEN;
+  };
+  const isInitSeen = operations.some((each) => seenBy(each) !== undefined && isSameValue(seenBy(each)!, model.init));
   return {
     ...model,
-    init: blur(model.init),
+    init: isInitSeen ? model.init : UNSEEN,
     step: (state, operation) => (state === UNSEEN ? stepUnseen(operation) : step(state, operation)).map(blur),
     hash: (state) => (state === UNSEEN ? "unseen" : keyOfValue(state)),
     describeState: (state) => (state === UNSEEN ? "some value that no operation read or compared with" : show(state)),
     classOf: (operation) => classOf(operation, blur),
   };
+}
+
+/** Returns the value that an operation has read or compared with, if any. */
+function seenBy(operation: Operation): PlainJson | undefined {
+  if (operation.f === "cas" && problemOf(operation) === undefined) return casArgument(operation)[0];
+  return isRead(operation) && !operation.isPending ? operation.output : undefined;
 }
 
 /** The state that replaces every value that no read returned and no cas compared with. It is compared by identity. */

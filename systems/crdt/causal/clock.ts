@@ -153,7 +153,9 @@ export class Clock {
 
   /** True when every dot of the other clock is in this one. */
   covers(other: Clock): boolean {
-    return !other.some((actor, counter) => counter > this.get(actor));
+    const dots = other.#dots;
+    for (let i = 0; i < dots.length; i++) if (dots[i]!.counter > this.get(dots[i]!.actor)) return false;
+    return true;
   }
 
   /** True if both clocks have the same entries. */

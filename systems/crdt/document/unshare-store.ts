@@ -46,7 +46,8 @@ function unshareStore(type: AnyStore, draft: unknown, committed: unknown, change
   // A merge happens outside of any update, so both stores have the same dots then.
   if (change !== null && "dots" in change) shareIndex((committed as Keyed).entries, own.entries);
   forEachChanged(type, committed as Keyed, change, (id, inner) => {
-    const [entry, other] = [own.entries.get(id), (committed as Keyed).entries.get(id)];
+    const entry = own.entries.get(id);
+    const other = entry && (committed as Keyed).entries.get(id);
     if (entry === undefined || other === undefined) return;
     if ("adds" in entry) {
       if (entry === other) entries.set(id, { value: entry.value, adds: entry.adds.copy() });

@@ -41,9 +41,9 @@ export function rankOf(members: Members, id: ValueKey): number {
 }
 
 function orderOf(members: Members): Order {
-  if (!ORDERS.has(members))
-    ORDERS.set(members, { sorted: sortedKeys(members), added: [], removed: [], changed: new Set() });
-  const order = ORDERS.get(members)!;
+  let order = ORDERS.get(members);
+  if (order === undefined)
+    ORDERS.set(members, (order = { sorted: sortedKeys(members), added: [], removed: [], changed: new Set() }));
   const { sorted, changed } = order;
   for (const id of changed) {
     const wasMember = sorted[countBelow(sorted, id)] === id;
