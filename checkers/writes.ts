@@ -37,7 +37,13 @@ export function isNamedRead(f: string): boolean {
 export function writesOf(events: readonly HistoryEvent[], declared?: readonly string[]): Writes {
   const calls = events.filter(({ type }) => type === "invoke");
   const isWrite = writeTest(calls, declared);
-  const writes = calls.filter(isWrite);
+  const functions = new Set<string>();
+  let invoked = 0;
+  for (const call of calls) {
+    if (!isWrite(call)) continue;
+    functions.add(call.f);
+    invoked += 1;
+  }
   // Whether each process's open call is a write. This is decided at the invocation, because a transaction's completion
   // need not repeat its micro-operations.
   const isWriting = new Map<number, boolean>();
@@ -46,7 +52,7 @@ export function writesOf(events: readonly HistoryEvent[], declared?: readonly st
     const isOfWrite = event.process < 0 ? isWrite(event) : isWriting.get(event.process) === true;
     return event.type === "ok" && isOfWrite && !isMismatch(event.f, event.result ?? event.value);
   });
-  return { invoked: writes.length, hasSucceeded, functions: [...new Set(writes.map(({ f }) => f))] };
+  return { invoked, hasSucceeded, functions: [...functions] };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** The entry point of the child process that check-runner.ts starts. It checks one history file for each message. */
+import { setFlagsFromString } from "node:v8";
 import { type CheckRequest, type FileResult, tryWithModel } from "./check-file.ts";
 import type { HistoryPageOptions, HistorySource } from "./report/html/history-data.ts";
 
@@ -27,4 +28,7 @@ async function reply({ file, page, ...request }: CheckJob): Promise<CheckReply> 
   }
 }
 
+// Events live long, so V8 would learn to allocate directly in the old space. The short-lived objects of each key's check
+// would then pile up there, and raise the peak memory by a third.
+setFlagsFromString("--no-allocation-site-pretenuring");
 process.on("message", async (job: CheckJob) => process.send?.(await reply(job)));
