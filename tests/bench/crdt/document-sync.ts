@@ -1,6 +1,7 @@
 /**
  * Documents beside Yjs: the bytes of a catch-up and of a save after erasures, and the processor time of the
- * cases in document-cases.ts. The libraries take turns in one process.
+ * cases in document-cases.ts. The libraries take turns in one process. Each round loads the save once, so a load includes
+ * the time in which V8 compiles the decoder.
  */
 import * as Y from "yjs";
 import { Random } from "../../../sim/random.ts";

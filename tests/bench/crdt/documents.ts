@@ -3,7 +3,9 @@
  * ratio of the rounds after a first one that warms up.
  *
  * Edits are the first transactions of each editing trace, or keystrokes in random cards. Every update is received
- * singly by all other writers, or by one reader. A load decodes the whole trace or board, and reads all of it.
+ * singly by all other writers, or by one reader. Both sides listen for patches. A load decodes and validates the whole
+ * trace or board, and reads all of it. It leaves the copy of each text to that text's first edit, so the edits of a board
+ * include those copies.
  */
 import { isDeepStrictEqual } from "node:util";
 import { gzipSync } from "node:zlib";
