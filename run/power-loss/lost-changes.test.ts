@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { run } from "../execute.ts";
+import { openJournal } from "../../systems/kit/json-journal.ts";
+import { execute, run } from "../execute.ts";
 import { scenario } from "../scenario.ts";
 
 const bytes = new TextEncoder().encode("value");
@@ -53,4 +54,28 @@ test.each([
 
 test("with every sync, no run fails", async () => {
   expect(await notesWithout("none")).toBeNull();
+});
+
+test("a lost change of a journal's files has no note, because the journal had not confirmed it", async () => {
+  let lost = 0;
+  const store = scenario({
+    name: "store",
+    title: "a journal is no cause",
+    node: () => async (host) => {
+      const { append } = await openJournal(host, { apply: () => {}, snapshot: () => [], bytesMax: 100 });
+      host.always(host.boot.incarnation === 1, "it never restarts");
+      for (;;) await append("record");
+    },
+    watch: () => ({}),
+    faults: { kinds: ["power-loss"] },
+  });
+  const plan = { format: 1, faults: [{ kind: "power-loss", hosts: ["n1"], atUs: 100_000, forUs: 1_000 }] };
+  for (let seed = 0; seed < 10; seed++) {
+    const input = { seed: `${seed}`, plan, settings: { nodes: 1 } };
+    const { result, trace } = await execute(store, input, { isTracing: true });
+    lost += trace.find(({ action }) => action === "disk.power-loss").data.lost.length;
+    expect(result.verdict).toBe("failed");
+    expect(JSON.stringify(result.properties)).not.toContain("undid");
+  }
+  expect(lost).toBeGreaterThan(0);
 });

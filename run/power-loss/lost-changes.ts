@@ -3,6 +3,7 @@
  * check can only report that some data is missing.
  */
 import { describeLost, type LostChange, likeliestOf } from "../../sim/disk/lost-changes.ts";
+import type { Tap } from "../../sim/world-options.ts";
 import type { Extension } from "../extension.ts";
 import type { Run } from "../run.ts";
 import { milliseconds } from "../stuck/stuck.ts";
@@ -15,12 +16,18 @@ export const LOST_CHANGE_NOTE: string = `${NOTE}the power loss of`;
 type Lost = LostChange & { readonly host: string };
 
 export function lostChanges(): Extension {
+  // A journal syncs all that it confirms, so no program relies on a lost change of its files, or could add a sync.
+  const journals = new Set<string>();
+  const isOwn = ({ host, path }: Lost): boolean => !journals.has(`${host} /${path.split("/")[1]}`);
+  const tap: Tap = (what, host, step) => what === "journal" && journals.add(`${host} ${Object(step).folder}`);
   return {
+    setUp: ({ control }) => void control.world.listen({ tap }),
     outcome(run, take) {
       const outcome = take();
       const { result } = outcome;
       const deciding = result.properties.find(({ verdict }) => verdict === "invalid");
-      const notes = deciding === undefined ? [] : likeliestOf(lostIn(run, provenAtUs(outcome))).map(noteOf);
+      const notes =
+        deciding === undefined ? [] : likeliestOf(lostIn(run, provenAtUs(outcome)).filter(isOwn)).map(noteOf);
       if (notes.length === 0) return outcome;
       // Put these notes before the others, because the terminal has room for only a few.
       const lines = deciding!.reason.split("\n");

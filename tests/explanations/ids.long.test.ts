@@ -37,6 +37,6 @@ test("no note speaks of a value that is not missing", async () => {
 
 test("the summary has the fault and the final read, and the steps lack another client's read", async () => {
   const { text, summary } = await explained("k3");
-  expect(summary).toMatch(/"r","k2".* ms {2}<- violation\n.*\n {2}faults: .*power-loss \(s2, p1, p2, p3\)/);
+  expect(summary).toMatch(/"r","k2".* ms {2}<- violation\n {2}faults: .*power-loss \(s2, p1, p2, p3\)/);
   expect(text).not.toContain("s2.2.1");
 });
