@@ -139,7 +139,7 @@ test("a failure after an action does not blame the model", async () => {
   });
   const faults = [{ kind: "action", name: "skip", hosts: ["n1"], atUs: 900_000, forUs: 1 }];
   const { reason } = problemOf(await run(scenario, { ...WITHOUT_MODEL, plan: { format: 1, faults } }));
-  expect(reason).toMatch(/^add\(\) returned \d+, but the model returns \d+\nThe model's state/);
+  expect(reason).toMatch(/^add\(\) returned \d+, but the model returns \d+.*\nThe model's state/);
 });
 
 test.each([

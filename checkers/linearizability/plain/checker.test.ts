@@ -62,6 +62,14 @@ test("a failure names the calls that made the wrong result, although later calls
   expect(named.map(({ f, input }) => `${f} ${input}`)).toEqual(["set 1000", "add 8", "set 7000"]);
 });
 
+test("if open calls would change the expected result, the failure says so, and names them", () => {
+  const model = { initial: () => ({ count: 0 }), take: (state) => ++state.count, peek: (state) => state.count };
+  const takes = [2, 3, 4, 6].map((result) => ["take", null, result, 9]);
+  const { evidence } = check(model, [["take", null, 1], ...takes, ["peek", null, 5]]);
+  expect(evidence.lines[0]).toMatch(/returns \d before the concurrent calls, and no order of those fits all results$/);
+  expect(evidence.named.calls).toContain(4);
+});
+
 test("a failure has the call, both results, and only the calls that changed the expected one", () => {
   const model = { initial: () => new Map(), put: (all, k, v) => void all.set(k, v), get: (all, k) => all.get(k) };
   const { evidence } = check(model, [

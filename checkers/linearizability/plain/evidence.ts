@@ -6,15 +6,15 @@ import { type Evidence, withMismatch } from "../../verdict.ts";
 import type { DeadEnd } from "../hinted.ts";
 import type { State } from "./data.ts";
 import { describeCall, type ModelError } from "./model.ts";
-import type { Branch, Steps } from "./steps.ts";
+import type { Steps } from "./steps.ts";
 
 /** The kind of failure that release 0.7.0 reported for every mismatch. Users store kinds, so do not reword it. */
 const FORMER_KIND = "a result differs from the model";
 /**
- * Limits on the calls in a failure report, besides the failing one: the total `shown`, the `concurrent` and
- * `overlapping` calls among them, and the state changes `searched` for causes.
+ * Limits on the calls in a failure report, besides the failing one: the total `shown`, the `open`,
+ * `concurrent` and `overlapping` calls among them, and the state changes `searched` for causes.
  */
-const CALLS = { shown: 6, concurrent: 2, overlapping: 2, searched: 200 };
+const CALLS = { shown: 6, open: 4, concurrent: 2, overlapping: 2, searched: 200 };
 /** Limits on the search for the calls that made a wrong result: where it starts, what it tries, and how long. */
 const SOURCES = { states: 12, calls: 16, length: 3, runs: 2000 };
 
@@ -32,16 +32,16 @@ export function evidenceOf(
 ): Evidence | ModelError {
   const meter = new Meter({ stepsMax: Infinity, bytesMax: Infinity });
   const stateAt = (i: number): State => path[i]?.state ?? steps.model.init;
-  const branchAt = (i: number): Branch => steps.firstBranch(stateAt(i), failing, meter);
-  const { expected, thrown } = branchAt(path.length - 1);
+  const { expected, thrown } = steps.firstBranch(stateAt(path.length - 1), failing, meter);
   if (thrown !== undefined) return thrown;
   // To find the causes, examine the latest steps that changed the state. Those that changed the failing call's expected
   // result are relevant.
   const changes = [...path.keys()].filter((i) => stateAt(i) !== stateAt(i - 1)).slice(-CALLS.searched);
-  const outcomeAt = (i: number): string => {
-    const { next, expected: result = next !== undefined } = branchAt(i);
+  const outcomeAfter = (state: State): string => {
+    const { next, expected: result = next !== undefined } = steps.firstBranch(state, failing, meter);
     return canonicalText(result);
   };
+  const outcomeAt = (i: number): string => outcomeAfter(stateAt(i));
   const relevant = changes.filter((i) => outcomeAt(i) !== outcomeAt(i - 1));
   const causes = (relevant.length > 0 ? relevant : changes).map((i) => path[i]!.operation).reverse();
   // Also list concurrent calls: the failing call may be legal by itself, and only contradict one of them.
@@ -49,21 +49,29 @@ export function evidenceOf(
   const earlierReads = new Set(path.flatMap(({ operation }, i) => (stateAt(i) === stateAt(i - 1) ? operation : [])));
   const earlier = part.filter((each) => each !== failing && each.call < failing.return);
   const starts = [...changes, -1].toSorted((x, y) => y - x).slice(0, SOURCES.states);
-  const sources = sourcesOf(
+  // The search may have put off open calls that would change the expected result. That result is then only one of several.
+  const placed = new Set(path.map(({ operation }) => operation));
+  const open = earlier.filter((each) => {
+    const next = placed.has(each) ? undefined : steps.effectOf(stateAt(path.length - 1), each, meter);
+    return next && outcomeAfter(next) !== outcomeAt(path.length - 1);
+  });
+  const found = sourcesOf(
     failing,
     starts.map((i) => ({ state: stateAt(i), calls: i < 0 ? [] : [path[i]!.operation] })),
     earlier.filter((each) => !earlierReads.has(each)).slice(-SOURCES.calls),
     steps,
   );
+  const sources = found.length > 0 ? found : open.slice(-CALLS.open);
   const nearest = [...sources, ...causes.slice(0, 1), ...rivals.slice(-CALLS.concurrent), ...causes.slice(1, 2)];
   const suspects = overlapping(earlier, [...nearest, failing]).slice(0, CALLS.overlapping);
   const listed = earlier.length <= CALLS.shown ? earlier : [...new Set([...nearest, ...suspects, ...causes])];
   const { f, output: actual, key } = failing;
   const call = `${describeCall(failing)}${key === undefined ? "" : ` on ${show(key)}`}`;
   const instead = expected === undefined ? "which the model rejects" : `but the model returns ${show(expected)}`;
+  const unplaced = open.length > 0 ? " before the concurrent calls, and no order of those fits all results" : "";
   const evidence = {
     property: "linearizability",
-    lines: [`${call} returned ${show(actual)}, ${instead}`],
+    lines: [`${call} returned ${show(actual)}, ${instead}${unplaced}`],
     signatureLine: FORMER_KIND,
     formerKind: FORMER_KIND,
     proof: [...listed.slice(0, CALLS.shown), failing].sort((x, y) => x.call - y.call),
