@@ -217,7 +217,9 @@ export class Invariant {
   #failure(moment: Moment, property: string, sentence: string): Invalid {
     const { timeUs, cluster } = moment;
     const reads = this.#follow(moment, READS_MAX.failure);
-    const states = reads.last();
+    const states = reads.last(
+      this.#follow({ ...moment, cluster: { ...cluster, states: cluster.previous } }, READS_MAX.failure),
+    );
     const call = moment.calls.all[reads.lastCall];
     const lines = [sentence, ...states.map((each) => describeReads(each, cluster.down))];
     if (call !== undefined) lines.push(describeCall(call));

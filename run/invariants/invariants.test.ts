@@ -351,3 +351,14 @@ test("a violation leads with the key at which the states were compared last", ()
     'n2: ledger["1.7"] is 7, ledger["1.6"] is 6',
   ]);
 });
+
+test("a violated sum shows the value that changed, although many others were read after it", async () => {
+  const program = (host) => {
+    const state = { a: 1, b: 1, c: 1, d: 1, e: 1, f: 1 };
+    host.observe("state", () => state);
+    host.timers.after(100_000, () => void state.a++);
+  };
+  const isSix = ({ states }) => Object.values(states.n1).reduce((x, y) => x + y) === 6;
+  const { reason } = failureOf(await run(toy({ isSix }, program), QUIET));
+  expect(reason).toContain("n1: a is 2, c is 1, d is 1, e is 1, f is 1");
+});

@@ -71,9 +71,13 @@ export class Reads {
 
   /**
    * Returns the last few values that were read of each state. An invariant usually stops at the first violation, so
-   * these are the values that show it.
+   * these are the values that show it. One that adds up values does not, so the last reads that differ from those of
+   * `held`, its evaluation before the latest change, are added.
    */
-  last(): Read[][] {
+  last(held: Reads = this): Read[][] {
+    const textOf = ({ host, path, value }: Read): string => `${host} ${path} ${showCompactly(value)}`;
+    const known = new Set(held.#all.map(textOf));
+    const fresh = new Set(this.#all.filter((read) => !known.has(textOf(read))).slice(-READS_SHOWN_MAX));
     const lastPath = this.#all.at(-1)?.path;
     // Only the newest reads of each state are kept. If the last read was of `log[5]`, the invariant probably compared it
     // with `log[5]` of other states. It may have read those long before, as when it copies a log with `[...log]`. So
@@ -85,7 +89,10 @@ export class Reads {
       if (read.value === undefined && isPassedOver(read)) continue;
       const name = `${read.host} ${read.isPrevious}`;
       const reads = byState.get(name) ?? new Map<string, Read>();
-      if (reads.size < READS_SHOWN_MAX && byState.size + Number(reads.size === 0) <= STATES_SHOWN_MAX)
+      if (
+        (reads.size < READS_SHOWN_MAX || fresh.has(read)) &&
+        byState.size + Number(reads.size === 0) <= STATES_SHOWN_MAX
+      )
         byState.set(name, reads.set(read.path, read));
     }
     const byRelevance = (x: Read, y: Read): number => Number(isPassedOver(x)) - Number(isPassedOver(y));
