@@ -11,10 +11,11 @@ inPairProject();
 const REPRO = path.join("out", "failures", "pair-1", "repro.json");
 const FOLDER = path.join(".seedbed", "shrunk");
 
-const storedRecord = () => {
+const stored = () => {
   const name = fs.readdirSync(FOLDER).find((each) => each.endsWith(".json"));
-  return name && readRepro(path.join(FOLDER, name)).shrunk;
+  return name && readRepro(path.join(FOLDER, name));
 };
+const storedRecord = () => stored().shrunk;
 
 /** Explains the repro, and interrupts that as soon as a progress line satisfies `isDue`. */
 async function interrupted(isDue: (progress: string) => boolean) {
@@ -23,7 +24,9 @@ async function interrupted(isDue: (progress: string) => boolean) {
   const drafts: (readonly string[])[] = [];
   const onProgress = (text: string) => void (progress.push(text) && isDue(text) && controller.abort());
   const options = { workers: 1, signal: controller.signal, onProgress, onDraft: (lines) => drafts.push(lines) };
-  await expect(explainShrunk(REPRO, options)).rejects.toThrow(/abort/);
+  // Until there is a draft, the command leaves signals to end the process.
+  const onResumable = () => void progress.push(`resumable after ${drafts.length}`);
+  await expect(explainShrunk(REPRO, { ...options, onResumable })).rejects.toThrow(/abort/);
   return { progress, drafts };
 }
 
@@ -33,7 +36,8 @@ test("an interrupted explanation keeps its smallest run, prints its steps, and i
   for (const spy of spies) spy.mockRestore();
 
   // The file exists before the interruption, so it would also survive a kill.
-  const { drafts } = await interrupted(() => fs.existsSync(FOLDER) && storedRecord() !== undefined);
+  const isSmaller = () => fs.existsSync(FOLDER) && stored() && stored().digest !== readRepro(REPRO).digest;
+  const { drafts } = await interrupted(isSmaller);
   // One explanation precedes the shrinking, and the interrupt adds that of the smallest run so far.
   const withSteps = expect.arrayContaining(["Steps that led to it:"]);
   expect(drafts).toEqual([withSteps, withSteps]);
@@ -45,6 +49,8 @@ test("an interrupted explanation keeps its smallest run, prints its steps, and i
   expect(storedRecord()).toMatchObject({ before: first.before, isComplete: true });
   expect(storedRecord().isInterrupted).toBeUndefined();
   expect(second.drafts).toEqual([withSteps, withSteps]);
+
+  expect(second.progress.find((text) => text.startsWith("resumable"))).toBe("resumable after 1");
 
   const third = await interrupted((text) => text.includes("recording"));
   expect(third.progress.filter((text) => text.startsWith("shrinking"))).toEqual([]);

@@ -53,21 +53,17 @@ export async function explainShrunk(
   }
   const target = isFile && stored === undefined ? given : out!;
   await draftExplanation(stored === undefined ? given : target, options);
+  options.onResumable?.();
   // Hold back the notices until shrinking succeeds. Otherwise the original run is explained, which would print them
   // again.
   const notices: Notice[] = [];
-  const {
-    hasAllSteps: _,
-    writesStory: __,
-    onDraft: ___,
-    ...common
-  } = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
+  const common = { ...options, out, onNotice: (each: Notice) => void notices.push(each) };
   const shrunk = await shrinkOpened(target, await openReproFile(target, common), { ...common, hasDefaultBudget: true });
   if (shrunk.kind !== "shrunk") return shrunk.kind === "held" ? null : giveUp(shrunk.reason);
   if (options.signal?.aborted) {
     const message = `The smallest run so far is in ${shellPath(shrunk.file)}. The same command continues from there.`;
     options.onNotice?.({ kind: "info", message });
-    await draftExplanation(shrunk.file, { ...options, signal: undefined });
+    if (shrunk.repro.digest !== repro.digest) await draftExplanation(shrunk.file, { ...options, signal: undefined });
   }
   for (const notice of notices) options.onNotice?.(notice);
   return explained(number || shellPath(shrunk.file), shrunk.file, shrunk.repro.shrunk, options);

@@ -75,22 +75,26 @@ export async function explainRun(run: ExplainableRun, options: ExplainOptions): 
   }
 }
 
-/** Executes the run again, and records the message contents and source lines of its steps. */
-export function recordWhole({
-  outcome,
-  scenario,
-  execute,
-  as: { scenario: _, ...how },
-}: ExplainableRun): Promise<Recording> {
-  const { events, input } = outcome.result;
-  return record(
+/** Executes the run again, and records the message contents and source lines of its steps. `lastSites` is the number of events at its end that get source lines. */
+export async function recordWhole(
+  { outcome, scenario, execute, as }: ExplainableRun,
+  lastSites: number = SITE_EVENTS_MAX,
+): Promise<Recording> {
+  const { scenario: _, ...how } = as;
+  const { events, input, digest } = outcome.result;
+  const recording = await record(
     (variant) => execute(variant, input, { ...how, isTracing: true, isTracingContents: true }),
     scenario,
     kindsIn(outcome),
-    events - SITE_EVENTS_MAX,
+    events - lastSites,
     // A service's findings already report what a crash lost, so its file operations are not recorded.
     new Set(scenario.service === undefined ? storingHosts(outcome) : []),
   );
+  // A recording has no overtime, so only the given outcome can tell that the system recovered late.
+  const { trace, result } = recording.outcome;
+  return result.digest === digest && scenario.limits?.overtimeUs
+    ? { ...recording, outcome: { ...outcome, trace } }
+    : recording;
 }
 
 export async function explainIn(

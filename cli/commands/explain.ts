@@ -25,7 +25,9 @@ export type ExplainArguments = Partial<InputFlags> & {
   readonly color?: boolean | undefined;
 };
 
-const DRAFT = "A first explanation. It shows the last faults, because no rerun has tested yet which are needed:";
+const DRAFT = "A first explanation. No rerun has tested yet which of its faults the failure needs:";
+/** If the analysis has taken this long, a draft of the steps is printed. */
+const DRAFT_MS = 2000;
 
 export async function explainCommand(args: ExplainArguments): Promise<number> {
   optimizeLate();
@@ -34,8 +36,9 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
   // Do not shrink with --json, because the indexes in the JSON must refer to the run that the user gave.
   const shrinks = args.shrink === true && !args.json;
   const interrupt = new AbortController();
-  const releaseSignals = abortOnSignals(interrupt);
-  let hasDraft = false;
+  // A run in this process cannot be aborted, so until there are steps to print, a signal ends the process at once.
+  let releaseSignals: (() => void) | undefined;
+  let draftDueMs = performance.now() + DRAFT_MS;
   try {
     const result = await withProgress(terminal, (onProgress, clear) =>
       explain(
@@ -49,13 +52,16 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
           signal: interrupt.signal,
           onNotice: noticePrinter(terminal, clear),
           onProgress,
-          hasDraft: () => hasDraft,
+          onResumable: () => {
+            releaseSignals ??= abortOnSignals(interrupt);
+          },
+          isDraftDue: () => performance.now() > draftDueMs,
           onDraft:
             args.json || args.quiet
               ? undefined
               : (lines) => {
                   clear();
-                  hasDraft = true;
+                  draftDueMs = Infinity;
                   for (const line of [DRAFT, ...lines, ""]) terminal.err(`${line}\n`);
                 },
         },
@@ -76,7 +82,7 @@ export async function explainCommand(args: ExplainArguments): Promise<number> {
     if (interrupt.signal.aborted) return EXIT.interrupted;
     throw error;
   } finally {
-    releaseSignals();
+    releaseSignals?.();
   }
 }
 
@@ -95,13 +101,11 @@ async function explain(name: string, args: Request, options: CommandOptions): Pr
   // Validate the run against the specification as `replay` does, because the failure may be a mismatch with the
   // specification.
   const isValidating = isValidated("sampled", scenario, seed, 1);
-  const startMs = performance.now();
   const run = await tracedRun("explain", args, {
     isValidating,
     isTracing: !runsEpisodes(scenario, seed),
     isTracingContents: false,
   });
-  const runMs = performance.now() - startMs;
   const shrunk = args.shrinks && (await explainShrunk(run, options));
-  return shrunk || explainOutcome({ ...run, as: { ...run.as, isValidating } }, run.replay, options, runMs);
+  return shrunk || explainOutcome({ ...run, as: { ...run.as, isValidating } }, run.replay, options);
 }

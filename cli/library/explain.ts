@@ -6,6 +6,8 @@ import { StoredCampaign } from "../../campaign/store/stored-campaign.ts";
 import type { Explanation } from "../../explain/reruns/explain.ts";
 import { asUsageError, reproPlaces } from "../../run/definition/demand-input.ts";
 import { type Finding, findingLines, runsEpisodes } from "../../run/episodes/episodes.ts";
+import { withoutOvertime } from "../../run/overtime/extension.ts";
+import { LATE_KIND } from "../../run/overtime/overtime.ts";
 import type { RunVerdict } from "../../run/result.ts";
 import { shellFlag, shellPath } from "../../runtime/text/shell.ts";
 import { annotated, type ExplainableRun, explainRun, failingIn, recordWhole } from "../../explain/explain-run.ts";
@@ -32,12 +34,14 @@ export type CommandOptions = ExplainOptions & {
   readonly repro?: string;
   /** Receives a preliminary explanation, made without reruns, if the analysis takes long or is interrupted. */
   readonly onDraft?: ((lines: readonly string[]) => void) | undefined;
-  /** Returns true if the user has already seen a draft. Another draft then follows only an interrupt. */
-  readonly hasDraft?: () => boolean;
+  /** Returns true if the user has waited long without a draft. Otherwise a draft follows only an interrupt. */
+  readonly isDraftDue?: () => boolean;
+  /** Called once an interrupt would leave something to print or to store. */
+  readonly onResumable?: () => void;
 };
 
-/** If the analysis has taken this long, including the first run, a draft of the steps is printed. */
-const DRAFT_MS = 2000;
+/** Source lines cost more than the run itself, so a draft has them for only this many of the last events. */
+const DRAFT_SITES = 2000;
 
 export type ExplainResult =
   | {
@@ -70,25 +74,25 @@ export async function explainRepro(target: string, options: ExplainOptions = {})
 /** Explains the repro file `target`. Suggested commands in the output refer to the repro as `name`. */
 export async function explainAs(name: string, target: string, options: CommandOptions): Promise<ExplainResult> {
   options.signal?.throwIfAborted();
-  const { run, runMs } = await runOfRepro(target, options);
+  const run = await runOfRepro(target, options);
   const at = options.scenarioFile === undefined ? "" : ` ${shellFlag("--scenario", options.scenarioFile)}`;
   const replay = `${toolCommand()} replay ${name}${at}`;
-  return explainOutcome({ ...run, controls: controlsOf(target) }, replay, { ...options, repro: target }, runMs);
+  return explainOutcome({ ...run, controls: controlsOf(target) }, replay, { ...options, repro: target });
 }
 
 /** Passes a draft of the explanation of a run or a repro file to `options.onDraft`. Does nothing if the run passes. */
 export async function draftExplanation(given: string | ExplainableRun, options: CommandOptions): Promise<void> {
   const { onDraft, onNotice: _, ...silent } = options;
   if (onDraft === undefined) return;
-  const run = typeof given === "string" ? (await runOfRepro(given, silent)).run : given;
-  if (failingIn(run.outcome) !== null) onDraft(draftLines(await recordWhole(run), run));
+  const run = typeof given === "string" ? await runOfRepro(given, silent) : given;
+  if (failingIn(run.outcome) !== null) onDraft(draftLines(await recordWhole(run, DRAFT_SITES), run));
 }
 
 function draftLines(recording: Recording, { scenario, outcome }: ExplainableRun): readonly string[] {
   return explanationLines({ story: annotated(draftOf(recording, scenario), recording, [], scenario, false) }, outcome);
 }
 
-async function runOfRepro(target: string, options: CommandOptions): Promise<{ run: ExplainableRun; runMs: number }> {
+async function runOfRepro(target: string, options: CommandOptions): Promise<ExplainableRun> {
   options.onProgress?.("explaining: running the failure");
   const opened = await openReproFile(target, options);
   const { scenario, ref } = opened.entry;
@@ -96,14 +100,13 @@ async function runOfRepro(target: string, options: CommandOptions): Promise<{ ru
   const { goesOnAfterMonitors: _, ...how } = recordedOptions(opened);
   const isTracing = !runsEpisodes(scenario, opened.repro.input.seed);
   const execute = describing(opened);
-  const startMs = performance.now();
-  const outcome = await execute(scenario, opened.repro.input, { ...how, isTracing }).catch((error) => {
+  const variant = opened.repro.kinds?.some((kind) => kind.endsWith(LATE_KIND)) ? scenario : withoutOvertime(scenario);
+  const outcome = await execute(variant, opened.repro.input, { ...how, isTracing }).catch((error) => {
     throw asUsageError(error, reproPlaces(target));
   });
   if (outcome.result.digest !== opened.repro.digest)
     for (const message of differencesOfNode(opened.repro)) options.onNotice?.({ kind: "differs", message });
-  const run = { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
-  return { run, runMs: performance.now() - startMs };
+  return { outcome, scenario, as: { scenario: ref, ...how }, execute, runnerEntry: opened.runnerEntry };
 }
 
 /**
@@ -115,15 +118,11 @@ function controlsOf(repro: string): readonly ControlFinding[] {
   return (campaign.has("config") && campaign.has("report") && campaign.report().controlFindings) || [];
 }
 
-/**
- * Explains a run that has already been executed, which took `runMs`. `replay` is the command line that executes the run
- * again.
- */
+/** Explains a run that has already been executed. `replay` is the command line that executes the run again. */
 export async function explainOutcome(
   run: ExplainableRun,
   replay: string,
   options: CommandOptions,
-  runMs: number,
 ): Promise<ExplainResult> {
   const { signal = new AbortController().signal, hasAllSteps } = options;
   const { outcome, scenario } = run;
@@ -135,7 +134,6 @@ export async function explainOutcome(
     return { kind: "unexplained", verdict, reason: `${scenario.name}: ${REASONS[verdict]}.` };
   const { evidence } = failedIn(outcome);
   const pointers: string[] = [];
-  const dueMs = options.hasDraft?.() ? Infinity : performance.now() - runMs + DRAFT_MS;
   let { onDraft } = options;
   let recorded: Recording | undefined;
   const draft = (recording: Recording): void => {
@@ -143,14 +141,15 @@ export async function explainOutcome(
     onDraft = undefined;
   };
   const onProgress = (text: string): void => {
-    if (recorded !== undefined && performance.now() > dueMs) draft(recorded);
+    if (recorded !== undefined && options.isDraftDue?.()) draft(recorded);
     options.onProgress?.(text);
   };
   const onRecorded = (recording: Recording): void => {
     recorded = recording;
+    options.onResumable?.();
     const show = replay.replace(`${toolCommand()} replay`, () => `${toolCommand()} show`);
     if (options.writesStory) pointers.push(...writeStory(recording, options.repro, show));
-    if (performance.now() > dueMs) draft(recording);
+    if (options.isDraftDue?.()) draft(recording);
   };
   const explanation = await explainRun(run, {
     workers: workersOf(options),

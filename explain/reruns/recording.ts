@@ -4,6 +4,7 @@
  */
 import { withoutSecrets } from "../../run/without-secrets.ts";
 import { CHILD_POINT, childrenIn } from "../../nemesis/kinds/children.ts";
+import { withoutOvertime } from "../../run/overtime/extension.ts";
 import type { BlamedCall, RunOutcome } from "../../run/result.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { Sentence } from "../../run/definition/sentences.ts";
@@ -122,7 +123,7 @@ export async function record(
     listen(control, kinds, narrator, reports, followSites(control, sitesFrom, sites, calls, tapped));
     return scenario.watch?.(control, context, options) ?? {};
   };
-  const outcome = await execute({ ...scenario, watch });
+  const outcome = await execute({ ...withoutOvertime(scenario), watch });
   const all = new Set([...kinds, ...kindsIn(outcome)]);
   if (all.size > kinds.size) return record(execute, scenario, all, sitesFrom, storing);
   const { blamed } = outcome;

@@ -60,20 +60,29 @@ export function storyOf(
 }
 
 /**
- * Returns the steps of a preliminary explanation. No rerun has yet shown which faults matter, so it shows the last
- * faults that had an effect.
+ * Returns the steps of a preliminary explanation. No rerun has yet shown which faults matter, so it marks none. It shows
+ * the last faults that had an effect, preferably on the host of the violation, or else on other nodes.
  */
 export function draftOf(recording: Recording, scenario: Scenario): readonly TracedLine[] {
-  const { outcome } = recording;
-  const wrong = firstWrong(scenario, outcome);
-  const end = wrongRecord(outcome, wrong) ?? Infinity;
-  const earlier = recordsOf(outcome.trace, "nemesis.strike").flatMap(({ at, data }) => (at < end ? data.fault : []));
-  const faults = injectedBeforeFailure(outcome).filter(
-    (each) => earlier.includes(each) && hasEffect(each, outcome.trace),
+  const { trace } = recording.outcome;
+  const base = failureOf(recording, firstWrong(scenario, recording.outcome), [], scenario);
+  const { end, nodes = [] } = base;
+  const strikes = recordsOf(trace, "nemesis.strike").filter(({ at }) => at < (end ?? Infinity));
+  const own = nodes.filter((node) => node === trace[end ?? -1]?.host);
+  const rankOf = (fault: number): number => {
+    const { hosts = nodes } = strikes.find(({ data }) => data.fault === fault)!.data;
+    return [own, nodes].filter((some) => some.some((node) => hosts.includes(node))).length;
+  };
+  const faults = injectedBeforeFailure(recording.outcome)
+    .filter((each) => strikes.some(({ data }) => data.fault === each) && hasEffect(each, trace))
+    .sort((x, y) => rankOf(x) - rankOf(y));
+  const failure = {
+    ...base,
+    suspects: [...faults.slice(-FAULTS_DESCRIBED_MAX).map((each) => [each]), "messages" as const],
+  };
+  return (serviceSteps(failure, scenario) ?? stepsTo(failure)).map((line) =>
+    line.step?.mark === "fault" ? { ...line, step: { ...line.step, mark: "" } } : line,
   );
-  const suspects = [...faults.slice(-FAULTS_DESCRIBED_MAX).map((fault) => [fault]), "messages" as const];
-  const failure = failureOf(recording, wrong, suspects, scenario);
-  return serviceSteps(failure, scenario) ?? stepsTo(failure);
 }
 
 function failureOf(

@@ -1,9 +1,12 @@
 /** Small failures whose cause lies far from the violation, behind many other steps. */
 import { expect, test } from "vitest";
+import { recordWhole } from "../../explain/explain-run.ts";
+import { draftOf } from "../../explain/story/story.ts";
+import { execute } from "../../run/execute.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { openJournal } from "../../systems/kit/json-journal.ts";
 import { keyValue, workload } from "../../workloads/index.ts";
-import { api, call, explained, list } from "./small.fixture.ts";
+import { api, call, explained, list, store } from "./small.fixture.ts";
 
 const write = (key: string, value: string) => ({ ...call("write", value, 5000), key });
 const writes = [write("k1", "v70"), ...Array.from({ length: 30 }, (_, i) => write(`k${2 + (i % 3)}`, `v${100 + i}`))];
@@ -138,4 +141,86 @@ test("a reply has its time of arrival if its caller has received another listed 
   expect(text).toMatch(
     /n1 to n2: add\("i70"\) -> \S+ \(the reply arrives at [\d.]+ ms\)\nn2 to n1: ping\(\) -> \S+( \(and .*)?\n/,
   );
+});
+
+test("an invariant has the earlier change that its violation undid, and no changes of other elements", async () => {
+  const server = async (host) => {
+    const slots = [null, null];
+    host.observe("state", () => ({ slots }));
+    const { append } = await openJournal(host, { apply: () => {}, snapshot: () => [] });
+    const add = async (slot, round) => {
+      await append({ slot, round });
+      slots[slot] = { round };
+    };
+    api.serve(host, { add, list: () => [], ping: () => {} });
+    host.timers.after(900_000, () => void (slots[0] = null));
+  };
+  const staysFilled = ({ states, previous }) => !previous.n1.slots[0]?.round || states.n1.slots[0] !== null;
+  const subject = workload({ ...list, servers: { n1: server }, invariants: { staysFilled } });
+  const adds = Array.from({ length: 20 }, (_, i) => call("add", [Number(i > 0), i + 1], 1000));
+  const { text } = await explained(subject, adds);
+  expect(text).toMatch(/add\(0,1\).*appends \{"slot":0,"round":1\}.*changes: slots\[0\] null→\{round 1\}/s);
+  expect(text).toContain("changes: slots[0] {round 1→absent}→null");
+  expect(text).not.toMatch(/slots\[1\][^\n]*→|"slot":1/);
+});
+
+test("a call that timed out and ran twice has both records, and an id that equals the result is not followed", async () => {
+  const server = async (host) => {
+    let count = 10;
+    const { append } = await openJournal(host, { apply: () => ++count, snapshot: () => [] });
+    const add = async (id) => {
+      const isSlow = (await append({ id })) === 31;
+      if (isSlow) await host.timers.sleep(1_100_000);
+    };
+    api.serve(host, { add, list: () => count, ping: () => {} });
+  };
+  const participant = (host) => {
+    const { add, list } = api.client(host, "n1");
+    return { add: (id) => add(id).catch(() => add(id)), list };
+  };
+  const model = { initial: () => ({ count: 10 }), add: (state) => void state.count++, list: ({ count }) => count };
+  const subject = workload({ ...list, servers: { n1: server }, participant, assert: undefined, model });
+  const adds = Array.from({ length: 21 }, (_, i) => call("add", 32 + i, 1000));
+  const { text, recording } = await explained(subject, adds);
+  expect(text).toMatch(/appends \{"id":52\} to \/journal -> 31.*appends \{"id":52\} to \/journal -> 32/s);
+  expect(text).not.toMatch(/add\(32\)|"id":32/);
+  const logs = recording.outcome.trace.filter(({ action }) => action === "host.log");
+  expect(logs).toMatchObject([{ host: "c1", data: { message: "gives up: n1 did not reply to add() within 1000 ms" } }]);
+});
+
+test("a draft shows the faults of the violation's host, marks none, and omits a call that has only begun", async () => {
+  const server = (host) => {
+    const state = { isBroken: false };
+    host.observe("state", () => state);
+    store(host);
+    host.timers.after(700_000, () => {
+      state.isBroken = true;
+      void api.client(host, "c1").ping();
+    });
+  };
+  const isWhole = ({ states }) => !states.n1.isBroken;
+  const faults = { servers: ["kill"], participants: ["kill"] };
+  const subject = workload({ ...list, servers: { n1: server }, faults, invariants: { isWhole } });
+  const ofClient = [3, 4, 5].map((i) => ({ ...crash("kill", i * 100_000), hosts: ["c1"] }));
+  const { recording } = await explained(subject, [call("add", "i70")], [crash("kill", 100_000), ...ofClient]);
+  const draft = draftOf(recording, subject);
+  expect(draft.map(({ text }) => text).join("\n")).toMatch(/^kill of n1/m);
+  expect(draft.filter(({ text, step }) => step?.mark === "fault" || text.endsWith("a call"))).toEqual([]);
+});
+
+test("the recording of a stalled run ends at its deadline", async () => {
+  let lastUs = 0;
+  const server = (host) => {
+    api.serve(host, { add: () => {}, list: () => [], ping: () => {} });
+    host.spawn("tick", async () => {
+      for (const startUs = host.clock.monotonicUs(); ; lastUs = host.clock.monotonicUs() - startUs)
+        await host.timers.sleep(1_000_000);
+    });
+  };
+  const participant = () => ({ add: () => new Promise(() => {}), list: () => [] });
+  const subject = workload({ ...list, servers: { n1: server }, participant });
+  const { outcome } = (await explained(subject, [call("add", "i70")])).recording;
+  expect(JSON.stringify(outcome.verdicts)).toContain("It had not recovered");
+  await recordWhole({ outcome, scenario: subject, execute, as: { scenario: { name: "", file: null } } });
+  expect(lastUs).toBeLessThan(1.1 * outcome.result.virtualUs);
 });

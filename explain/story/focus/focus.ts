@@ -97,7 +97,12 @@ export function focusOf(
     .filter((line) => !/^\s*at /.test(line))
     .join("\n");
   const isVague = stated.length === 0 || (!named?.values.length && isLarge(operations[0]?.output));
-  const values = [...new Set([...(isVague ? namesIn(text) : []), ...stated])];
+  // If the calls that made a number do not have it as an argument, it only happens to equal that of another call.
+  const written = writtenIn(trace);
+  const given = [...proof.flatMap(({ input }) => wordsOfValue(input)), ...(named?.values ?? [])];
+  const isAmbiguous = (value: string): boolean =>
+    !!named?.calls.length && isNumber(value) && written.has(value) && !given.includes(value);
+  const values = [...new Set([...(isVague ? namesIn(text) : []), ...stated])].filter((value) => !isAmbiguous(value));
   const hostsIn = (texts: readonly string[]): string[] =>
     [...wordsIn(texts.join(" "))].filter((word) => names.has(word));
   const statedHosts = hostsIn([
@@ -116,7 +121,7 @@ export function focusOf(
     keys: ownKeys,
     expected: expectedValues,
     hosts,
-    written: writtenIn(trace),
+    written,
     orderedAt: differences.some((each) => partsOf(each.actual) === partsOf(each.expected)) ? hosts : new Set(),
     calls,
     compared: invariant?.values,

@@ -31,7 +31,7 @@ export function errorSentences({ outcome, uncaught }: Recording): string[] {
 }
 
 const OPERATIONS_MAX = 3;
-const NAMED_MAX = 5;
+const NAMED_MAX = 6;
 
 /**
  * Returns a few operations of the proof, or at most `max`: the violation and those that the evidence names, then the

@@ -264,7 +264,7 @@ function isError(reply: string): boolean {
 function isRoutineSetup(message: Message, isOnTime: boolean): boolean {
   const { text, isRequest, reply } = message;
   const protocol = protocolOf(message);
-  if (/^\(pushed\) \[\w*subscribe,/.test(text!)) return true;
+  if (/^\(pushed\) \[\w*subscribe,/.test(text!) || (text === UNNAMED_CALL && isOnTime)) return true;
   if (protocol === undefined || !isOnTime) return false;
   if (reply?.text === "101") return true;
   const { statement, oneWay } = shownOf(protocol);

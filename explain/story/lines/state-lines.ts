@@ -73,13 +73,16 @@ export function stateLines(trace: Trace, compared: readonly Compared[], values: 
 export function changesText(changes: readonly Change[], depth = 0): string {
   const groups = groupedBy(changes, ({ leaf }) => partsOf(leaf)[depth] ?? "");
   const texts = [...groups.values()].map((own) => {
-    const { leaf, before, after = "absent" } = own[0]!;
-    const parts = partsOf(leaf);
+    const parts = partsOf(own[0]!.leaf);
     const split = parts.findIndex((part, i) => own.some((each) => partsOf(each.leaf)[i] !== part));
     const shared = split < 0 ? parts.length : split;
     const name = parts.slice(depth, shared).join("").replace(/^\./, "");
-    const change =
-      own.length > 1 ? `{${changesText(own, shared)}}` : `${before === undefined ? "" : `${before}→`}${after}`;
+    // If a scalar becomes an object or the reverse, the path itself changes together with the paths below it.
+    const inner = own.filter(({ leaf }) => partsOf(leaf).length > shared);
+    const object = inner.length === 0 ? undefined : `{${changesText(inner, shared)}}`;
+    const { before, after } = own.find((each) => !inner.includes(each)) ?? {};
+    const sides = after === undefined ? [before, object ?? "absent"] : [before ?? object, after];
+    const change = sides.filter((side) => side !== undefined).join("→");
     return `${name} ${change}`.trim();
   });
   return texts.join(", ");

@@ -105,9 +105,10 @@ function delivering(lines: readonly Line[], isWanted: (delivery: Delivery) => bo
 }
 
 /** Returns the lines that show each crash of a host, the data that it lost, and its restart. */
-export function outagesIn(lines: readonly Line[], { trace }: CausalTrace): Line[] {
+export function outagesIn(lines: readonly Line[], { trace, clients }: CausalTrace, focus: Focus): Line[] {
   const stops = new Set(recordsOf(trace, "host.kill", "host.power-loss").map(({ host, event }) => `${host} ${event}`));
-  return lines.filter(
+  const involved = lines.filter(({ host }) => !focus.compared || !clients.has(host) || focus.hosts.has(host));
+  return involved.filter(
     ({ sort, host, event, loses }) =>
       loses === "memory" ||
       loses === "data" ||

@@ -24,6 +24,7 @@ import { NOT_SYNCED } from "./lost-data.ts";
 import { membersOf, withEchoes, withRepeats } from "../lines/merge.ts";
 import { withoutIdling } from "../focus/relevance.ts";
 import { requiredIn } from "./required.ts";
+import { otherElementsIn } from "./setters.ts";
 import { layerOf, rejectedIn } from "./violation-line.ts";
 import type { Findings } from "../requests/service.ts";
 import { type Loop, loopIn } from "../stalls/loop.ts";
@@ -124,8 +125,9 @@ export function stepsTo(given: Failure): readonly TracedLine[] {
     !line.loses &&
     focus.keys.some((key) => hasName(line.data, key)) &&
     ![...focus.written.keys()].some((value) => hasName(line.data, value));
+  const others = otherElementsIn(lines, focus, causal);
   const isCandidate = (line: Line): boolean =>
-    (line.sort !== "file" || hasValue(line)) && !isRefused(line) && !isOfOtherRead(line);
+    (line.sort !== "file" || hasValue(line)) && !isRefused(line) && !isOfOtherRead(line) && !others.has(line);
   const candidates = lines.filter((line) => required.has(line) || isCandidate(line));
   const merged =
     candidates.length <= STEPS_MAX

@@ -7,7 +7,7 @@ import type { Trace, TypedRecord } from "../../../sim/trace-records.ts";
 import { type CausalTrace, nodeRecordsBefore } from "../../trace/causes.ts";
 import type { Focus } from "../focus/focus.ts";
 import { shownProof } from "../focus/violation.ts";
-import { callsIn, linksOf } from "../lines/calls.ts";
+import { linksOf } from "../lines/calls.ts";
 import type { FaultLine } from "../lines/fault-lines.ts";
 import { fileLines } from "../lines/file-lines.ts";
 import { hasName, type Line, lineAt } from "../lines/line.ts";
@@ -160,8 +160,8 @@ export const RULES: readonly Rule[] = [
     lines: ({ before, focus, causal }) => fileWorkIn(before, focus, causal),
     merging: "series",
   },
-  // Each crash and restart.
-  { name: "outages", lines: ({ before, causal }) => outagesIn(before, causal), merging: "series" },
+  // Each crash and restart, except those of clients whose state a violated invariant did not read.
+  { name: "outages", lines: ({ before, causal, focus }) => outagesIn(before, causal, focus), merging: "series" },
   // In a liveness failure, each client's first failing call and its connections.
   {
     name: "stuck clients",
@@ -169,9 +169,8 @@ export const RULES: readonly Rule[] = [
     lines: ({ all, focus, causal }) => stuckClientsIn(all, focus, causal),
     merging: "series",
   },
-  // The last change of each value that a violated invariant read, the trigger of that change, and the last call that the
-  // invariant read.
-  { name: "compared values", applies: ({ focus }) => focus.compared !== undefined, lines: settingChangesOf, least: 12 },
+  // The last changes of the values that a violated invariant read, with their causes, and the last call that it read.
+  { name: "compared values", applies: ({ focus }) => focus.compared !== undefined, lines: settingChangesOf, least: 16 },
   // The first steps that discard a host's latest write of the key, or of a missed value. Each such step is shown with
   // the discarded write, and with the snapshot or rewrite that replaced the write.
   { name: "drops", applies: isRaw, lines: dropsIn, least: 5 },
@@ -249,7 +248,8 @@ function disputedLines(failed: Case): Found[] {
 
 /**
  * Returns the operations that the violation's heading names or lists, labelled with their numbers in the heading. A
- * call that made a value of the violation also has its request to a host that gave the wrong result.
+ * call that made a value of the violation also has its request to a host that gave the wrong result. If it was
+ * retried, and stored more than once, it also has those records.
  */
 function namedCalls({ recording, heading, evidence: own, all, before, end, violation, focus, causal }: Case): Found[] {
   const evidence = heading ?? own;
@@ -257,7 +257,8 @@ function namedCalls({ recording, heading, evidence: own, all, before, end, viola
   const named = evidence.named?.calls ?? [];
   const entries = [...shownProof(evidence).map(({ call }) => call), ...named];
   const responders = end === null ? [] : nodeRecordsBefore(causal, end).map((at) => causal.trace[at]!.host);
-  return callsIn(recording.outcome).flatMap((call): Found[] => {
+  const { calls, callOf } = linksOf(recording.outcome, all);
+  return calls.flatMap((call): Found[] => {
     const [mark] =
       numbers.find(([, number]) => evidence.proof.length > 0 && call.entries.includes(Number(number))) ?? [];
     const isNamed = named.includes(call.entries[0]!);
@@ -276,6 +277,8 @@ function namedCalls({ recording, heading, evidence: own, all, before, end, viola
     // The heading already says how a call ended after the violation.
     const isShown = call.to <= focus.until || mark !== undefined || (isNamed && !request);
     const line = all.find(({ at, sort }) => isShown && at === call.to && sort === "operation");
-    return [isSource ? request : undefined, [line?.at === end ? (violation ?? line) : line, mark ?? ""]];
+    const stores = requests.length > 1 ? before.filter((each) => each.sort === "stored" && callOf(each) === call) : [];
+    const repeated = stores.length > 1 ? [stores[0], stores.at(-1)] : [];
+    return [isSource ? request : undefined, ...repeated, [line?.at === end ? (violation ?? line) : line, mark ?? ""]];
   });
 }

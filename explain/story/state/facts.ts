@@ -21,13 +21,11 @@ export type Detail = {
 /**
  * The category of a fact:
  * - "notice": a mark, a log line, a crash or a restart.
- * - "fall": a number that normally grows has decreased.
- * - "switch": a role or a similar enumerated value has changed.
- * - "change": other state has changed.
+ * - "change": state has changed.
  * - "event": an observation that is not state.
  * - "step": a named step that changed nothing.
  */
-export type Sort = "notice" | "fall" | "switch" | "change" | "event" | "step";
+export type Sort = "notice" | "change" | "event" | "step";
 
 export type Fact = {
   /** A key that identifies recurrences: facts with the same label are the same kind of occurrence. */
@@ -90,12 +88,11 @@ export class FactReader {
     const label = [kind, verb, ...switched.map(({ value }) => value), ...fallen.map(({ name }) => `${name} falls`)];
     const words = [schema.verb === "name" ? undefined : kind, verb, subject];
     const isChange = details.some(({ before }) => before !== null);
-    const plain = schema.isEvent ? "event" : isChange || last === undefined ? "change" : "step";
     return {
       label: label.filter((word) => word !== undefined).join(" "),
       head: words.filter((word) => word !== undefined && word !== "").join(" "),
       details,
-      sort: fallen.length > 0 ? "fall" : switched.length > 0 ? "switch" : plain,
+      sort: schema.isEvent ? "event" : isChange || last === undefined ? "change" : "step",
       isNamed: schema.isEvent || verb !== undefined || subject !== undefined,
       isStep: schema.verb === "name",
       isInput: schema.isInputLog,
