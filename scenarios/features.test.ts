@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { resolveSettings } from "../run/settings.ts";
 import * as counters from "../systems/crdt-store/counters.ts";
@@ -65,4 +66,15 @@ test("the crdt scenarios draw every type of the store in every mode", async () =
   const all = (await Promise.all(stores.map(({ load }) => load()))).map(({ settings }) => settings);
   expect(new Set(all.flatMap(({ type }) => type.of))).toEqual(new Set(types));
   for (const { mode } of all) expect(new Set(mode.of)).toEqual(new Set(["deltas", "operations"]));
+});
+
+test.for([kv, membership, balancer, stack])("a run of $name can begin with each of its features", async (main) => {
+  const brief = { ...main, limits: { ...main.limits, eventsMax: 1 } };
+  const features = Object.entries(main.settings).filter(([, { requires }]) => requires !== undefined);
+  expect(features.length).toBeGreaterThan(3);
+  for (const [feature] of features) {
+    const input = { seed: "1", settings: { [feature]: true }, plan: { format: 1, faults: [] }, workload: [] };
+    const { error, events } = await run(brief, input);
+    expect([feature, error?.kind, events > 0]).toEqual([feature, undefined, true]);
+  }
 });

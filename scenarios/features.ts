@@ -6,6 +6,7 @@ import type { FaultChains } from "../nemesis/draw/chains.ts";
 import { Part } from "../run/compose/part.ts";
 import { CORE_STORMS } from "../run/definition/storm-settings.ts";
 import { linkOf } from "../run/environment.ts";
+import { mergeWatches } from "../run/merge-watches.ts";
 import { type Scenario, type ScenarioContext, scenario } from "../run/scenario.ts";
 import { COMMON_SETTINGS, type Setting, type Settings, type SettingsSpec } from "../run/settings.ts";
 
@@ -122,10 +123,8 @@ export function withOtherProgram(
       ...main.faults,
       variant: (settings) => (isOther(settings) ? otherFaults : (main.faults.variant?.(settings) ?? {})),
     },
-    watch: (control, context, options) => ({
-      targets: noTargets,
-      ...ask((it, own) => it.watch?.(control, own, options))(context),
-    }),
+    watch: (control, context, options) =>
+      mergeWatches({ targets: noTargets }, ask((it, own) => it.watch?.(control, own, options))(context)),
   });
 }
 
