@@ -1,10 +1,11 @@
 /**
  * Makes a guest's WebAssembly deterministic. Modules that Node would compile on a background thread are compiled
- * synchronously, and cached per process. Instances and their memory are new in every boot.
+ * synchronously, and cached per process. Instances are new in every boot.
  */
 import { createHash } from "node:crypto";
 
 export type WasmMemory = { readonly buffer: ArrayBuffer };
+type Limits = { readonly initial: number; readonly maximum?: number | undefined; readonly shared?: boolean };
 
 /**
  * The types of the parts of the global `WebAssembly` used here, which this project's TypeScript libraries do not
@@ -16,17 +17,28 @@ type Engine = {
     imports(module: object): readonly { readonly module: string; readonly name: string }[];
     customSections(module: object, name: string): readonly ArrayBuffer[];
   };
-  readonly Memory: new (limits: { readonly initial: number }) => WasmMemory;
+  readonly Memory: new (limits: Limits) => WasmMemory;
   readonly Instance: new (module: object, imports?: object) => { readonly exports: { [name: string]: unknown } };
 };
 
 export const engine: Engine = (globalThis as unknown as { WebAssembly: Engine }).WebAssembly;
 const modules = new Map<string, object>();
 
-function moduleOf(source: ArrayBuffer | ArrayBufferView): object {
-  const bytes = ArrayBuffer.isView(source)
+/** Supplies the memories that a boot would otherwise allocate. */
+export type MemorySource = {
+  create(limits: Limits): WasmMemory;
+  /** Creates an instance of a module that was compiled from `bytes`. */
+  instantiate(module: object, bytes: Uint8Array, imports?: object): object;
+};
+
+function bytesOf(source: ArrayBuffer | ArrayBufferView): Uint8Array {
+  return ArrayBuffer.isView(source)
     ? new Uint8Array(source.buffer, source.byteOffset, source.byteLength)
     : new Uint8Array(source);
+}
+
+function moduleOf(source: ArrayBuffer | ArrayBufferView): object {
+  const bytes = bytesOf(source);
   const key = createHash("sha256").update(bytes).digest("hex");
   const module = modules.get(key) ?? new engine.Module(bytes);
   modules.set(key, module);
@@ -56,13 +68,17 @@ async function bodyOf(source: unknown): Promise<ArrayBuffer> {
  * Returns a `WebAssembly` object that compiles synchronously. Each boot has its own, because programs may replace its
  * members.
  */
-export function makeWebAssembly(): object {
+export function makeWebAssembly(memories?: MemorySource): object {
   const instantiate = async (source: object, imports?: object): Promise<object> => {
     if (source instanceof engine.Module) return new engine.Instance(source, imports);
     const module = moduleOf(source as ArrayBuffer);
-    return { module, instance: new engine.Instance(module, imports) };
+    const instance = memories?.instantiate(module, bytesOf(source as ArrayBuffer), imports);
+    return { module, instance: instance ?? new engine.Instance(module, imports) };
   };
+  const construct = (_: unknown, [limits]: [Limits]): WasmMemory =>
+    limits.shared ? new engine.Memory(limits) : memories!.create(limits);
   const own = {
+    ...(memories && { Memory: new Proxy(engine.Memory, { construct }) }),
     compile: async (source: ArrayBuffer) => moduleOf(source),
     instantiate,
     compileStreaming: async (source: unknown) => moduleOf(await bodyOf(source)),

@@ -10,7 +10,7 @@ import { type BuildOptions, build } from "./build/build.ts";
 import { GO_PAGE, GO_VARIABLE } from "./build/failures.ts";
 import { compileGlue, type Glue } from "./glue.ts";
 import { HOST_DEVICE } from "./host-device.ts";
-import { importingMemory } from "./memories.ts";
+import { importingMemory, PAGE_BYTES } from "../memories.ts";
 import { type Toolchain, toolchainFor } from "./toolchain.ts";
 import { forgettable } from "../../user-code/reload.ts";
 import { noteRead } from "../../loader/read-files.mjs";
@@ -35,6 +35,11 @@ export type GoModule = {
 };
 
 const WASM_MAGIC = "\0asm";
+/**
+ * The initial heap is estimated from the module's size, with this minimum. A page costs nothing until Go touches it.
+ */
+const HEAP_BYTES_MIN = 16 << 20;
+const HEAP_PER_MODULE_BYTE = 3;
 /** The names of the WebAssembly module from which Go's runtime imports: "gojs", or "go" before Go 1.21. */
 const RUNTIME_IMPORTS = ["gojs", "go"];
 /** The marker in a Go binary that precedes its import path, at the start of the build information (`go version -m`). */
@@ -104,7 +109,8 @@ function compile(file: string, bytes: Buffer): { readonly bytes: Buffer } & Pick
     throw new UsageError(
       `${file} imports ${foreign.module}.${foreign.name}, which Seedbed does not provide. Remove that go:wasmimport (${GO_PAGE}).`,
     );
-  return { bytes, compiled, memoryPages: importing?.pages ?? null };
+  const heapPages = Math.ceil(Math.max(HEAP_BYTES_MIN, HEAP_PER_MODULE_BYTE * bytes.length) / PAGE_BYTES);
+  return { bytes, compiled, memoryPages: importing && importing.pages + heapPages };
 }
 
 /**

@@ -11,7 +11,7 @@ import { makeFiles } from "./files.ts";
 import { instantiate } from "./glue.ts";
 import { hostDevice, type Offers } from "./host-device.ts";
 import { makeKernel } from "./linux/kernel.ts";
-import { takeMemory } from "./memories.ts";
+import { takeMemory } from "../memories.ts";
 import type { GoModule } from "./module.ts";
 import { Scheduler } from "./scheduler.ts";
 import { makeSockets } from "./sockets.ts";

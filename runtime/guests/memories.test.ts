@@ -1,9 +1,9 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Host } from "../../../sim/host.ts";
-import { engine, type WasmMemory } from "../wasm.ts";
-import { importingMemory, takeMemory } from "./memories.ts";
-import { play } from "./play.fixture.ts";
+import type { Host } from "../../sim/host.ts";
+import { engine, type WasmMemory } from "./wasm.ts";
+import { importingMemory, REUSING, takeMemory } from "./memories.ts";
+import { play } from "./go/play.fixture.ts";
 
 /** It imports the function a.f, and defines and exports a memory of 3 pages. */
 const MODULE = Buffer.from(
@@ -16,7 +16,7 @@ test("a module that imports its memory exports the one that it was given", () =>
   const memory = new engine.Memory({ initial: pages });
   const { exports } = new engine.Instance(new engine.Module(bytes), { a: { f: () => {} }, gojs: { memory } });
   expect(exports["mem"]).toBe(memory);
-  expect(pages).toBe(3 + 256);
+  expect(pages).toBe(3);
 });
 
 test("damaged modules are left to the engine's own validation", () => {
@@ -44,4 +44,22 @@ test("a memory passes to a later boot as zeros, and never to a boot that runs at
   await play([program]);
   expect([taken.length, new Set(taken).size, found]).toEqual([4, 2, [0, 0, 0, 0]]);
   expect(taken[0]).not.toBe(taken[1]);
+});
+
+test("a server's module gets the memory of an earlier boot, unless that has grown", async () => {
+  const module = new engine.Module(MODULE);
+  const taken = [];
+  const program = (pagesAdded) => () => {
+    const { mem } = REUSING.instantiate(module, MODULE, { a: { f: () => {} } }).exports;
+    taken.push({ mem, pages: mem.grow(pagesAdded) });
+  };
+  await play([], "go", async (control) => {
+    control.addHost({ name: "n1", program: (host) => program(host.boot.incarnation === 2 ? 1 : 0)() }).boot(true);
+    for (const us of [1000, 2000, 3000]) {
+      await control.run(us);
+      if (us < 3000) control.restart("n1");
+    }
+  });
+  expect(taken.map(({ pages }) => pages)).toEqual([3, 3, 3]);
+  expect(taken.map(({ mem }) => mem === taken[0].mem)).toEqual([true, true, false]);
 });

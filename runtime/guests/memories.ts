@@ -1,31 +1,27 @@
 /**
- * Reuses the WebAssembly memories of Go programs across boots. V8 runs a full garbage collection whenever a large
- * memory is created or grows, which would take a quarter of a run with restarts. A reused memory is zeroed, so runs
- * cannot observe the reuse.
+ * Reuses WebAssembly memories across boots, for Go programs and for Seedbed's own servers, such as Redis's Lua engine and
+ * PGlite. V8 runs a full garbage collection whenever a large memory is created or grows, which would take up to a
+ * quarter of a run with restarts. A reused memory is zeroed, so runs cannot observe the reuse.
  */
-import { eventHooks, finishEarlierBoots } from "../../engine/event-hooks.ts";
-import { engine, type WasmMemory } from "../wasm.ts";
+import { eventHooks, finishEarlierBoots } from "../engine/event-hooks.ts";
+import { engine, type MemorySource, type WasmMemory } from "./wasm.ts";
 
-/**
- * A WebAssembly module rewritten to import its memory as `gojs.memory`, and the initial size of that memory in pages.
- */
-export type Importing = { readonly bytes: Buffer; readonly pages: number };
+/** A WebAssembly module rewritten to import its memory as `gojs.memory`, with the limits of that memory. */
+export type Importing = { readonly bytes: Buffer; readonly pages: number; readonly pagesMax: number | undefined };
 
-type Spare = { readonly memory: WasmMemory; readonly module: object };
+/** A memory is reused only for the same `kind`, which is a Go program's module, or else a text with its limits. */
+type Spare = { readonly memory: WasmMemory; readonly kind: object | string };
 
-const PAGE_BYTES = 65_536;
+export const PAGE_BYTES = 65_536;
 const HEADER_BYTES = 8;
 const IMPORT_SECTION = 2;
 const MEMORY_SECTION = 5;
+/** The flag of a memory's limits if a maximum follows the minimum. */
+const HAS_MAXIMUM = 1;
 /** The encoded import entry: the names "gojs" and "memory", and the byte that marks it as a memory. */
 const IMPORT = Buffer.from("\x04gojs\x06memory\x02", "latin1");
-/**
- * The initial heap is estimated from the module's size, with this minimum. A page costs nothing until Go touches it.
- */
-const HEAP_BYTES_MIN = 16 << 20;
-const HEAP_PER_MODULE_BYTE = 3;
 const KEPT_BYTES_MAX = 320 << 20;
-/** Maximum number of unused memories of other modules that are kept when a module has to allocate a new one. */
+/** Maximum number of unused memories of other kinds that are kept when a boot has to allocate a new one. */
 const SPARES_OF_OTHERS_MAX = 3;
 const ZEROS = Buffer.alloc(PAGE_BYTES);
 
@@ -49,11 +45,12 @@ export function importingMemory(bytes: Buffer): Importing | null {
   // The memory's limits, a flag and the minimum page count, follow the number of memories in the section.
   const limits = bytes.subarray(readNumber(bytes, memory.body)[1], memory.end);
   const body = Buffer.concat([numberBytes(count + 1), bytes.subarray(entries, imports.end), IMPORT, limits]);
+  const [pages, next] = readNumber(limits, 1);
   const before = [bytes.subarray(0, imports.start + 1), numberBytes(body.length), body];
-  const heapBytes = Math.max(HEAP_BYTES_MIN, HEAP_PER_MODULE_BYTE * bytes.length);
   return {
     bytes: Buffer.concat([...before, bytes.subarray(imports.end, memory.start), bytes.subarray(memory.end)]),
-    pages: readNumber(limits, 1)[0] + Math.ceil(heapBytes / PAGE_BYTES),
+    pages,
+    pagesMax: limits[0] === HAS_MAXIMUM ? readNumber(limits, next)[0] : undefined,
   };
 }
 
@@ -61,17 +58,41 @@ export function importingMemory(bytes: Buffer): Importing | null {
  * Returns a zeroed memory for the current boot, reused if possible. It returns to the pool when the boot or the run
  * ends.
  */
-export function takeMemory(module: object, pages: number): WasmMemory {
+export function takeMemory(kind: Spare["kind"], pages: number, pagesMax?: number): WasmMemory {
   finishEarlierBoots();
-  const at = spares.findIndex((spare) => spare.module === module);
-  const memory = at < 0 ? new engine.Memory({ initial: pages }) : spares.splice(at, 1)[0]!.memory;
+  const at = spares.findIndex((spare) => spare.kind === kind);
+  const memory = at < 0 ? new engine.Memory({ initial: pages, maximum: pagesMax }) : spares.splice(at, 1)[0]!.memory;
   if (at >= 0) erase(memory);
   else spares = spares.slice(-SPARES_OF_OTHERS_MAX);
   eventHooks().afterBoot.push(() => {
-    if (memory.buffer.byteLength <= KEPT_BYTES_MAX) spares.push({ memory, module });
+    if (memory.buffer.byteLength <= KEPT_BYTES_MAX) spares.push({ memory, kind });
   });
   return memory;
 }
+
+/** Each module that `REUSING.instantiate` has seen, rewritten. Null if it defines no memory. */
+const rewritten = new WeakMap<object, (Importing & { readonly module: object }) | null>();
+
+/** Gives a Node program the memories of earlier boots, whether its modules define them or it creates them itself. */
+export const REUSING: MemorySource = {
+  create({ initial, maximum }) {
+    const kind = `${initial} ${maximum}`;
+    finishEarlierBoots();
+    // Drop the memories that have grown, because a program can read the size of its memory.
+    spares = spares.filter((it) => it.kind !== kind || it.memory.buffer.byteLength === initial * PAGE_BYTES);
+    return takeMemory(kind, initial, maximum);
+  },
+  instantiate(module, bytes, imports) {
+    if (!rewritten.has(module)) {
+      const importing = importingMemory(Buffer.from(bytes));
+      rewritten.set(module, importing && { ...importing, module: new engine.Module(importing.bytes) });
+    }
+    const own = rewritten.get(module);
+    if (!own) return new engine.Instance(module, imports);
+    const memory = REUSING.create({ initial: own.pages, maximum: own.pagesMax });
+    return new engine.Instance(own.module, { ...imports, gojs: { memory } });
+  },
+};
 
 /** Zeroes a memory. Pages that are already zero are not written, so that they still occupy no physical memory. */
 function erase({ buffer }: WasmMemory): void {
