@@ -24,7 +24,7 @@ export class Repeats {
   hasBug = false;
   /** True while `verify` is in progress. */
   isVerifying = false;
-  readonly #options: Pick<CampaignOptions, "workers" | "onEvent">;
+  readonly #options: Pick<CampaignOptions, "workers" | "onEvent" | "isVerifyingAll">;
   readonly #executor: Executor;
   readonly #determinism: { checked: number; differed: number };
   readonly #noted: Set<string> = new Set();
@@ -42,7 +42,7 @@ export class Repeats {
   }
 
   add(task: Repeated): void {
-    this.#waiting.push(task);
+    this.#waiting.push({ ...task, job: { ...task.job, learnsAgain: this.#options.isVerifyingAll === true } });
   }
 
   /** Executes the runs added since the previous call again, and compares their digests. */

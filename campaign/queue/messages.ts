@@ -102,6 +102,7 @@ const job = z.strictObject({
   countsCalls: flag,
   isDeepChecking: z.boolean(),
   isSampling: flag,
+  learnsAgain: z.boolean().optional(),
   isDisturbed: flag,
   isTracing: z.boolean(),
   isTracingContents: flag,

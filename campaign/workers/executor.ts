@@ -9,6 +9,7 @@ import type { Job, RunSummary } from "./protocol.ts";
 import type { PlannedRun } from "../runs/run-plan.ts";
 import { processorMs, RESIDENT_MB_MAX } from "../../runtime/processes/capacity.ts";
 import { jobOf } from "./job.ts";
+import { SharedProfiles } from "./shared-profiles.ts";
 import type { BatchRunner } from "../shrink/batch-runner.ts";
 
 /** A run in progress: its number in the plan, its planned input, and the job for a worker. */
@@ -39,7 +40,7 @@ export type ExecutorOptions = Pick<PoolOptions, "runMsMax" | "execPath" | "entry
 };
 
 /** The options for the pool of worker processes that does one kind of work. */
-export type Runners = Omit<PoolOptions, keyof ExecutorOptions | "onResult">;
+export type Runners = Omit<PoolOptions, keyof ExecutorOptions | "onResult" | "profiles">;
 
 export type BatchRunnerOptions = Runners & { readonly onRun?: ((summary: RunSummary) => void) | undefined };
 
@@ -55,6 +56,7 @@ export class Executor {
   /** The active pools. The first does the main work, and a second exists only while the first is paused. */
   readonly #pools: Pool[] = [];
   readonly #inPause: (() => Promise<void>)[] = [];
+  readonly #profiles: SharedProfiles = new SharedProfiles();
   #dispatched: Map<Job, Task> = new Map();
   #failure: unknown = null;
   /** The largest resident memory of any worker process so far, in bytes. */
@@ -70,7 +72,8 @@ export class Executor {
   open(runners: Runners, onResult: PoolOptions["onResult"]): Pool {
     const { runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath, entry, overlay, signal } = this.#options;
     const signals = [this.#closing.signal, signal, ...(runners.signals ?? [])];
-    return new Pool({ ...runners, runMsMax, residentMbMax, execPath, entry, overlay, signals, onResult });
+    const profiles = this.#profiles;
+    return new Pool({ ...runners, runMsMax, residentMbMax, execPath, entry, overlay, profiles, signals, onResult });
   }
 
   /**

@@ -14,8 +14,18 @@ const RUNNER = `
 let turn = Promise.resolve();
 const kept = [];
 process.send({ type: "ready" });
-process.on("message", ({ job }) => {
+let onProfile;
+process.on("message", ({ job, profile }) => {
+  if (job === undefined) return onProfile(profile);
   turn = turn.then(() => new Promise((then) => setTimeout(then, 20))).then(async () => {
+    if (job.input.seed.startsWith("learn")) {
+      process.send({ type: "needs-profile" });
+      const given = await new Promise((then) => (onProfile = then));
+      if (given === null && job.input.seed === "learn and crash") process.exit(1);
+      if (given === null) process.send({ type: "learned", profile: { learner: process.pid } });
+      const digest = String(given?.learner ?? process.pid);
+      return process.send({ type: "done", id: job.id, summary: { digest, properties: [] }, details: null });
+    }
     if (job.input.seed === "crash") process.exit(1);
     if (job.input.seed.startsWith("keep ")) {
       kept.push(Buffer.alloc(Number(job.input.seed.slice(5)) * 2 ** 20, 1));
@@ -157,4 +167,11 @@ test.each([false, true])("a runner gets the flags of the engine for isLongLived:
   await pool.run([jobOf(0, "flags")]);
   pool.close();
   expect(flags.split(" ")).toEqual(expect.arrayContaining([...tierFlags(process.versions.node, isLongLived)]));
+});
+
+test("one runner learns each scenario's profile, and no runner waits for one that has died", async () => {
+  const learners = await run(Array(3).fill("learn"), 3);
+  expect(new Set(learners).size).toBe(1);
+  expect(new Set(await run(["learn", "learn"], 2, ["one", "other"])).size).toBe(2);
+  expect(await run(Array(3).fill("learn and crash"), 3)).toEqual(Array(3).fill("killed: crash"));
 });

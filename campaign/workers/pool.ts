@@ -6,13 +6,14 @@ import { EPISODES_TIME_FACTOR } from "../../run/episodes/episodes.ts";
 import { hasHung } from "../../run/stuck/hangs.ts";
 import { residentBytes } from "../../runtime/processes/spawn.ts";
 import type { Measurement } from "../coverage/measurement.ts";
-import type { FromRunner, Job, ToRunner } from "./protocol.ts";
+import { type FromRunner, type Job, scenarioKeyOf, type ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
 import { type Overlay, releaseRunner, startRunner, type Use } from "./runner-process.ts";
 import type { Killed, RunnerLimits, WatchedRunner } from "./runner-limits.ts";
 import { enforceLimits, killedOf, noteDeath } from "./runner-limits.ts";
 import { familyOf } from "./job.ts";
 import type { HardRuns } from "./hard-runs.ts";
+import { SharedProfiles } from "./shared-profiles.ts";
 
 export type { Killed, KillReason } from "./runner-limits.ts";
 
@@ -47,6 +48,8 @@ export type PoolOptions = RunnerLimits & {
   readonly sentMax?: number;
   /** Collects the runs that a runner postpones because they are hard to check. If absent, no run is postponed. */
   readonly hardRuns?: HardRuns;
+  /** The timing profiles that this pool shares with others. By default, only its own runners share them. */
+  readonly profiles?: SharedProfiles;
   /** Gets the code coverage of each run. */
   readonly measurement?: Measurement | undefined;
   /** Aborting any of these signals closes the pool. */
@@ -82,6 +85,7 @@ export class Pool {
   readonly #options: PoolOptions;
   readonly #runners: Set<Runner> = new Set();
   readonly #watch: NodeJS.Timeout;
+  readonly #profiles: SharedProfiles;
   /** The jobs not yet fetched. They are pulled one by one, since there may be more than fit in memory. */
   #source: Iterator<Job> | null = null;
   /** The jobs that were fetched but not yet sent, including those taken back from a killed runner. */
@@ -95,6 +99,7 @@ export class Pool {
 
   constructor(options: PoolOptions) {
     this.#options = options;
+    this.#profiles = options.profiles ?? new SharedProfiles();
     this.#earlyUntilMs = performance.now() + (options.earlyMs ?? 0);
     this.#watch = setInterval(() => this.#check(), WATCH_MS);
     for (const signal of options.signals ?? []) signal?.addEventListener("abort", this.close);
@@ -147,6 +152,7 @@ export class Pool {
     this.dropWaiting();
     for (const runner of this.#runners) {
       runner.process.removeAllListeners();
+      this.#profiles.leave(runner);
       releaseRunner(runner.process, this.#options, runner.sent.splice(0).length > 0);
     }
     this.#runners.clear();
@@ -250,6 +256,17 @@ export class Pool {
       this.#options.measurement?.add(message.scripts);
       return;
     }
+    if (message.type === "needs-profile") {
+      this.#profiles.request(runner, scenarioKeyOf(runner.sent[0]!), (profile) => {
+        runner.clock = loadingClock();
+        runner.process.send({ type: "profile", profile } satisfies ToRunner, () => {});
+      });
+      return;
+    }
+    if (message.type === "learned") {
+      this.#profiles.add(scenarioKeyOf(runner.sent[0]!), message.profile);
+      return;
+    }
     if (message.type !== "done" && message.type !== "error" && message.type !== "postponed") {
       runner.clock.onProgressSignal(message.type, Date.now());
       runner.openCalls = message.openCalls;
@@ -258,6 +275,7 @@ export class Pool {
     const job = runner.sent.shift();
     if (job === undefined || job.id !== message.id) throw new Error(`a runner returned run ${message.id} out of order`);
     runner.clock = loadingClock();
+    this.#profiles.leave(runner);
     runner.settings = null;
     runner.openCalls = undefined;
     // Replace a runner after a hang, because the aborted event may have left a module's state inconsistent.
@@ -291,6 +309,7 @@ export class Pool {
 
   #onExit(runner: Runner): void {
     if (!this.#runners.delete(runner)) return;
+    this.#profiles.leave(runner);
     const [present, ...later] = runner.sent;
     // Only the current job is reported as killed. The runner's other jobs return to the front of the queue.
     this.#waiting.unshift(...later);
@@ -309,7 +328,7 @@ export class Pool {
 
   #check(): void {
     for (const runner of this.#runners) {
-      if (runner.sent.length === 0 || runner.killing !== null) continue;
+      if (runner.sent.length === 0 || runner.killing !== null || this.#profiles.isWaiting(runner)) continue;
       runner.residentBytes = (runner.process.pid === undefined ? null : residentBytes(runner.process.pid)) ?? 0;
       this.residentBytesPeak = Math.max(this.residentBytesPeak, runner.residentBytes);
       void enforceLimits(runner, runner.residentBytes, this.#options);

@@ -32,6 +32,8 @@ export type Job = {
   readonly isSampling?: boolean;
   /** Adds real delays and garbage collection pressure to guests. Set for the repeats that check determinism. */
   readonly isDisturbed?: boolean;
+  /** True if the runner must learn the scenario's timing itself, so that a repeat checks the trial runs too. */
+  readonly learnsAgain?: boolean;
   /** Records a trace, and returns it with the resolved input even if the run passes. */
   readonly isTracing: boolean;
   readonly isTracingContents?: boolean;
@@ -54,6 +56,11 @@ export type Job = {
   readonly patienceUs?: number;
   readonly disk?: HostDiskOptions;
 };
+
+/** Returns a key that identifies the job's scenario. */
+export function scenarioKeyOf({ scenario }: Job): string {
+  return `${scenario.file ?? ""}#${scenario.name}`;
+}
 
 /** The full record of a run that failed or is unknown. */
 export type FailureDetails = {
@@ -83,6 +90,8 @@ export type RunSummary = Omit<RunResult, "input"> & {
 export type ToRunner =
   | { readonly type: "job"; readonly job: Job }
   | { readonly type: "stop" }
+  /** The reply to "needs-profile". With null, the runner must learn the profile. */
+  | { readonly type: "profile"; readonly profile: Profile | null }
   /**
    * Makes the runner drop its waiting jobs, and after the current job, discard everything that it loaded from users'
    * files.
@@ -111,6 +120,9 @@ export type FromRunner =
    */
   | { readonly type: ProgressSignal; readonly openCalls?: string }
   | { readonly type: "settings"; readonly settings: RunSettings }
+  /** The current job needs its scenario's timing profile. The runner waits for the reply. */
+  | { readonly type: "needs-profile" }
+  | { readonly type: "learned"; readonly profile: Profile }
   | { readonly type: "postponed"; readonly id: number }
   /** The code coverage counts of a run. The run's "done" message follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }

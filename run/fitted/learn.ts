@@ -45,7 +45,16 @@ const ADDED_EVENTS = { busy: 10_000, load: 25_000 };
  */
 const BRIEF = { events: 6_000, eventsOfBoth: 15_000, workUs: 2_000_000 };
 
+/** Returns a profile that another process has learned, or else the result of `learn`. */
+type ProfileSource = (learn: () => Promise<Profile>) => Promise<Profile>;
+
 const learned: WeakMap<Scenario, Scenario> = new WeakMap();
+const sources: WeakMap<Scenario, ProfileSource> = new WeakMap();
+
+/** Makes the next run that needs the scenario's profile get it from `source`. */
+export function setProfileSource(scenario: Scenario, source: ProfileSource): void {
+  sources.set(scenario, source);
+}
 
 export function fittedTiming(scenario: Scenario): Extension | null {
   if (!needsProfile(scenario)) return null;
@@ -70,7 +79,9 @@ export async function withProfile(scenario: Scenario, execute: Execute): Promise
   if (!needsProfile(scenario)) return scenario;
   const known = learned.get(scenario);
   if (known !== undefined) return known;
-  const fitted = fittedTo(scenario, await learn(scenario, execute));
+  const source: ProfileSource = sources.get(scenario) ?? ((own) => own());
+  sources.delete(scenario);
+  const fitted = fittedTo(scenario, await source(() => learn(scenario, execute)));
   learned.set(scenario, fitted);
   return fitted;
 }
