@@ -38,12 +38,15 @@ test("an error after a fault fails the seed if the same calls throw it without t
     const scenario = echo(never, { participant });
     const plan = { format: 1, faults: [{ ...PAUSE, atUs: 0.6 * SECOND, forUs: SECOND }] };
     const first = await execute(scenario, { seed: "1", plan, settings: { chaosUs: 3 * SECOND, runSize: 100 } });
-    const last = await followErrors(scenario, first, (input, options) => execute(scenario, input, options));
+    let rerun = null;
+    const last = await followErrors(scenario, first, async (...args) => (rerun = await execute(scenario, ...args)));
     expect(first.result.operations.info).toBe(1);
-    return [first.result.verdict, (await execute(scenario, last.result.input)).result.verdict];
+    const { verdict, digest } = (await execute(scenario, last.result.input)).result;
+    expect(digest).toBe(last.result.digest);
+    return [first.result.verdict, verdict, rerun.result.virtualUs < 3 * SECOND ? "rerun ends early" : "whole rerun"];
   };
-  expect(await verdictsOf((unique) => unique === 70)).toEqual(["held", "failed"]);
-  expect(await verdictsOf((_, gapUs) => gapUs >= SECOND)).toEqual(["held", "held"]);
+  expect(await verdictsOf((unique) => unique === 70)).toEqual(["held", "failed", "whole rerun"]);
+  expect(await verdictsOf((_, gapUs) => gapUs >= SECOND)).toEqual(["held", "held", "rerun ends early"]);
 });
 
 test.each([

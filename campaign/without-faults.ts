@@ -16,14 +16,16 @@ export function canRunWithoutFaults({ plan, faults, script }: Scenario): boolean
 
 /**
  * Repeats a run without its faults if a call threw after a fault, because a fault excuses all later errors, even
- * unrelated ones. If the calls still throw, that run replaces the seed's result.
+ * unrelated ones. If the calls still throw, that run replaces the seed's result. Otherwise the rerun ends once it has
+ * passed the last such error, because the campaign's own runs without faults cover the rest.
  */
 export async function followErrors(scenario: Scenario, outcome: RunOutcome, execute: Execute): Promise<RunOutcome> {
   if (!outcome.hasDoubtfulErrors || outcome.result.verdict === "failed" || !canRunWithoutFaults(scenario))
     return outcome;
-  const faultFree = await execute(withoutFaults(outcome.result.input), { soleProperty: CALLS_SUCCEED });
+  const options = { soleProperty: CALLS_SUCCEED, seeksErrorsUntil: outcome.lastDoubt };
+  const faultFree = await execute(withoutFaults(outcome.result.input), options);
   const failed = faultFree.result.properties.find(({ verdict }) => verdict === "invalid");
-  if (failed === undefined) return outcome;
+  if (failed === undefined || faultFree.isErrorFree) return outcome;
   const reason = `${failed.reason}\n${NOTE}this is the seed's run without its faults, after which a call had thrown.`;
   const properties = faultFree.result.properties.map((each) => (each === failed ? { ...each, reason } : each));
   return { ...faultFree, result: { ...faultFree.result, properties } };

@@ -1,4 +1,5 @@
 /** The input and output of a run. Both are plain data, with nothing measured in real time. */
+import type { CallProgress } from "./run-options.ts";
 import type { HistoryEvent } from "../checkers/history.ts";
 import type { TapeData } from "../sim/tape.ts";
 import type { Verdict } from "../checkers/verdict.ts";
@@ -359,6 +360,10 @@ export type RunOutcome = {
    * faults.
    */
   readonly hasDoubtfulErrors?: true;
+  /** @internal With `hasDoubtfulErrors`, how far the run had got at the last such error. */
+  readonly lastDoubt?: CallProgress;
+  /** @internal Set if the option `seeksErrorsUntil` has stopped the run, whose verdict is then not meaningful. */
+  readonly isErrorFree?: true;
   /** @internal The call that a failure of a ready workload blames. Only a traced run has it. */
   readonly blamed?: BlamedCall | undefined;
   /** The code that guest programs have loaded, by package name. The name "." stands for the programs' own files. */

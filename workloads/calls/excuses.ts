@@ -2,7 +2,7 @@
  * A call must return without an error, unless something in the run explains the error. `EXCUSES` lists those
  * explanations. Excuses are decided at the end of the run, when the other calls have ended.
  */
-import type { Run } from "../../run/run.ts";
+import type { CallProgress } from "../../run/run-options.ts";
 import { errorKind, isMistake, isOutage, isProgrammingError } from "../../run/verdict/text-kinds.ts";
 import { backloggedCalls } from "./backlog.ts";
 import { beganBeforeEndOf, type CallLog, endUsOf, type LoggedCall, type LoggedError } from "./call-log.ts";
@@ -84,15 +84,19 @@ export function unexcusedErrors(errors: readonly DecidedError[]): UnexcusedError
 }
 
 /**
- * True if a fault has excused an error that it may not have caused, so that a rerun without faults is worthwhile.
- * Conflicts and overload do not count, and neither do timeouts and broken connections close to a fault.
+ * Returns how far the run had got at the last error that a fault has excused but may not have caused, or null if there
+ * is none. Such an error makes a rerun without faults worthwhile. Conflicts and overload do not count, and neither do
+ * timeouts and broken connections close to a fault.
  */
-export function hasDoubtfulErrors({ nemesis }: Run, decided: readonly DecidedError[]): boolean {
+export function lastDoubtOf({ run: { nemesis }, all }: CallLog, decided: readonly DecidedError[]): CallProgress | null {
   const errors = decided.filter(({ excuse, claim }) => excuse === "fault" && claim === null);
   const faults = errors.length === 0 ? [] : nemesis.windows({ hasActions: true });
   const isNearFault = (call: LoggedCall): boolean =>
     faults.some(({ startUs, endUs }) => startUs <= endUsOf(call) && call.startUs <= endUs + AFTERMATH_US);
-  return errors.some(({ call, text }) => !(call.hasTimedOut || isOutage(text)) || !isNearFault(call));
+  const last = errors.findLast(({ call, text }) => !(call.hasTimedOut || isOutage(text)) || !isNearFault(call));
+  if (last === undefined) return null;
+  const timeUs = endUsOf(last.call);
+  return { timeUs, calls: all.filter(({ startUs }) => startUs <= timeUs).length };
 }
 
 function mayBeStarting({ call, text }: LoggedError, calls: CallLog): boolean {

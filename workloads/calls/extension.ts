@@ -10,10 +10,12 @@ import { withCallRows } from "./tested-rows.ts";
 import { blamedIn, callsReturn, callsSucceed, describeCalls, refusalsInBlamedCalls } from "./accounting.ts";
 import { CallLog, callLogOf } from "./call-log.ts";
 import { declinedNotes, declinedWrites } from "./declined-writes.ts";
-import { type DecidedError, decideErrors, hasDoubtfulErrors, unexcusedErrors } from "./excuses.ts";
+import { type DecidedError, decideErrors, lastDoubtOf, unexcusedErrors } from "./excuses.ts";
 import { writeAndReadAgain } from "./last-writes.ts";
 import { mayBeLost } from "./lost-calls.ts";
 import { collectRemarks } from "./remarks.ts";
+import type { CallProgress } from "../../run/run-options.ts";
+import { chaosEndUs } from "../../run/timeline.ts";
 import type { ScenarioExtension } from "../../run/scenario-extension.ts";
 
 /** Maximum wait for TCP retransmissions after healing. TCP backs off for at most 120 s between two retransmissions. */
@@ -31,12 +33,19 @@ export const callChecks: ScenarioExtension = {
 function loggedCalls(): Extension {
   let calls: CallLog;
   let errors: readonly DecidedError[] = [];
+  let isErrorFree = false;
   return {
     setUp(run) {
       calls = new CallLog(run);
     },
     clientBoots: (host) => calls.attach(host),
     phases: {
+      async chaos(run, chaos) {
+        const { seeksErrorsUntil } = run.options;
+        isErrorFree = seeksErrorsUntil !== undefined && (await reachesWithoutErrors(calls, seeksErrorsUntil));
+        if (isErrorFree) run.isStopped = true;
+        else if (run.shouldContinue) await chaos();
+      },
       async silence(run, silence) {
         await awaitOpenCalls(calls);
         if (run.shouldContinue) await silence();
@@ -66,9 +75,25 @@ function loggedCalls(): Extension {
       if (!calls.hasCallers) return outcome;
       const result = { ...outcome.result, tested: withCallRows(calls, outcome, unexcusedErrors(errors)) };
       const blamed = run.control.world.isTracing && { blamed: blamedIn(calls, outcome) };
-      return { ...outcome, result, ...blamed, ...(hasDoubtfulErrors(run, errors) && { hasDoubtfulErrors: true }) };
+      const lastDoubt = lastDoubtOf(calls, errors);
+      const doubts = lastDoubt && { hasDoubtfulErrors: true as const, lastDoubt };
+      return { ...outcome, result, ...blamed, ...doubts, ...(isErrorFree && { isErrorFree }) };
     },
   };
+}
+
+/**
+ * Advances the chaos phase to the given time, and on until the given number of calls have ended. Both are needed,
+ * because a fault may make calls slower or faster. Returns true if the run gets there, and no error lacks an excuse.
+ */
+async function reachesWithoutErrors(calls: CallLog, { timeUs, calls: count }: CallProgress): Promise<boolean> {
+  const { run } = calls;
+  const haveEnded = (): boolean => calls.all.length >= count && calls.all.slice(0, count).every(({ end }) => end);
+  for (let untilUs = timeUs; untilUs < chaosEndUs(run.input.settings); untilUs += POLL_US) {
+    if (!(await run.runUntil(untilUs))) return false;
+    if (haveEnded()) return unexcusedErrors(decideErrors(calls)).length === 0;
+  }
+  return false;
 }
 
 /**
