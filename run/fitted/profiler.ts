@@ -7,6 +7,7 @@ import { ofRootHosts } from "../../nemesis/execute/stage.ts";
 import type { When } from "../../nemesis/plan.ts";
 import {
   CLIENTS,
+  EXTENDED_EVENTS,
   type HostProfile,
   type Period,
   type Profile,
@@ -36,7 +37,6 @@ const CHAOS_US = { min: 3_000_000, max: 120_000_000 };
 /** The chaos phase of a busy system is shortened to about this many events, but not below five seconds. */
 const CHAOS_EVENTS = 40_000;
 const BUSY_CHAOS_US = 5_000_000;
-const EXTENDED_EVENTS = 100_000;
 /**
  * Matches the disk operations that are kept as trigger points: syncs and changes. A crash at a read leaves the same
  * disk as a crash at one of these.

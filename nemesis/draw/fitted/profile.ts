@@ -83,6 +83,9 @@ export type Profile = {
   readonly operationsPerMille?: number;
 };
 
+/** The number of events that a run without faults would have in a chaos phase of `chaosUsMax`. */
+export const EXTENDED_EVENTS = 100_000;
+
 /** The name that stands for all clients in a profile. No node can have this name, because it is a built-in target. */
 export const CLIENTS = "clients";
 
