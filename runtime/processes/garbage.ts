@@ -15,11 +15,6 @@ const RESIDENT_BYTES_MIN = 550_000_000;
  * Minimum growth between two forced collections. The allocator retains some freed memory, and a collection takes 0.1 s.
  */
 const GROWTH_BYTES_MIN = 80_000_000;
-/**
- * Number of consecutive collections to force. V8 retains hidden classes, and through their prototypes a whole boot, for
- * two collections.
- */
-const COLLECTIONS = 3;
 
 let collect: (() => void) | undefined;
 let leastBytes = 0;
@@ -33,7 +28,7 @@ export function collectIfLarge(): void {
     const bytes = process.memoryUsage.rss();
     leastBytes = Math.min(leastBytes, bytes);
     if (bytes < Math.max(RESIDENT_BYTES_MIN, leastBytes + GROWTH_BYTES_MIN)) return;
-    for (let i = 0; i < COLLECTIONS; i++) collectGarbage();
+    collectGarbage();
     leastBytes = process.memoryUsage.rss();
   });
 }
@@ -47,6 +42,8 @@ export function collectGarbage(): void {
  * Obtains V8's `gc` function. The flag is turned off again, or the VM contexts that guests create would have `gc` too.
  */
 function exposeCollector(): () => void {
+  // By default, V8 retains hidden classes, and through their prototypes a whole boot, for two more collections.
+  v8.setFlagsFromString("--retain-maps-for-n-gc=0");
   v8.setFlagsFromString("--expose-gc");
   const found = vm.runInNewContext("gc") as () => void;
   v8.setFlagsFromString("--no-expose-gc");

@@ -141,6 +141,9 @@ const NODE_20_FLAGS: readonly string[] = [
   // Optimize WebAssembly late. Postgres has thousands of functions that each run briefly, and optimizing them costs
   // more than it saves.
   "--wasm-tiering-budget=200000000",
+  // Collect the old space only at its limit. Incremental marking starts a whole semi-space before that, which in a
+  // small heap more than doubles the number of full collections. No worker needs short pauses.
+  "--no-incremental-marking",
 ];
 
 /**
