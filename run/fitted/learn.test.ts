@@ -130,3 +130,22 @@ it("adds failover chains for nodes that all talk to each other", async () => {
   expect(await hasChain(make({ nodeNames: ["server", "b", "c"], node }))).toBe(true);
   expect(await hasChain(make())).toBe(false);
 });
+
+it.each([
+  ["ends at its brief budget after two seconds of work", 500, (events) => events < 6_000],
+  ["goes on past its brief budget, instead of starting again", 200, (events) => events > 20_000],
+])("the first trial %s", async (_, tickUs, isExpected) => {
+  const ticks = [];
+  const subject = make({ startUs: 0, settings: { size: { kind: "choice", of: [10, 100], isSize: true, about: "" } } });
+  const node =
+    (...args) =>
+    (host) => {
+      const trial = ticks.push(0) - 1;
+      const tick = () => host.timers.after(tickUs, () => void [ticks[trial]++, tick()]);
+      tick();
+      return subject.node(...args)(host);
+    };
+  await learnTiming({ ...subject, node });
+  expect(ticks).toHaveLength(1);
+  expect(ticks[0]).toSatisfy(isExpected);
+});

@@ -10,13 +10,15 @@ import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import { noteSettings } from "../../runtime/processes/progress.ts";
 import { networkOf } from "../environment.ts";
 import { policyOf } from "../definition/fault-policy.ts";
-import type { Execute, Extension } from "../extension.ts";
+import type { Around, Execute, Extension } from "../extension.ts";
 import { resolveSettings, type Settings } from "../settings.ts";
 import { drawsFromProfile, largestSizes, loadsOf, needsProfile } from "./draws.ts";
+import { carrying, extensionsIn } from "../scenario-extension.ts";
+import { exceedsEvents } from "./event-budget.ts";
 import { FileUse } from "./file-use.ts";
 import { withCrashes } from "./keeping.ts";
 import { tryRestart } from "./restart-trial.ts";
-import { Profiler } from "./profiler.ts";
+import { type ProfiledRun, Profiler } from "./profiler.ts";
 import { sizesOf } from "./sizes.ts";
 import { boundsOf, contextOf, resolveInput } from "../resolve.ts";
 import { workloadEndUs } from "../timeline.ts";
@@ -127,12 +129,10 @@ async function learn({ script: _, ...scenario }: Scenario, execute: Execute): Pr
     );
   };
   const hasSmallRuns = sizesOf(scenario).some(({ setting }) => new Set(setting.of).size > 1);
-  const limits = { untilUs, eventsMax: BRIEF.events };
-  const brief = hasSmallRuns ? await profileRun(scenario, { ...input, workload }, limits, execute) : null;
-  if (brief?.hasWorked && brief.result.virtualUs >= brief.profile.startUs + BRIEF.workUs)
-    return completed(brief, BRIEF.eventsOfBoth);
-  const first = await profileRun(scenario, { ...input, workload }, { untilUs }, execute);
+  const first = await profileRun(scenario, { ...input, workload }, { untilUs, mayBeBrief: hasSmallRuns }, execute);
   if (first === null) return UNKNOWN;
+  if (hasSmallRuns && first.hasWorkedEnough && first.result.events <= BRIEF.events)
+    return completed(first, BRIEF.eventsOfBoth);
   const calm = first.hasStarted
     ? first
     : await profileRun(scenario, { ...input, workload }, { untilUs: LENGTH_US.slow }, execute);
@@ -151,8 +151,18 @@ type Profiled = {
   readonly profile: Profile;
   readonly files: FileUse;
   readonly hasWorked: boolean;
+  /** True if the programs have worked for `BRIEF.workUs`. */
+  readonly hasWorkedEnough: boolean;
   readonly hasStarted: boolean;
   readonly result: RunResult;
+};
+
+type ProfileLimits = {
+  readonly untilUs: number;
+  readonly eventsMax?: number;
+  readonly keepsRare?: boolean;
+  /** If true, the run ends after `BRIEF.events` if the programs have worked enough by then. */
+  readonly mayBeBrief?: boolean;
 };
 
 /**
@@ -230,7 +240,7 @@ function workloadOf(scenario: Scenario, input: RunInput): NonNullable<RunInput["
 async function profileRun(
   scenario: Scenario,
   input: RunInput & Required<Pick<RunInput, "workload">>,
-  { untilUs, eventsMax = EVENTS_MAX, keepsRare = false }: { untilUs: number; eventsMax?: number; keepsRare?: boolean },
+  { untilUs, eventsMax = EVENTS_MAX, keepsRare = false, mayBeBrief = false }: ProfileLimits,
   execute: Execute,
 ): Promise<Profiled | null> {
   let profiler = null as Profiler | null;
@@ -249,19 +259,27 @@ async function profileRun(
     files = new FileUse(control);
     return found;
   };
+  const summarize = (history: ProfiledRun["history"], events: number, endUs: number, operations: number) => {
+    const endOfWorkloadUs = (operationUs: number): number => workloadEndUs(input.workload, operationUs);
+    // The run's set-up has created the profiler.
+    const profile = profiler!.profile({ history, keepsRare, events, endUs, workloadEndUs: endOfWorkloadUs });
+    const hasWorked = input.workload.length > 0 ? operations > 0 : profile.startUs > 0;
+    return { profile, hasWorked, hasWorkedEnough: hasWorked && endUs >= profile.startUs + BRIEF.workUs };
+  };
+  const chaos: Around<Promise<void>> = async (run, proceed) => {
+    if (!(await exceedsEvents(run, BRIEF.events, proceed))) return;
+    const { workload, control } = run;
+    run.isOutOfEvents = summarize(workload.history, BRIEF.events, control.nowUs, workload.counts.ok).hasWorkedEnough;
+    if (!run.isOutOfEvents) await proceed();
+  };
+  const ending =
+    mayBeBrief && carrying([...extensionsIn(scenario), { hooks: { last: () => ({ phases: { chaos } }) } }]);
   const { history, result } = await execute(
-    { ...scenario, watch, checks: [] },
+    { ...scenario, ...ending, watch, checks: [] },
     { ...input, settings: { ...input.settings, chaosUs: untilUs } },
     { untilUs, eventsMax, hasMonitors: false, goesOnAfterMonitors: true, isValidating: false },
   );
   if (profiler === null || files === null || hasHung(result)) return null;
-  const profile = profiler.profile({
-    history,
-    keepsRare,
-    events: result.events,
-    endUs: result.virtualUs,
-    workloadEndUs: (operationUs) => workloadEndUs(input.workload, operationUs),
-  });
-  const hasWorked = input.workload.length > 0 ? result.operations.ok > 0 : profile.startUs > 0;
-  return { profile, files, result, hasWorked, hasStarted: hasWorked || result.virtualUs < untilUs };
+  const seen = summarize(history, result.events, result.virtualUs, result.operations.ok);
+  return { ...seen, files, result, hasStarted: seen.hasWorked || result.virtualUs < untilUs };
 }
