@@ -109,12 +109,11 @@ function takeEnvironment(): () => void {
  * it. The callbacks still use Node's real queues. Also simulates `AbortSignal.timeout`.
  */
 function guardJobs(replace: Replace): void {
-  const caught = (real: AnyFunction): AnyFunction =>
-    copyProperties(function (this: unknown, ...args: unknown[]) {
+  const caught = (real: AnyFunction, isCounted: boolean): AnyFunction =>
+    copyProperties(function (this: unknown, callback: unknown, ...rest: unknown[]) {
       const owner = current();
-      const [callback, ...rest] = args;
-      if (owner === null || typeof callback !== "function") return real.apply(this, args);
-      if (real.name === "queueMicrotask") countStep(STEPS.job);
+      if (owner === null || typeof callback !== "function") return real.call(this, callback, ...rest);
+      if (isCounted) countStep(STEPS.job);
       return real.call(this, () => {
         jobsSeen++;
         if (abandoned.has(owner)) return;
@@ -125,8 +124,8 @@ function guardJobs(replace: Replace): void {
         }
       });
     }, real);
-  replace(globalThis, "queueMicrotask", caught);
-  replace(process, "nextTick", caught);
+  replace(globalThis, "queueMicrotask", (real) => caught(real, true));
+  replace(process, "nextTick", (real) => caught(real, false));
   replace(
     AbortSignal,
     "timeout",

@@ -11,6 +11,8 @@ export const INSIGNIFICANT: ReadonlySet<string> = new Set([
   "MultiLineComment",
 ]);
 const LITERALS = new Set(["StringLiteral", "NoSubstitutionTemplate"]);
+/** Matches every text that has a specifier, and few others. A slash may begin a comment between the two tokens. */
+const MAY_IMPORT = /(?:import|require|from)\s*[("'/]/;
 const JSX_TAG_END = /<\/|\/>/;
 
 /**
@@ -20,6 +22,7 @@ const RESTARTS_MAX = 100;
 
 /** The specifiers of `import`, `export … from`, `import()` and `require()`, each once. Never throws for any text. */
 export function specifiersOf(text: string, { mayHaveJsx }: { readonly mayHaveJsx: boolean }): string[] {
+  if (!MAY_IMPORT.test(text)) return [];
   // Lex in both modes: JSX text confuses the plain lexer, and `<T,>() => …` or an unclosed tag confuses the JSX lexer.
   const modes = mayHaveJsx && JSX_TAG_END.test(text) ? [true, false] : [false];
   const found = new Set<string>();

@@ -14,7 +14,8 @@ export const FUNCTION_NAME = "$unction";
 
 type Token = { readonly type: string; value: string };
 
-const CALL = /(?<![\w$.])import(?=\s*(?:\(|\/\*))/g;
+/** Matches the keyword of an `import()` call. It begins with the literal, for which V8 searches much faster. */
+const CALL = /import(?<![\w$.]import)(?=\s*(?:\(|\/\*))/g;
 const INSIGNIFICANT = /^(?:WhiteSpace|LineTerminatorSequence|\w+Comment)$/;
 
 export function withOwnImports(code: string): string {

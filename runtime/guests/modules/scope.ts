@@ -23,11 +23,14 @@ type Scopes = { readonly globals: object; readonly undeclared: object };
  */
 export type ScopedCode = (this: Scopes) => (...bound: unknown[]) => Code;
 
-/** Returns the source text to put before and after a module's code, so that it runs in a boot's global scope. */
+/**
+ * Returns the source text to put before and after a module's code, so that it runs in a boot's global scope. V8 compiles
+ * a function in parentheses at once, and would otherwise parse the module again at its first call.
+ */
 export function inScope(parameters: readonly string[]): readonly [head: string, tail: string] {
   return [
-    `(function () { with (this.undeclared) with (this.globals) return (${BOUND},${PROTOTYPE_NAME}) => function (${parameters}) {`,
-    "} })",
+    `(function () { with (this.undeclared) with (this.globals) return (function (${BOUND},${PROTOTYPE_NAME}) { return (function (${parameters}) {`,
+    "}) }) })",
   ];
 }
 
