@@ -20,6 +20,7 @@ import { benchExplanations } from "./explanations.ts";
 import { benchFirstFailures } from "./first-failures.ts";
 import { benchGateway } from "./gateway.ts";
 import { benchGo } from "./go.ts";
+import { benchGuestCampaigns } from "./guest-campaigns.ts";
 import { benchGuests } from "./guests.ts";
 import { benchMaelstrom } from "./maelstrom.ts";
 import { headlines, machineName } from "./measure.ts";
@@ -55,6 +56,7 @@ const STUDIES = new Map([
   ["search", benchSearch],
   ["protocols", benchProtocols],
   ["first-failures", benchFirstFailures],
+  ["guest-campaigns", benchGuestCampaigns],
   ["strategies", benchStrategies],
   ["shrinking", benchShrinking],
   ["explanations", benchExplanations],
