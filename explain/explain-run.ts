@@ -81,7 +81,7 @@ export async function recordWhole(
   lastSites: number = SITE_EVENTS_MAX,
 ): Promise<Recording> {
   const { scenario: _, ...how } = as;
-  const { events, input, digest } = outcome.result;
+  const { events, input } = outcome.result;
   const recording = await record(
     (variant) => execute(variant, input, { ...how, isTracing: true, isTracingContents: true }),
     scenario,
@@ -91,10 +91,10 @@ export async function recordWhole(
     new Set(scenario.service === undefined ? storingHosts(outcome) : []),
   );
   // A recording has no overtime, so only the given outcome can tell that the system recovered late.
-  const { trace, result } = recording.outcome;
-  return result.digest === digest && scenario.limits?.overtimeUs
-    ? { ...recording, outcome: { ...outcome, trace } }
-    : recording;
+  const { result, verdicts } = outcome;
+  const isStall = verdicts.some(({ verdict }) => verdict.kind === "invalid" && verdict.evidence.sort === "liveness");
+  if (!isStall || recording.outcome.result.digest !== result.digest) return recording;
+  return { ...recording, outcome: { ...recording.outcome, result, verdicts } };
 }
 
 export async function explainIn(

@@ -125,7 +125,8 @@ export function recordsOf<A extends Action>(
   trace: readonly TraceRecord[],
   ...actions: A[]
 ): (RecordOf<A> & { readonly at: number })[] {
-  return trace.flatMap((record, at) => (isRecord(record, ...actions) ? { ...record, at } : []));
+  const places = trace.map((_, at) => at).filter((at) => actions.includes(trace[at]!.action as A));
+  return places.map((at) => ({ ...(trace[at] as RecordOf<A>), at }));
 }
 
 export function isOfClient(record: TraceRecord): record is RecordOf<Extract<Action, `client.${string}`>> {

@@ -224,3 +224,27 @@ test("the recording of a stalled run ends at its deadline", async () => {
   await recordWhole({ outcome, scenario: subject, execute, as: { scenario: { name: "", file: null } } });
   expect(lastUs).toBeLessThan(1.1 * outcome.result.virtualUs);
 });
+
+test("a stall has the last call that a server gave up", async () => {
+  const server = (host) => {
+    const add = async () => {
+      await api
+        .client(host, "n2")
+        .ping()
+        .catch(() => {});
+      for (let round = 0; round < 60; round++) await api.client(host, "n2").list();
+    };
+    api.serve(host, { add: () => void add(), list: () => [], ping: () => host.timers.sleep(1_100_000) });
+  };
+  const participant = (host) => ({
+    add: () =>
+      api
+        .client(host, "n1")
+        .add()
+        .then(() => new Promise(() => {})),
+    list: () => [],
+  });
+  const subject = workload({ ...list, servers: { n1: server, n2: server }, participant });
+  const { text } = await explained(subject, [call("add", "i70")]);
+  expect(text).toContain("n1 logs: gives up: n2 did not reply to ping() within 1000 ms");
+});

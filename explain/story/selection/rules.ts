@@ -218,7 +218,9 @@ function flawLines({ before, flaws, rejected }: Case): Found[] {
 function stallLines(failed: Case): Found[] {
   const { progress, label, onsets } = failed.loop!;
   const [last] = progress;
-  return [[last, label], ...progress, ...(last ? triggerOf(last, failed) : []), ...onsets];
+  // A server's last log line may tell why it stopped, as that of a call which timed out does.
+  const log = failed.before.findLast(({ sort, host }) => sort === "log" && !failed.causal.clients.has(host));
+  return [[last, label], ...progress, ...(last ? triggerOf(last, failed) : []), ...onsets, log];
 }
 
 /** Returns the file operations in the folders that the violation names, and around the crashes that it depends on. */
@@ -257,6 +259,7 @@ function namedCalls({ recording, heading, evidence: own, all, before, end, viola
   const named = evidence.named?.calls ?? [];
   const entries = [...shownProof(evidence).map(({ call }) => call), ...named];
   const responders = end === null ? [] : nodeRecordsBefore(causal, end).map((at) => causal.trace[at]!.host);
+  if (entries.length === 0 && numbers.length === 0) return [];
   const { calls, callOf } = linksOf(recording.outcome, all);
   return calls.flatMap((call): Found[] => {
     const [mark] =
