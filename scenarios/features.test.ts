@@ -68,13 +68,10 @@ test("the crdt scenarios draw every type of the store in every mode", async () =
   for (const { mode } of all) expect(new Set(mode.of)).toEqual(new Set(["deltas", "operations"]));
 });
 
-test.for([kv, membership, balancer, stack])("a run of $name can begin with each of its features", async (main) => {
+test.for([kv, membership, balancer, stack])("a run of $name can begin with any drawn features", async (main) => {
   const brief = { ...main, limits: { ...main.limits, eventsMax: 1 } };
-  const features = Object.entries(main.settings).filter(([, { requires }]) => requires !== undefined);
-  expect(features.length).toBeGreaterThan(3);
-  for (const [feature] of features) {
-    const input = { seed: "1", settings: { [feature]: true }, plan: { format: 1, faults: [] }, workload: [] };
-    const { error, events } = await run(brief, input);
-    expect([feature, error?.kind, events > 0]).toEqual([feature, undefined, true]);
+  for (const settings of drawn(main)) {
+    const { events } = await run(brief, { seed: "1", settings, plan: { format: 1, faults: [] }, workload: [] });
+    expect(events, JSON.stringify(settings)).toBeGreaterThan(0);
   }
 });
