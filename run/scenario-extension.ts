@@ -51,8 +51,11 @@ export type ScenarioExtension<S extends SettingsSpec = SettingsSpec, State = unk
 
 /** What an extension does in one run. The extensions of a scenario take their turns in the order of its list. */
 export type Started = {
-  /** Called at each boot of a node in place of `program`. It calls that itself, unless it replaces the program. */
-  readonly node?: (host: Host, program: (host: Host) => unknown) => unknown;
+  /**
+   * Called at each boot of a node in place of `program`. It calls that itself, unless it replaces the program. An earlier
+   * extension may have altered `host` for that program, so start any other program on `original`.
+   */
+  readonly node?: (host: Host, program: (host: Host) => unknown, original: Host) => unknown;
   /** Called at each boot of a client, before the scenario's `client` function. */
   readonly clientBoots?: (host: Host) => void;
   /** Replaces the scenario's `client` function. No extension's `clientBoots` is then called. */
@@ -144,11 +147,11 @@ function starting(
   extensions: readonly ScenarioExtension[],
 ): Partial<ScenarioDefinition> {
   const started = { state: (): Started[] => [] };
-  const boot = (program: Program, context: ScenarioContext): Program =>
+  const boot = (original: Host, program: Program, context: ScenarioContext): unknown =>
     stateOf(started, context).reduceRight<Program>(
-      (inner, { node: around }) => (around === undefined ? inner : (host) => around(host, inner)),
+      (inner, { node: around }) => (around === undefined ? inner : (host) => around(host, inner, original)),
       program,
-    );
+    )(original);
   const startClient: ScenarioDefinition["client"] = (host, context) => {
     const all = stateOf(started, context);
     const other = all.find((each) => each.client !== undefined);
@@ -160,7 +163,7 @@ function starting(
     // Programs and `client` functions may have properties, such as `isProvided`, which their wrappers must keep.
     node: (name, context) => {
       const program = node(name, context);
-      return Object.assign((host: Host) => boot(program, context)(host), program);
+      return Object.assign((host: Host) => boot(host, program, context), program);
     },
     ...(isGiven(client) && { client: Object.assign(startClient, client) }),
     watch: (control, context, options) => {

@@ -65,8 +65,8 @@ export const restores: KvExtension = {
   start(control, context) {
     const drill = new RestoreDrill(control, context);
     return {
-      node(host, program) {
-        drill.servers.operate(host);
+      node(host, program, original) {
+        drill.servers.operate(original);
         return program(host);
       },
       clientBoots: (host) => host.name === context.clients.at(-1) && drill.start(host, storeOf(context)),
