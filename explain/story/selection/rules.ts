@@ -280,7 +280,7 @@ function namedCalls({ recording, heading, evidence: own, all, before, end, viola
     // The heading already says how a call ended after the violation.
     const isShown = call.to <= focus.until || mark !== undefined || (isNamed && !request);
     const line = all.find(({ at, sort }) => isShown && at === call.to && sort === "operation");
-    const stores = requests.length > 1 ? before.filter((each) => each.sort === "stored" && callOf(each) === call) : [];
+    const stores = requests.length > 1 ? all.filter((each) => each.sort === "stored" && callOf(each) === call) : [];
     const repeated = stores.length > 1 ? [stores[0], stores.at(-1)] : [];
     return [isSource ? request : undefined, ...repeated, [line?.at === end ? (violation ?? line) : line, mark ?? ""]];
   });
