@@ -33,6 +33,7 @@ export function lostAppendIn(
   for (let op = 0; op < records.opCount; op++) if (status[opRow[op]!] === OK) byKey.get(opKey[op]!)?.push(op);
   const elementsOf = (reads: readonly number[]): Set<unknown> => new Set(reads.flatMap((op) => listOf(records, op)));
   const isInProof = (op: number): boolean => proof.includes(opRow[op]!);
+  const provenAt = Math.max(...proof.map((row) => completedAt[row]!));
   for (const ops of byKey.values()) {
     const reads = ops.filter((op) => opKind[op] === READ);
     const appends = ops.filter((op) => opKind[op] === APPEND);
@@ -47,10 +48,23 @@ export function lostAppendIn(
       const element = scalarOf(records, op);
       if (kept.has(element) || !(isInProof(op) || seen.has(element))) continue;
       const append = `${title(records, opRow[op]!)} appended ${show(element)} to ${describeKey(records, op)}`;
-      const rows = [opRow[op]!, final];
+      // Name the first read from which on the element is missing, so that an explanation can end there. That read must
+      // belong to the proof or follow it, because an earlier one may only have been stale.
+      const presentUntil = reads
+        .filter((read) => elementsOf([read]).has(element))
+        .reduce((latest, read) => Math.max(latest, completedAt[opRow[read]!]!), completedAt[opRow[op]!]!);
+      const first = reads
+        .map((read) => opRow[read]!)
+        .filter((row) => invokedAt[row]! > presentUntil && (proof.includes(row) || invokedAt[row]! > provenAt))
+        .reduce((x, y) => (completedAt[y]! < completedAt[x]! ? y : x), final);
+      const miss =
+        first === final
+          ? `the final read (${title(records, final)}) lacks it`
+          : `${title(records, first)} and all later reads lack it`;
+      const rows = [opRow[op]!, first];
       const calls = rows.map((row) => operationOf(records, row).call);
       return {
-        sentence: `missing append: ${append} and was acknowledged, but the final read (${title(records, final)}) lacks it.`,
+        sentence: `missing append: ${append} and was acknowledged, but ${miss}.`,
         named: namedLoss(element, keyName(records, op), calls),
         rows,
       };
