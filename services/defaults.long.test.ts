@@ -4,6 +4,7 @@ import * as path from "node:path";
 import { expect, test } from "vitest";
 import { EXIT } from "../runtime/command/errors.ts";
 import { seedbed, temporaryFolder } from "../tests/cli/seedbed.ts";
+import { application } from "./application.ts";
 import { withDefaultChecks } from "./defaults.ts";
 
 const api = { entry: "./likes.cjs", port: 80 };
@@ -45,4 +46,13 @@ test.each([
   [{ mustCover: true }, { episodes: true, needsEvidence: false }],
 ])("%j gets %j", (fields, expected) => {
   expect(withDefaultChecks({ ...LIKES, ...fields })).toMatchObject(expected);
+});
+
+test("the default faults have a slow disk, unless a server may be an installed one", () => {
+  const kindsWith = (server) => {
+    const hosts = { db: { server }, api: { entry: "./fixtures/likes.cjs", port: 80 } };
+    return application({ ...LIKES, hosts }).faults.kinds;
+  };
+  expect(kindsWith("redis")).toContain("disk-slow");
+  expect(kindsWith("postgres")).not.toContain("disk-slow");
 });
