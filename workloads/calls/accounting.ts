@@ -10,7 +10,7 @@ import { milliseconds } from "../../run/stuck/stuck.ts";
 import type { RunActivity } from "../../run/verdict/denials.ts";
 import { beganBeforeEndOf, type CallLog, type LoggedCall } from "./call-log.ts";
 import { CALLS_RETURN, WRITES_ANSWER } from "../../run/verdict/progress.ts";
-import { mayBeLost } from "./lost-calls.ts";
+import { notLost } from "./lost-calls.ts";
 import type { UnexcusedError } from "./excuses.ts";
 import { isMistake } from "../../run/verdict/text-kinds.ts";
 import { acceptsGap } from "../../run/definition/floors.ts";
@@ -35,7 +35,6 @@ function blamesEveryCall(calls: CallLog): boolean {
  * whose request or reply cannot have been lost. In the last phase of a run without faults, it covers every call.
  */
 export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventually {
-  const { control, limits } = calls.run;
   const isFaultFree = phase === "last" && blamesEveryCall(calls);
   const hasNoExcuse = ({ boot: { rules }, startUs }: LoggedCall): boolean =>
     isFaultFree && startUs + rules.timeoutUs <= calls.firstOutageUs;
@@ -43,10 +42,10 @@ export function callsReturn(calls: CallLog, phase: "healed" | "last"): Eventuall
   const left = (): LoggedCall[] => {
     const { boots } = calls;
     const open = awaited.filter((call) => call.end === undefined && (hasNoExcuse(call) || boots.includes(call.boot)));
-    // If the oldest call may have been lost, later calls may be queued behind it, so they are excused too.
-    return open[0] !== undefined && mayBeLost(control, open[0].startUs) ? open.filter(hasNoExcuse) : open;
+    const unexplained = new Set(notLost(calls, open));
+    return open.filter((call) => hasNoExcuse(call) || unexplained.has(call));
   };
-  const withinUs = Math.max(limits.livenessUsMax, ...calls.boots.map(({ rules }) => rules.timeoutUs));
+  const withinUs = calls.returnWithinUs;
   return {
     name: CALLS_RETURN,
     withinUs,

@@ -1,6 +1,6 @@
 /** What a workload requires once the faults have ended. */
 import { expect, test } from "vitest";
-import { jsonCodec } from "../../index.ts";
+import { jsonCodec, rpc } from "../../index.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
 import { keyValue, queue, replicas, transactions } from "../index.ts";
 import { learnTiming, run } from "../../run/execute.ts";
@@ -73,6 +73,78 @@ test.each([{ kind: "loss", perMillion: 1_000_000 }, { kind: "kill" }])(
     expect(outcome).toMatchObject({ verdict: "held", tested: { openCallsWithFaults: [{ f: "call" }] } });
   },
 );
+
+const LOSS = { kind: "loss", perMillion: 1_000_000, hosts: ["n1"], atUs: SECOND, forUs: SECOND };
+const jobs = rpc(7, ["isDone"]);
+
+/**
+ * Runs a workload whose 11th call begins during the loss. All other calls return at once. `makeCall` gets `isDone`,
+ * which asks the server and never throws. The server reports that the job is done from `doneUs` on.
+ */
+function outcomeOfWaiting(makeCall, { doneUs = Infinity, ...more } = {}) {
+  const server = (host) => jobs.serve(host, { isDone: () => host.clock.monotonicUs() >= doneUs });
+  const participant = (host) => {
+    const isDone = () =>
+      jobs
+        .client(host, "n1")
+        .isDone()
+        .catch(() => false);
+    const call = makeCall(host, isDone);
+    let count = 0;
+    return { call: () => count++ !== 10 || call() };
+  };
+  const calls = [...Array(10).fill(0), 1.5 * SECOND].map((afterUs) => ({
+    process: 0,
+    afterUs,
+    f: "call",
+    value: { $call: 1 },
+  }));
+  return outcomeOf(echo(never, { server, participant, ...more }), [LOSS], {}, calls);
+}
+
+const polling = (everyUs) => (host, isDone) => async () => {
+  while (!(await isDone())) await host.timers.sleep(everyUs);
+};
+
+test.each([
+  ["in a loop", polling(400_000)],
+  ["less often than its timeout", polling(4.5 * SECOND)],
+  [
+    "in a chain of promises",
+    (host, isDone) => {
+      const poll = () => isDone().then((done) => done || host.timers.sleep(400_000).then(poll));
+      return poll;
+    },
+  ],
+  ["in a race", (host, isDone) => () => Promise.race([never(), polling(400_000)(host, isDone)()])],
+])("a lost datagram does not excuse a call that polls forever %s", async (_, makeCall) => {
+  expect((await outcomeOfWaiting(makeCall)).kinds).toEqual(["calls-return: call() never returned"]);
+  expect((await outcomeOfWaiting(makeCall, { doneUs: 8 * SECOND })).verdict).toBe("held");
+  expect((await outcomeOfWaiting(makeCall, { mayWait: ["call"] })).verdict).toBe("held");
+});
+
+test.each([
+  ["its host sends heartbeats", (host, isDone) => void polling(400_000)(host, isDone)() ?? never],
+  ["it has started a heartbeat", (host, isDone) => () => void polling(400_000)(host, isDone)() ?? never()],
+  ["it keeps checking for its reply", (host) => polling(400_000)(host, () => false)],
+  [
+    "another of its requests is answered after healing",
+    (host, isDone) => () => Promise.all([never(), host.timers.sleep(4 * SECOND).then(isDone)]),
+  ],
+])("a call may wait forever for a lost datagram, even if %s", async (_, makeCall) => {
+  const losing = (host, isDone) => {
+    const call = makeCall(host, isDone);
+    const socket = host.net.open({ port: 0, codec: jsonCodec(), onMessage() {} });
+    return () => {
+      socket.send({ host: "n1", port: 7 }, { type: "request" });
+      return call();
+    };
+  };
+  expect(await outcomeOfWaiting(losing)).toMatchObject({
+    verdict: "held",
+    tested: { openCallsWithFaults: [{ f: "call" }] },
+  });
+});
 
 test("a last write is tried often enough to get through a pool of dead connections", async () => {
   const participant = (host) => {

@@ -44,6 +44,8 @@ export type Boot = Caller & {
 };
 
 export type LoggedCall = {
+  /** The call's position in `CallLog.all`. */
+  readonly index: number;
   readonly f: string;
   readonly args: readonly unknown[];
   readonly boot: Boot;
@@ -58,6 +60,8 @@ export type LoggedCall = {
   readonly endedBefore: number;
   /** True if the call timed out, as its error text or its own timer shows, even if the test expects that error. */
   hasTimedOut?: boolean;
+  /** When the call's own code last sent a message after healing. It is recorded only where lost-calls.ts needs it. */
+  sentUs?: number;
   /**
    * How and when the call ended; absent while it is open. `number` is its position among the run's ended calls, from 0.
    */
@@ -205,6 +209,11 @@ export class CallLog {
     return this.#boots.size > 0;
   }
 
+  /** The time within which an open call must return, once the faults have ended. */
+  get returnWithinUs(): number {
+    return Math.max(this.run.limits.livenessUsMax, ...this.boots.map(({ rules }) => rules.timeoutUs));
+  }
+
   /** True if the run has had no fault and no action so far. */
   get isFaultFree(): boolean {
     const { nemesis, unplanned, input } = this.run;
@@ -216,6 +225,7 @@ export class CallLog {
     const isWarm = boot.participants.every((host) => this.#boots.get(host)?.isServing === true);
     const { nowUs: startUs, eventCount: startEvent } = this.run.control.world;
     const call = {
+      index: this.all.length,
       f,
       args,
       boot,

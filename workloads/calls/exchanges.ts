@@ -7,6 +7,7 @@ import type { EndpointStart } from "../../sim/net/endpoint.ts";
 import type { Meter } from "../../sim/net/meter.ts";
 import type { Run } from "../../run/run.ts";
 import type { CallLog } from "./call-log.ts";
+import { noteSend } from "./lost-calls.ts";
 
 /** A connection that a participant has opened. Its bytes are buffered, and decoded only once a call has thrown. */
 type Connection = {
@@ -106,6 +107,8 @@ export class Exchanges implements Meter {
 
   #sent(host: string | null): void {
     const sender = host === null ? undefined : this.#senders.get(this.#run.control.host(host).root.name);
-    if (sender !== undefined) sender.sentUs = this.#run.control.nowUs;
+    if (sender === undefined) return;
+    sender.sentUs = this.#run.control.nowUs;
+    noteSend(this.#calls);
   }
 }

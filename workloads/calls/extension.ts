@@ -12,7 +12,7 @@ import { CallLog, callLogOf } from "./call-log.ts";
 import { declinedNotes, declinedWrites } from "./declined-writes.ts";
 import { type DecidedError, decideErrors, lastDoubtOf, unexcusedErrors } from "./excuses.ts";
 import { writeAndReadAgain } from "./last-writes.ts";
-import { mayBeLost } from "./lost-calls.ts";
+import { isStillLosing, watchForSends } from "./lost-calls.ts";
 import { collectRemarks } from "./remarks.ts";
 import type { CallProgress } from "../../run/run-options.ts";
 import { chaosEndUs } from "../../run/timeline.ts";
@@ -53,7 +53,9 @@ function loggedCalls(): Extension {
       },
       async finalReads(run, finalReads) {
         await finalReads();
-        if (run.shouldContinue) await awaitConditions(run, [callsReturn(calls, "last")]);
+        const startUs = run.control.nowUs;
+        await watchForSends(calls);
+        if (run.shouldContinue) await awaitConditions(run, [callsReturn(calls, "last")], { startUs });
         if (run.shouldContinue) await writeAndReadAgain(calls);
       },
     },
@@ -105,6 +107,8 @@ async function awaitOpenCalls(calls: CallLog): Promise<void> {
   const { run } = calls;
   const { control } = run;
   await endOperations(run);
+  // This watch is short, because it postpones the system's other deadlines. A longer one follows the final reads.
+  await watchForSends(calls, Math.max(0, ...calls.boots.map(({ rules }) => rules.timeoutUs)));
   // The system is not responsible for TCP's back-off, so the deadline starts only after retransmissions have ended.
   const endUs = control.nowUs + RETRANSMISSION_US_MAX;
   const condition = callsReturn(calls, "healed");
@@ -127,7 +131,7 @@ async function awaitRest(calls: CallLog): Promise<void> {
   // Waive the conditions if a connection may be dead, because a participant may need new traffic to notice that.
   const conditions = calls.atRest.map((each) => ({
     ...each,
-    pending: () => (mayBeLost(calls.run.control, Infinity) ? null : each.pending()),
+    pending: () => (isStillLosing(calls.run.control) ? null : each.pending()),
   }));
   await awaitConditions(calls.run, conditions, { isSilent: true });
 }
