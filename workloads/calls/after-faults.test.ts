@@ -156,6 +156,27 @@ test("a last write is tried often enough to get through a pool of dead connectio
   expect((await outcomeOf(pooled, [PAUSE])).verdict).toBe("held");
 });
 
+test("a last write must return, even if its next attempt succeeds", async () => {
+  const outcomeWith = (wait, more) => {
+    const participant = (host) => {
+      let isStuck = false;
+      host.timers.after(3.6 * SECOND, () => void (isStuck = true));
+      const call = () => {
+        if (!isStuck) return 1;
+        isStuck = false;
+        return wait(host);
+      };
+      return { other() {}, call };
+    };
+    const calls = ["call", "other"].flatMap((f) => Array(6).fill({ process: 0, afterUs: 0, f, value: { $call: 1 } }));
+    const scenario = echo(never, { participant, writes: { other: () => [], call: () => [] }, ...more });
+    return outcomeOf(scenario, [PAUSE], {}, calls);
+  };
+  expect((await outcomeWith(never)).kinds).toEqual(["calls-return: call() never returned"]);
+  expect((await outcomeWith(never, { mayWait: ["call"] })).verdict).toBe("held");
+  expect((await outcomeWith((host) => host.timers.sleep(5 * SECOND))).verdict).toBe("held");
+});
+
 test("a start() that keeps throwing where crashes are tolerated is printed, and cuts the overtime short", async () => {
   const participant = () => ({ start: throwing(new SyntaxError("bad file")), edit() {}, read: () => [] });
   const { reason } = await outcomeOf(

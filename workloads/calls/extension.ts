@@ -57,6 +57,8 @@ function loggedCalls(): Extension {
         await watchForSends(calls);
         if (run.shouldContinue) await awaitConditions(run, [callsReturn(calls, "last")], { startUs });
         if (run.shouldContinue) await writeAndReadAgain(calls);
+        // `writes-answer` needs only one attempt of each write to return, so the other attempts may still be open.
+        if (run.shouldContinue) await awaitConditions(run, [callsReturn(calls, "last")]);
       },
     },
     mayWait: ({ f }) => mayWait(calls, f),
