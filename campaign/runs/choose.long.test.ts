@@ -8,6 +8,7 @@ import { resolveInput } from "../../run/resolve.ts";
 import { selectScenarios } from "../catalog.ts";
 import { coveringRuns } from "./added-seeds.ts";
 import { chooseRuns } from "./choose.ts";
+import { forPlans } from "./chosen-kinds.ts";
 import { numberedSeeds } from "./run-plan.ts";
 
 /** The drawn runs of each scenario when a campaign is called with these words and no flag about seeds. */
@@ -69,7 +70,7 @@ test("with --nemesis a run has the plan that its seed gives with those kinds alo
     expect(input.workload).toBeUndefined();
     // A given plan switches off the features that the seed would draw.
     const { settings } = resolveInput(entry.scenario, input);
-    expect(resolveInput(entry.scenario, { seed: input.seed, settings }).plan).toEqual(input.plan);
+    expect(resolveInput(forPlans(entry), { seed: input.seed, settings }).plan).toEqual(input.plan);
   }
 });
 
