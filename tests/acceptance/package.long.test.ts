@@ -320,7 +320,9 @@ test("the stories hold, and every command is truthful about the one that fails",
   const folder = project.at("stories");
   const output = await folder.expect("seedbed campaign stories.scenario.mts --seeds 3 --base demo --workers 1", 1);
   expect(output.match(/FAIL {2}\S+|untested|\d+ unknown/g)).toEqual(["FAIL  unsynced", "0 unknown"]);
-  expect(output).toMatch(/stories.scenario.mts:40: expected \[ 'f' \], found \[\]\n.*steps: .*\n.*faults: power-loss/);
+  expect(output).toMatch(
+    /stories.scenario.mts:40: expected \[ 'f' \], found \[\]\n.*steps: .*\n.*undid the creation of "\/f".*\n.*faults: power-loss/,
+  );
   expect(await folder.expect("seedbed explain 1 --workers 1", 1)).toMatch(
     /This run needs the power-loss.*script: call on n1/s,
   );
