@@ -36,7 +36,9 @@ function results(...lines: readonly string[]): string {
 }
 
 test("a run of --last-failed that 0.12.0 has stored gets its own origin, and a run of --watch keeps its own", () => {
-  const stored = [false, true].map((isCorpus) => formatLine(line({ origin: "last-failure", isCorpus })));
+  const stored = [false, true].map((isCorpus, i) =>
+    formatLine(line({ seed: `${i}`, origin: "last-failure", isCorpus })),
+  );
   const { lines } = readLines(results(...stored), () => {});
   expect(lines.map(({ origin }) => origin)).toEqual(["last-failed", "last-failure"]);
 });
