@@ -76,6 +76,8 @@ test.each([set, mapOf(crdt.textCodec)])("duplicates in $name take linear work, a
   const [state, ops] = [type.create(), []];
   const scans = ["keys", Symbol.iterator].map((name) => vi.spyOn(state.store.entries, name));
   for (let i = 0; i < 200; i++) {
+    // A collection of up to 16 entries is scanned. A larger one is scanned only when its index has doubled.
+    if (i === 32) for (const scan of scans) scan.mockClear();
     const [op, other] = [`${i >> 1}`, "other"].map(
       (key) => type.add?.(state.seen, "a", key) ?? put(type, state, "a", "", key),
     );
@@ -83,7 +85,7 @@ test.each([set, mapOf(crdt.textCodec)])("duplicates in $name take linear work, a
     for (const each of [op, ops[i >> 1]]) crdt.applyValidated(type, state, each);
     expect(type.validateOp(state, other).code).toBe("double-spent-dot");
   }
-  expect(scans.flatMap(({ mock }) => mock.calls).length).toBeLessThan(40);
+  expect(scans.flatMap(({ mock }) => mock.calls).length).toBeLessThan(8);
 });
 
 /** Runs `script` on two hosts. */
