@@ -39,3 +39,9 @@ test("a sender's loss of power is not blamed for a message that had arrived", ()
   const trace = records.map(([host, action, data], event) => ({ host, action, data, event }));
   expect(lossReasons(trace)(messagesOf(trace).at(-1))).toBe("arrives, but is never read by c1: c1 crashes");
 });
+
+test("a datagram that is dropped at a crash names the host that crashed", () => {
+  const record = { host: "n2", action: "net.send", data: { to: "n1", ordinal: 3 } };
+  const trace = [record, { host: "n2", action: "net.drop", data: { to: "n1", ordinal: 3, reason: "crash" } }];
+  expect(lossReasons(trace)({ at: 0, record, from: "n2", to: "n1" })).toBe("never arrives: n1 crashes");
+});

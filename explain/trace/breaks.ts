@@ -6,7 +6,7 @@ import type { TraceRecord } from "../../sim/trace.ts";
 import { type DataOf, recordsOf } from "../../sim/trace-records.ts";
 import type { Message } from "./messages.ts";
 
-const DROPS: { readonly [reason in DropReason]: string } = {
+const DROPS: { readonly [reason in Exclude<DropReason, "crash">]: string } = {
   loss: "packet loss",
   block: "partition",
   capacity: "the link is full",
@@ -14,7 +14,6 @@ const DROPS: { readonly [reason in DropReason]: string } = {
   closed: "nothing listens",
   damaged: "corrupted",
   "waiting-overflow": "the receiver's queue is full",
-  crash: "the receiver crashes",
   "no-host": "no such host",
   choice: "message fault",
   broken: "broken connection",
@@ -24,6 +23,11 @@ const DROPS: { readonly [reason in DropReason]: string } = {
  * peer, with at most `writesMax` writes per connection on average.
  */
 const PER_REQUEST = { endsMin: 3, writesMax: 3 } as const;
+
+/** Names a crashed receiver, because "the receiver" of a reply would read as the one that received the call. */
+function dropCause(reason: DropReason, to: string): string {
+  return reason === "crash" ? `${to} crashes` : DROPS[reason];
+}
 
 /**
  * Returns a function that describes why a message was not received. TCP retransmits dropped packets, so for a
@@ -47,7 +51,9 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
       const drop = breaks.find(
         (each) => each.at > at && each.host === from && each.action === "net.drop" && isOwn(each.data),
       );
-      return drop?.action === "net.drop" ? `never arrives: ${DROPS[drop.data.reason]}` : `is never read by ${to}`;
+      return drop?.action === "net.drop"
+        ? `never arrives: ${dropCause(drop.data.reason, to)}`
+        : `is never read by ${to}`;
     }
     const { port, peerPort, position } = sent.data;
     const causes = new Set<string>();
@@ -70,7 +76,7 @@ export function lossReasons(trace: readonly TraceRecord[]): (message: Message) =
         causes.clear();
       } else if (action === "net.drop") {
         const isOwn = host === from && data.to === to && data.fromPort === port;
-        if (isOwn && !isReceived && data.reason !== "broken") causes.add(DROPS[data.reason]);
+        if (isOwn && !isReceived && data.reason !== "broken") causes.add(dropCause(data.reason, to));
       } else if (action === "net.end") {
         // The receiver's own close appears only as `net.end` at the sender. Stop here, because a later crash is not the
         // cause.

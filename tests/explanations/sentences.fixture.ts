@@ -31,7 +31,7 @@ const CHECKS: readonly Check[] = [
       sendsOf(run, host).findLast(({ data }) => (data!["type"] ?? "data") === type)?.timeUs === usOf(at),
   ],
   [
-    /^(\S+) has had no successful call since it invoked .* at ([\d.]+) ms(?:;| \(|$)/,
+    /^(\S+) has had no successful operation since it invoked .* at ([\d.]+) ms(?:;| \(|$)/,
     ([host, at], { trace }) =>
       !trace.some((each) => each.host === host && each.action === "client.ok" && each.timeUs > usOf(at)),
   ],

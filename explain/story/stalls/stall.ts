@@ -48,7 +48,7 @@ export function waitingLines(
   const waits = [...ofHost.keys()].sort().flatMap((host) => waitOf(ofHost.get(host)!, tailUs) ?? []);
   const clients = [...groupedBy(waits, ({ whom }) => whom).values()].map(([first, ...others]) => {
     const likewise = others.length === 0 ? "" : ` (similarly ${listed(others.map(({ host }) => host))})`;
-    return `${first!.host} has had no successful call since it invoked ${first!.call}${first!.whom}${likewise}`;
+    return `${first!.host} has had no successful operation since it invoked ${first!.call}${first!.whom}${likewise}`;
   });
   return [
     ...clients.slice(0, CLIENTS_MAX),
