@@ -63,6 +63,16 @@ test("a transfer is interrupted at either end, and no other fault follows", () =
   expect(new Set(plans.map(({ added }) => added[1].hosts[0]))).toEqual(new Set(["trigger", "sender"]));
 });
 
+test("the sender of a stream is interrupted only if that may be a client", () => {
+  const victims = (options) => {
+    const faults = drawn({ transfers: ["stream"] }, options).flatMap(({ added }) => added);
+    return new Set(faults.flatMap(({ when, hosts }) => (when?.name === "stream" ? hosts : [])));
+  };
+  expect(victims({})).toEqual(new Set(["trigger", "leader"]));
+  expect(victims({ targets: [] })).toEqual(new Set(["trigger", "one"]));
+  expect(victims({ kinds: ["kill"], killsClients: true })).toEqual(new Set(["trigger", "sender"]));
+});
+
 test.each([
   ["deposedUs", "partition"],
   ["stalledUs", "reader-stall"],

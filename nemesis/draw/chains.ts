@@ -4,12 +4,12 @@
  */
 import type { Random } from "../../sim/random.ts";
 import { drawFailovers, failoverUsOf } from "./failover.ts";
-import { sideOfLeader } from "../kinds/draw-targets.ts";
+import { leaderOr, sideOfLeader } from "../kinds/draw-targets.ts";
 import type { Points } from "../kinds/record.ts";
 import type { Fault, When } from "../plan.ts";
 import { CHANCES } from "./fitted/chances.ts";
 import { profileOf } from "./fitted/hosts.ts";
-import { type Stage, whileBusy } from "./stage.ts";
+import { type Stage, whileBusy, withClientKills } from "./stage.ts";
 
 /**
  * The fault chains that a run may have. A chain is not drawn if the run lacks a fault kind, a target or the time that
@@ -236,7 +236,17 @@ function drawTransfer(random: Random, types: readonly string[], stage: Stage): C
   const when: When = { on: "message", name: random.pick(types), ...target, count: random.logarithmic(1, 6), afterUs };
   const forUs = random.logarithmic(INTERRUPTION_US.min, INTERRUPTION_US.max);
   const end = random.pick(["trigger", "sender"]);
-  return { faults: [outage, interrupt(random.pick(kinds), end, { when, forUs })], calmFromUs: afterUs };
+  const kind = random.pick(kinds);
+  const victim = end === "sender" ? senderFor(kind, when, stage) : end;
+  return { faults: [outage, interrupt(kind, victim, { when, forUs })], calmFromUs: afterUs };
+}
+
+/**
+ * Returns the target for the sender of the transfer at which `when` fires. Clients send stream data too. So if they may
+ * not get this kind of fault, the sender of a stream is taken to be the leader, or else any node.
+ */
+export function senderFor(kind: Interruption, { name }: When, stage: Stage): string {
+  return name !== "stream" || withClientKills(stage).clientKinds?.includes(kind) ? "sender" : leaderOr(stage, "one");
 }
 
 function drawDeposed(random: Random, leastUs: number, stage: Stage): Chain | null {

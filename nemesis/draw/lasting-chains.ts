@@ -5,7 +5,7 @@
 import type { Random } from "../../sim/random.ts";
 import { leaderOr } from "../kinds/draw-targets.ts";
 import type { Fault, When } from "../plan.ts";
-import { type Chain, drawOutage, type FaultChains, interrupt, interruptionsOf } from "./chains.ts";
+import { type Chain, drawOutage, type FaultChains, interrupt, interruptionsOf, senderFor } from "./chains.ts";
 import type { Stage } from "./stage.ts";
 
 /**
@@ -47,7 +47,7 @@ export function drawAbandoned(random: Random, { abandoned }: FaultChains, stage:
     count: random.pick([1, 1, 2]),
     afterUs,
   };
-  const hosts = [random.chance(800_000) ? "sender" : "trigger"];
+  const hosts = [random.chance(800_000) ? senderFor("kill", when, stage) : "trigger"];
   const crash: Fault = { kind: "kill", hosts, when, forUs: endUs, layer: ABANDONED_LAYER };
   const isLate = abandoned.hasLateJoiners === true && kinds.includes("wipe") && random.chance(500_000);
   const absence: Fault = isLate ? { kind: "wipe", hosts: [target], atUs: outage.atUs!, forUs: outage.forUs } : outage;
