@@ -10,6 +10,7 @@ import type { MvStore } from "../types/mv-store.ts";
 import { entriesHolding, type MapOp } from "../types/or-map.ts";
 import type { OrSetOp, OrSetStore } from "../types/or-set.ts";
 import type { ValueKey } from "../value-codec.ts";
+import { lazyCopyOf } from "./lazy-copy.ts";
 import type { AnyMap } from "./shape.ts";
 
 type AnyStore = DotStore<unknown, unknown>;
@@ -60,7 +61,7 @@ function unshareStore(type: AnyStore, draft: unknown, committed: unknown, change
 }
 
 function shallowCopy({ entries, deferred }: AnyMap): AnyMap {
-  const copy: AnyMap = { entries: new Map(entries), deferred: new Map() };
+  const copy: AnyMap = { entries: lazyCopyOf(entries), deferred: new Map() };
   for (const [id, { key, clock }] of deferred) copy.deferred.set(id, { key, clock: clock.copy() });
   return copy;
 }

@@ -13,6 +13,7 @@ import { disableWinsFlag, type Flag } from "../types/registers.ts";
 import { generationOf, isErasure, type TableOp } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { type Container, isContainer, tableOf } from "./container.ts";
+import { lazyCopyOf } from "./lazy-copy.ts";
 import { isKeyedStore, unshareCausal } from "./unshare-store.ts";
 
 type AnyType = CrdtType<unknown, unknown> & { readonly store?: DotStore<unknown, unknown> };
@@ -120,7 +121,7 @@ function idOf(type: Container, key: unknown): ValueKey {
 /** Copies a shared table or movable list. The copy still shares its entries. */
 function unshareContainer(draft: unknown, committed: unknown): unknown {
   if (draft !== committed) return draft;
-  const table = new Map(tableOf(draft));
+  const table = lazyCopyOf(tableOf(draft));
   return draft instanceof MovableList ? new MovableList(draft.slots.copy(), table as typeof draft.table) : table;
 }
 

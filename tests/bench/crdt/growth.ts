@@ -4,7 +4,7 @@
  *
  * A shape is built in one document, and loaded into a peer that has a `SnapshotStore`, or in Yjs an observer. A round
  * makes 50 edits, of which some delete, and brings them to the peer. A figure is the median of 9 rounds, after a warm-up
- * in a small document. A first catch-up is measured once, and includes a copy of the collection's table of keys.
+ * in a small document. A first catch-up is measured once.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as Y from "yjs";
