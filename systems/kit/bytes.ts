@@ -86,6 +86,11 @@ export class ByteWriter {
 
   /** Writes an integer from 0 to 2^53 - 1 as LEB128. Throws RangeError for a larger number. */
   uint(value: number): void {
+    if (value < 128) this.byte(value);
+    else this.#longUint(value);
+  }
+
+  #longUint(value: number): void {
     if (value > Number.MAX_SAFE_INTEGER) throw new RangeError(`${value} does not fit into 53 bits.`);
     if (this.#length + VARINT_BYTES_MAX > this.#bytes.length) this.#reserve(sizeOfUint(value));
     let rest = value;

@@ -134,7 +134,9 @@ export class DotContext {
       newHigh = Math.max(newHigh, ranges[end + 1]!);
       end += 2;
     }
-    ranges.splice(first, end - first, newLow, newHigh);
+    if (end - first !== 2) ranges.splice(first, end - first, newLow, newHigh);
+    ranges[first] = newLow;
+    ranges[first + 1] = newHigh;
     return ranges[0] === 1 && ranges[1]! > before;
   }
 

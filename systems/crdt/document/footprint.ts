@@ -110,7 +110,7 @@ function restrict(shape: Shape, store: unknown, marks: Marks, dots: DotContext):
     shape.type.store.nested!.forEachLive(value, (actor, counter) => live.raise(actor, counter));
     if (!live.isEmpty) part.set(id, { ...entry, updates: live, value });
     // The key is left out of the delta, and its node in `marks` with it. Record its updates on the map's node instead.
-    else child.addUpdatesTo(marks.changed);
+    else marks.addChanges(child.addUpdatesTo(new Clock()));
   }
   return { entries: part, deferred: new Map() };
 }

@@ -193,7 +193,8 @@ function readDelta(reader: ByteReader, schema: Schema, actors: ReturnType<typeof
   if (!actors.version.covers(unmarked)) reader.fail("an unmarked update is one that the state lacks.");
   const state = schema.named.readState(reader);
   const marks = Marks.read(reader, schema.shape, state, actors.version, actors.base.isEmpty);
-  return { ...actors, unmarked, state, marks };
+  const { version, heads, base, successors } = actors;
+  return { version, heads, base, unmarked, successors, marks, state };
 }
 
 function readChange(schema: Schema, bytes: Uint8Array, isKnown: (actor: Actor) => boolean): Received {

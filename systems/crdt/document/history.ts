@@ -94,7 +94,9 @@ export class History {
     if (actors === null) return this.whole(ours);
     const marks = new Marks();
     mark(marks, shape, ours.state, change, removedByAll(shape, undefined, change));
-    return { ...actors, marks, state: cut(shape, ours.state, marks, footprint) as RecordState };
+    const { version, heads, base, unmarked, successors } = actors;
+    const state = cut(shape, ours.state, marks, footprint) as RecordState;
+    return { version, heads, base, unmarked, successors, marks, state };
   }
 
   /**
@@ -132,5 +134,8 @@ function mark(marks: Marks, shape: Shape, state: RecordState, change: Change, re
   const { actor, sequence, ops } = change;
   const bytes = Math.max(1, Math.floor(change.bytes.length / ops.length) - UPDATE_OVERHEAD_BYTES);
   const dot = { actor, counter: sequence };
-  for (let i = 0; i < ops.length; i++) marks.record(shape, state, ops[i], { dot, bytes, removed: removed[i] ?? null });
+  const clock = new Clock();
+  clock.raiseTo(dot);
+  for (let i = 0; i < ops.length; i++)
+    marks.record(shape, state, ops[i], { dot, clock, bytes, removed: removed[i] ?? null });
 }

@@ -64,9 +64,10 @@ export function diffLists(
 }
 
 /** Returns the parts of the dot ranges that are visible in the list, sorted by position. */
-export function visibleSpans(list: ListState, ranges: readonly DotRange[]): Span<Content>[] {
+export function visibleSpans(list: ListState, ranges: readonly DotRange[], needsPosition?: boolean): Span<Content>[] {
   const spans: Span<Content>[] = [];
-  for (const range of ranges) for (const span of list.spansOf(range)) if (span.content !== null) spans.push(span);
+  for (const range of ranges)
+    for (const span of list.spansOf(range, needsPosition)) if (span.content !== null) spans.push(span);
   return spans.length > 1 ? spans.sort((a, b) => a.position - b.position) : spans;
 }
 

@@ -9,13 +9,14 @@ import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableOp } from "../lists/movable-list.ts";
+import { noteOrder } from "../types/member-order.ts";
 import type { MvOp } from "../types/mv-store.ts";
 import type { DotRange } from "../lists/origin-run.ts";
 import { erasureOf, type MapOp } from "../types/or-map.ts";
 import type { OrSetOp } from "../types/or-set.ts";
 import type { RecordOp, RecordState } from "../types/record.ts";
-import { sortedKeys } from "../types/sorted-keys.ts";
-import { generationOf, isStillErased } from "../types/table.ts";
+import { sortedKeys, sortedValues } from "../types/sorted-keys.ts";
+import { generationOf, isStillErased, type TableEntry } from "../types/table.ts";
 import type { ValueKey } from "../value-codec.ts";
 import { tableOf } from "./container.ts";
 import { presentFields } from "./named-fields.ts";
@@ -29,9 +30,13 @@ import type { ListOp, Shape } from "./shape.ts";
  * number that an inserted element has, and `bytes` estimates the size of the elements.
  */
 type Span = { sequence: number; counter: number; bytes: number };
-/** The update that an operation belongs to, the approximate size of its content, and the dots that it may remove. */
-export type Cause = { readonly dot: Dot; readonly bytes: number; readonly removed: readonly DotRange[] | null };
-type Entries = ReadonlyMap<ValueKey, { readonly value: unknown }>;
+/**
+ * The update that an operation belongs to, as a dot and as a clock of only that dot, the approximate size of its
+ * content, and the dots that it may remove.
+ */
+export type Cause = { dot: Dot; clock: Clock; bytes: number; removed: readonly DotRange[] | null };
+type Entry = { readonly value: unknown };
+type Entries = ReadonlyMap<ValueKey, Entry>;
 
 /**
  * The base limit on the size of a span, which is a group of one actor's consecutive inserts. A peer that has only part
@@ -53,14 +58,18 @@ const SCANNED_MAX = 16;
 /** A value with at most this many dots gets no `Removals`, because it costs little to send all that were removed. */
 const FEW_DOTS = 4;
 const NO_IDS: readonly ValueKey[] = [];
+const NO_UPDATES = new Clock();
 
 /**
  * A node of the change index, a tree that mirrors a document's state. Each node records which updates changed one
  * value.
  */
 export class Marks {
-  /** Each actor's last update that changed this value in a way that `spans` and `children` do not record. */
-  changed: Clock = new Clock();
+  /**
+   * Each actor's last update that changed this value in a way that `spans` and `children` do not record. Nodes share the
+   * clocks that have at most one actor, so modify it only through `addChanges`.
+   */
+  changed: Clock = NO_UPDATES;
   /** Each actor's inserts, or its erasures in a map, in ascending order of `sequence`. */
   spans: Map<Actor, Span[]> | null = null;
   children: Map<ValueKey, Marks> | null = null;
@@ -74,11 +83,19 @@ export class Marks {
     return this.spans?.get(actor)?.reduce((lowest, { counter }) => Math.min(lowest, counter), Infinity) ?? Infinity;
   }
 
-  /** Advances `clock` to cover all updates that this node of the index and its descendants record. */
-  addUpdatesTo(clock: Clock): void {
+  /** Advances `clock` to cover all updates that this node of the index and its descendants record, and returns it. */
+  addUpdatesTo(clock: Clock): Clock {
     clock.merge(this.changed);
     for (const [actor, spans] of this.spans ?? []) clock.raise(actor, spans.at(-1)!.sequence);
     for (const child of this.children?.values() ?? []) child.addUpdatesTo(clock);
+    return clock;
+  }
+
+  /** Adds `updates` to `changed`. The caller must not modify that clock afterwards if it has one actor. */
+  addChanges(updates: Clock): void {
+    if (this.changed.size > 1) this.changed.merge(updates);
+    else if (updates.size === 1 && updates.covers(this.changed)) this.changed = updates;
+    else if (!this.changed.covers(updates)) (this.changed = this.changed.copy()).merge(updates);
   }
 
   /** Records an operation that has been applied to `state`, the value of this node. */
@@ -115,7 +132,7 @@ export class Marks {
         if (this.#recent !== null) indexDots(shape, state);
         return;
     }
-    this.changed.raiseTo(cause.dot);
+    this.addChanges(cause.clock);
   }
 
   /** Returns this node's record of removals, and begins one if the value `state` has come to need it. */
@@ -128,9 +145,7 @@ export class Marks {
 
   /** Returns the recorded updates that can have removed dots from this node's list, set or map. */
   #removers(shape: Shape): Clock {
-    const updates = this.changed.copy();
-    if (shape.kind === "causal") this.addUpdatesTo(updates);
-    return updates;
+    return shape.kind === "causal" ? this.addUpdatesTo(new Clock()) : this.changed.copy();
   }
 
   /**
@@ -175,7 +190,7 @@ export class Marks {
         if (edit.kind === "place") return;
         if (edit.kind === "update")
           this.#child(id).record((shape as { inner: Shape }).inner, entry.value, edit.op, cause);
-        else this.#child(id).changed.raiseTo(cause.dot);
+        else this.#child(id).addChanges(cause.clock);
         if (this.#recent !== null) this.#recent.add(cause.dot, id, this.children!);
         else if (this.#isLarge(shape)) this.#sortChildren();
         return;
@@ -186,7 +201,7 @@ export class Marks {
     // change on the collection itself.
     const keys = edit.kind === "remove" ? ("keys" in edit ? edit.keys : edit.values) : [];
     for (const key of keys) if (!entries.has(idOf(shape, key))) this.children?.delete(idOf(shape, key));
-    this.changed.raiseTo(cause.dot);
+    this.addChanges(cause.clock);
   }
 
   /**
@@ -209,9 +224,8 @@ export class Marks {
   #addRecent(news: Marks): void {
     const changes: { readonly dot: Dot; readonly id: ValueKey }[] = [];
     for (const [id, child] of news.children ?? []) {
-      const updates = new Clock();
-      if (this.children!.has(id)) child.addUpdatesTo(updates);
-      for (const dot of updates.entries) changes.push({ dot, id });
+      if (!this.children!.has(id)) continue;
+      for (const dot of child.addUpdatesTo(new Clock()).entries) changes.push({ dot, id });
     }
     changes.sort((a, b) => a.dot.counter - b.dot.counter);
     for (const { dot, id } of changes) this.#recent!.add(dot, id, this.children!);
@@ -238,8 +252,10 @@ export class Marks {
    */
   since(version: Clock, isRepeated: boolean = false): Marks | null {
     let news: Marks | null = null;
-    for (const dot of this.changed.entries)
-      if (!version.has(dot.actor, dot.counter)) (news ??= new Marks()).changed.raiseTo(dot);
+    if (!version.covers(this.changed)) {
+      (news = new Marks()).changed = this.changed;
+      if (this.changed.size > 1) (news.changed = this.changed.copy()).resetRemove(version);
+    }
     for (const [actor, spans] of this.spans ?? []) {
       const have = version.get(actor);
       if (spans.at(-1)!.sequence <= have) continue;
@@ -262,7 +278,7 @@ export class Marks {
    * merged into `state`.
    */
   absorb(shape: Shape, state: unknown, news: Marks): void {
-    this.changed.merge(news.changed);
+    this.addChanges(news.changed);
     for (const [actor, spans] of news.spans ?? []) {
       // Join copies, because `news` is used again for the event of the merge.
       const copies = spans.map((span) => ({ ...span }));
@@ -287,8 +303,10 @@ export class Marks {
    * avoid repeating its key.
    */
   write(writer: ByteWriter, shape: Shape, state: unknown): void {
-    const ids = this.children === null ? NO_IDS : idsOf(shape, state);
-    const children = ids.map((id) => this.children!.get(id));
+    const entries = this.children && entriesOf(shape, state);
+    const fields = this.children === null || entries !== null ? NO_IDS : idsOf(shape, state);
+    const children = entries ? sortedValues(this.children!, entries) : fields.map((id) => this.children!.get(id));
+    let values: Entry[] | undefined;
     let count = 0;
     for (let i = 0; i < children.length; i++) if (children[i] !== undefined) count += 1;
     this.#writeOwn(writer, count);
@@ -300,7 +318,9 @@ export class Marks {
       // Most nodes are leaves, whose state need not be looked up.
       if (child.children === null) child.#writeOwn(writer, 0);
       else {
-        const part = partOf(shape, state, ids[i]!)!;
+        const part = entries
+          ? partIn(shape, (values ??= sortedValues(entries))[i]!)
+          : partOf(shape, state, fields[i]!)!;
         child.write(writer, part.shape, part.state);
       }
     }
@@ -332,6 +352,7 @@ export class Marks {
     if (marks.#isLarge(shape)) marks.#recent = new RecentKeys(version);
     if (!isWhole) return marks;
     indexDots(shape, state);
+    if ((shape.kind === "causal" ? shape.inner : shape).kind === "set") noteOrder(entriesOf(shape, state)!, ids);
     const removed = removedFromLarge(shape, state);
     if (removed !== null) marks.removals = new Removals(marks.#removers(shape), removed);
     return marks;
@@ -368,13 +389,18 @@ const NO_PARTS = { kind: "register" } as Shape;
 
 /** Returns the shape and state of the record field or collection entry `id`, or null if there is no such entry. */
 function partOf(shape: Shape, state: unknown, id: ValueKey): { shape: Shape; state: unknown } | null {
-  if (shape.kind === "causal") return partOf(shape.inner, (state as Causal<unknown>).store, id);
   if (shape.kind === "record") return { shape: shape.fields.get(id as string)!, state: (state as RecordState)[id] };
   const entry = entriesOf(shape, state)?.get(id);
-  if (entry === undefined) return null;
+  return entry === undefined ? null : partIn(shape, entry);
+}
+
+/** Returns the shape and state of an entry's value in a collection of this shape. */
+function partIn(shape: Shape, entry: Entry): { shape: Shape; state: unknown } {
+  if (shape.kind === "causal") return partIn(shape.inner, entry);
   // Treat an erased key's value as a leaf. That empty value is not encoded: a decoder creates it from its own record
   // type, whose fields may have other positions, so the change index must not refer to those fields.
-  const hasParts = "inner" in shape && !(shape.kind === "table" && isStillErased(tableOf(state).get(id)!));
+  const hasParts =
+    "inner" in shape && !(shape.kind === "table" && isStillErased(entry as TableEntry<unknown, unknown>));
   return { shape: hasParts ? shape.inner : NO_PARTS, state: entry.value };
 }
 

@@ -201,11 +201,11 @@ export class OriginList<C> {
 
   /**
    * Returns the positions and content of the elements in a range of dots, in dot order. Elements that have not arrived
-   * are omitted.
+   * are omitted. If `needsPosition` is false and there is only one span, its position is 0.
    */
-  spansOf(range: DotRange): Span<C>[] {
+  spansOf(range: DotRange, needsPosition?: boolean): Span<C>[] {
     const actor = this.#numberOf(range.actor);
-    return spansIn({ kind: this.kind, tree: this.#tree, index: this.#index, actor }, range);
+    return spansIn({ kind: this.kind, tree: this.#tree, index: this.#index, actor }, range, needsPosition);
   }
 
   apply(op: OriginOp<C>): void {

@@ -23,22 +23,23 @@ type Parts<C, R extends IndexedRun & TreeRun<R>> = {
 
 /**
  * Returns the positions and content of the list's elements in a range of dots, in dot order. Dots that the list does
- * not hold are skipped.
+ * not hold are skipped. Without `needsPosition`, a span that is the only one gets the position 0, which saves a search.
  */
 export function spansIn<C, R extends IndexedRun & TreeRun<R> & { readonly content: C | null }>(
   { kind, tree, index, actor }: Parts<C, R>,
   range: DotRange,
+  needsPosition: boolean = true,
 ): Span<C>[] {
   if (actor === undefined) return [];
   const end = range.counter + range.length;
-  return index.overlapping(actor, range.counter, end - 1).map((run) => {
+  return index.overlapping(actor, range.counter, end - 1).map((run, _i, runs) => {
     const from = Math.max(0, range.counter - run.counter);
     const to = Math.min(run.length, end - run.counter);
     return {
       actor: range.actor,
       counter: run.counter + from,
       length: to - from,
-      position: tree.positionOf(run) + (run.isLive ? from : 0),
+      position: needsPosition || runs.length > 1 ? tree.positionOf(run) + (run.isLive ? from : 0) : 0,
       content: run.content === null ? null : kind.slice(run.content, from, to),
     };
   });

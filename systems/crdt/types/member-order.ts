@@ -33,6 +33,11 @@ export function noteMember(members: Members, id: ValueKey): void {
   if (count > UNCACHED_MAX + CHANGED_SHARE_MAX * members.size) ORDERS.delete(members);
 }
 
+/** Caches the order of a large set now, instead of on its first use. `sorted` must have all of its members. */
+export function noteOrder(members: Members, sorted: readonly ValueKey[]): void {
+  if (sorted.length > UNCACHED_MAX) ORDERS.set(members, { sorted, added: [], removed: [], changed: new Set() });
+}
+
 /** Returns the number of members that sort before `id`, which need not be a member. */
 export function rankOf(members: Members, id: ValueKey): number {
   if (members.size <= UNCACHED_MAX) return countBelow(sortedKeys(members), id);
@@ -41,9 +46,8 @@ export function rankOf(members: Members, id: ValueKey): number {
 }
 
 function orderOf(members: Members): Order {
-  let order = ORDERS.get(members);
-  if (order === undefined)
-    ORDERS.set(members, (order = { sorted: sortedKeys(members), added: [], removed: [], changed: new Set() }));
+  if (!ORDERS.has(members)) noteOrder(members, sortedKeys(members));
+  const order = ORDERS.get(members)!;
   const { sorted, changed } = order;
   for (const id of changed) {
     const wasMember = sorted[countBelow(sorted, id)] === id;

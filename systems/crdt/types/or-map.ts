@@ -33,7 +33,7 @@ import { findConflict, holdersOf, noteDot, noteMerge } from "../causal/live-inde
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import { readMarker, writeMarker } from "../extensions.ts";
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
-import { sortedKeys } from "./sorted-keys.ts";
+import { sortedValues } from "./sorted-keys.ts";
 import { codecName } from "../arguments.ts";
 
 /**
@@ -95,7 +95,7 @@ export function crdtMap<K, T, O>(codec: ValueCodec<K>, nested: DotStore<T, O>): 
     return entry === undefined || entry.updates.isEmpty ? undefined : entry;
   };
   const keys = (map: MapStore<K, T>): K[] => {
-    return sorted(map)
+    return sortedValues(map.entries)
       .filter(({ updates }) => !updates.isEmpty)
       .map(({ key }) => copyOut(codec, key));
   };
@@ -347,10 +347,6 @@ function dropIfEmpty<K, T, O>(nested: DotStore<T, O>, store: MapStore<K, T>, id:
   if (entry?.updates.isEmpty === true && nested.isEmpty(entry.value, seen)) store.entries.delete(id);
 }
 
-function sorted<K, T>({ entries }: MapStore<K, T>): MapEntry<K, T>[] {
-  return sortedKeys(entries).map((id) => entries.get(id)!);
-}
-
 function write<K, T, O>(
   codec: ValueCodec<K>,
   nested: DotStore<T, O>,
@@ -358,7 +354,9 @@ function write<K, T, O>(
   store: MapStore<K, T>,
   seen: DotContext,
 ): void {
-  const kept = sorted(store).filter(({ updates, value }) => !updates.isEmpty || !nested.isEmpty(value, seen));
+  const kept = sortedValues(store.entries).filter(
+    ({ updates, value }) => !updates.isEmpty || !nested.isEmpty(value, seen),
+  );
   writer.uint(kept.length);
   for (const entry of kept) {
     codec.write(writer, entry.key);

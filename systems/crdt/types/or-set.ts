@@ -30,7 +30,7 @@ import {
 import { findConflict, holdersOf, noteDot, noteMerge } from "../causal/live-index.ts";
 import { deriveRemove, type ReadContext, WHOLE } from "../causal/read-context.ts";
 import { noteMember } from "./member-order.ts";
-import { sortedKeys } from "./sorted-keys.ts";
+import { sortedValues } from "./sorted-keys.ts";
 import { compareKeys, copyIn, copyOut, validateValue, type ValueCodec, type ValueKey } from "../value-codec.ts";
 import { codecName } from "../arguments.ts";
 
@@ -88,7 +88,7 @@ export type OrSetType<T> = CrdtType<OrSet<T>, OrSetOp<T>> & {
  */
 export function orSet<T>(codec: ValueCodec<T>): OrSetType<T> {
   const store = orSetStore(codec);
-  const values = (set: OrSetStore<T>): T[] => sorted(set).map(([, entry]) => copyOut(codec, entry.value));
+  const values = (set: OrSetStore<T>): T[] => sortedValues(set.entries).map((entry) => copyOut(codec, entry.value));
   return {
     ...causal(store),
     store,
@@ -166,7 +166,7 @@ function orSetStore<T>(codec: ValueCodec<T>): DotStore<OrSetStore<T>, OrSetOp<T>
     },
     write: (writer, store, seen) => {
       writer.uint(store.entries.size);
-      for (const [, entry] of sorted(store)) {
+      for (const entry of sortedValues(store.entries)) {
         codec.write(writer, entry.value);
         entry.adds.write(writer);
       }
@@ -239,10 +239,6 @@ function strip<T>(store: OrSetStore<T>, id: ValueKey, clock: Clock): void {
 function drop<T>(store: OrSetStore<T>, id: ValueKey): void {
   store.entries.delete(id);
   noteMember(store.entries, id);
-}
-
-function sorted<T>(store: OrSetStore<T>): [ValueKey, OrSetEntry<T>][] {
-  return sortedKeys(store.entries).map((id) => [id, store.entries.get(id)!]);
 }
 
 function read<T>(codec: ValueCodec<T>, reader: ByteReader, seen: DotContext): OrSetStore<T> {

@@ -17,7 +17,7 @@ import { compareKeys, copyIn, copyOut, type ValueCodec, type ValueKey, validateV
 import { type Violation, violation } from "../violation.ts";
 import type { MvOp } from "./mv-store.ts";
 import { disableWinsFlag, type Flag } from "./registers.ts";
-import { sortedKeys } from "./sorted-keys.ts";
+import { sortedValues } from "./sorted-keys.ts";
 
 type AnyType = CrdtType<unknown, unknown>;
 export type StateOf<T extends AnyType> = ReturnType<T["create"]>;
@@ -124,7 +124,7 @@ export function crdtTable(codec: ValueCodec<unknown>, inner: AnyType): TableType
     readOp: (reader) => readOp(codec, inner, reader) as AnyOp,
     ...(inner.inherit !== undefined && {
       inherit: (table, heir, hasEnded) =>
-        sorted(table).flatMap(({ key, value }) =>
+        sortedValues(table).flatMap(({ key, value }) =>
           inner.inherit!(value, heir, hasEnded).map((op): AnyOp => ({ kind: "update", key, op })),
         ),
     }),
@@ -139,7 +139,7 @@ export function crdtTable(codec: ValueCodec<unknown>, inner: AnyType): TableType
       return entry !== undefined && isPresent(entry) ? entry.value : undefined;
     },
     keys: (table) =>
-      sorted(table)
+      sortedValues(table)
         .filter(isPresent)
         .map(({ key }) => copyOut(codec, key)),
   };
@@ -196,10 +196,6 @@ function isPresent({ presence }: Entry): boolean {
   return disableWinsFlag.isEnabled(presence.store);
 }
 
-function sorted(table: AnyTable): Entry[] {
-  return sortedKeys(table).map((id) => table.get(id)!);
-}
-
 function validateMerge(inner: AnyType, table: AnyTable, other: AnyTable): Violation | null {
   // Validate new keys too, against an empty entry, because even an empty register can refuse a timestamp from the
   // future.
@@ -226,7 +222,7 @@ function readOp(codec: ValueCodec<unknown>, inner: AnyType, reader: ByteReader):
 
 function write(codec: ValueCodec<unknown>, inner: AnyType, writer: ByteWriter, table: AnyTable): void {
   writer.uint(table.size);
-  for (const entry of sorted(table)) {
+  for (const entry of sortedValues(table)) {
     const { key, presence, value, generation = 0 } = entry;
     codec.write(writer, key);
     // Encode the key's erasure count, doubled. An odd number (one less) means that the key is unused since its erasure,

@@ -69,10 +69,11 @@ const noCopies = (): readonly string[] => NONE;
 
 /** Returns the ids of those of a cell's `writes` that have `value`. A fallback write stands for what it has restored. */
 export function originalsOf({ entries, isEqual }: Cell, value: unknown, writes: readonly string[]): string[] {
-  if (entries.length === 0) return [];
-  return entries
-    .filter((entry) => writes.includes(nameOf(entry.dot)) && isEqual(entry.value, value))
-    .flatMap(({ dot, fallback }) => fallback?.split(" ") ?? nameOf(dot));
+  const originals: string[] = [];
+  for (const { dot, fallback, value: written } of entries)
+    if (isEqual(written, value) && writes.includes(nameOf(dot)))
+      originals.push(...(fallback?.split(" ") ?? [nameOf(dot)]));
+  return originals;
 }
 
 /** True if a write of a presence flag deletes its key or item, instead of undoing a creation or a restore. */

@@ -155,7 +155,7 @@ function revertList(entry: ListEntry, { place, part, inserted, rest }: Site): Ou
  * directly after its own tombstones.
  */
 function reinsert(piece: ListEntry["deleted"][number], place: Place): void {
-  const spans = place.get<OriginList<Content>>().spansOf(rangeOf(piece));
+  const spans = place.get<OriginList<Content>>().spansOf(rangeOf(piece), false);
   for (let i = 0; i < spans.length; i++) {
     const range = rangeOf(spans[i]!);
     const start = range.counter - piece.counter;

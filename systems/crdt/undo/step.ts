@@ -356,7 +356,8 @@ function recordList(step: Step, place: Place, op: ListOp): void {
     inserted.addRange(op.dot.actor, op.dot.counter, op.dot.counter + op.content.length - 1);
     return;
   }
-  for (const { actor, counter, length, content } of visibleSpans(place.get<ListState>(), op.ranges)) {
+  const spans = visibleSpans(place.get<ListState>(), op.ranges, op.ranges.length > 1);
+  for (const { actor, counter, length, content } of spans) {
     // Save only elements that this step did not insert itself. Each pair of bounds encloses, exclusively, a range of
     // such elements.
     const bounds = [counter - 1, ...inserted.within(actor, counter, counter + length - 1), counter + length];
