@@ -120,7 +120,7 @@ it("orders texts by code point after a common prefix of any length", () => {
   }
 });
 
-it("rawOrView shares only a large part that fills almost all of its buffer", () => {
+it("rawOrView shares only a part that fills almost all of its buffer", () => {
   const input = Uint8Array.from({ length: 40_000 }, (_, i) => i % 251);
   const read = (length: number) => new ByteReader(input.subarray(3), 2).rawOrView(length);
   for (const length of [100, 20_000, 39_995]) {

@@ -16,8 +16,7 @@ import { readText, utf8Length, writeText } from "./text.ts";
  * their `buffer` property is accessed.
  */
 const LENGTH_FIRST = 64;
-/** By default, `rawOrView` copies unless there are this many bytes, which fill `VIEW_SHARE_MIN` of the buffer. */
-const VIEW_BYTES_MIN = 16_384;
+/** `rawOrView` copies unless the bytes fill this fraction of their buffer. */
 const VIEW_SHARE_MIN = 0.9;
 const VARINT_BYTES_MAX = 8;
 const U32_RADIX = 4_294_967_296;
@@ -29,14 +28,19 @@ const U48_MAX = 281_474_976_710_655;
  */
 const CODES: readonly number[][] = Array.from({ length: 129 }, (_, length) => Array.from({ length }, () => 0));
 
+/** A range of an encoding whose CRC-32 is known, so that the checksum of the whole need not read it (checksum.ts). */
+export type CheckedPart = { readonly offset: number; readonly length: number; readonly checksum: number };
+
 export class ByteWriter {
+  /** The written parts whose checksums are known, in order, if there are any. */
+  checkedParts: CheckedPart[] | undefined = undefined;
   #bytes: Uint8Array;
   /** A view of the buffer for writing floats. It is created on first use, because most encodings contain no float. */
   #view: DataView | null = null;
   #length = 0;
   #names: NameTable | null = null;
 
-  /** `first` is the initial capacity in bytes, or a zero-filled buffer to write into. The buffer grows as needed. */
+  /** `first` is the initial capacity in bytes, or a buffer to write into. The buffer grows as needed. */
   constructor(first: number | Uint8Array = LENGTH_FIRST) {
     this.#bytes = typeof first === "number" ? new Uint8Array(first) : first;
   }
@@ -131,7 +135,7 @@ export class ByteWriter {
     for (let i = 0; i < value.length; i++) bytes[at + i] = value.charCodeAt(i);
   }
 
-  /** Skips `count` bytes, which stay zero. */
+  /** Skips `count` bytes, which keep their contents. Those are zeros, unless the caller has supplied the buffer. */
   skip(count: number): void {
     this.#take(count);
   }
@@ -202,6 +206,8 @@ export class ByteWriter {
 }
 
 export class ByteReader {
+  /** The parts that were read and whose checksums were verified, in order, if there are any. */
+  checkedParts: CheckedPart[] | undefined = undefined;
   readonly #bytes: Uint8Array;
   #view: DataView | null = null;
   #offset = 0;
@@ -319,15 +325,15 @@ export class ByteReader {
     return bytes;
   }
 
-  /**
-   * Reads `length` bytes like `raw`, but returns a view instead of a copy if they are many and fill almost all of the
-   * input's buffer. Use it only if the input never changes afterwards.
-   */
-  rawOrView(length: number, bytesMin: number = VIEW_BYTES_MIN): Uint8Array {
-    const bytes = this.#bytes;
-    if (length < bytesMin || length > this.remaining || length < VIEW_SHARE_MIN * bytes.buffer.byteLength)
-      return this.raw(length);
-    return new Uint8Array(bytes.buffer, bytes.byteOffset + this.#take(length, "a part"), length);
+  /** Reads `length` bytes without copying them. The result changes if the input does. */
+  view(length: number): Uint8Array {
+    if (this.remaining < length) this.fail(`a part needs ${length} bytes, but only ${this.remaining} follow.`);
+    return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + this.#take(length, "a part"), length);
+  }
+
+  /** Works like `view` if the bytes fill almost all of their buffer, and like `raw` otherwise. */
+  rawOrView(length: number): Uint8Array {
+    return length < VIEW_SHARE_MIN * this.#bytes.buffer.byteLength ? this.raw(length) : this.view(length);
   }
 
   /**

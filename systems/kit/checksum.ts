@@ -2,7 +2,7 @@
  * Computes CRC-32 (IEEE 802.3). Also writes and verifies messages and files whose first four bytes are the CRC-32 of
  * the rest.
  */
-import { ByteReader, setU32 } from "./bytes.ts";
+import { ByteReader, type CheckedPart, setU32 } from "./bytes.ts";
 import { DecodeError } from "./decode-error.ts";
 import { nativeCrc32 } from "./native.ts";
 
@@ -86,9 +86,21 @@ function multiply(a: number, b: number): number {
   return product;
 }
 
+/** Returns the CRC-32 of `bytes[start, end)`, without reading the `parts` of that range whose checksums are known. */
+export function crc32WithParts(bytes: Uint8Array, start: number, end: number, parts?: CheckedPart[]): number {
+  if (parts === undefined) return crc32OfRange(bytes, start, end);
+  let crc = 0;
+  let at = start;
+  for (const part of parts) {
+    crc = combineCrc32(crc32OfRange(bytes, at, part.offset, crc), part);
+    at = part.offset + part.length;
+  }
+  return crc32OfRange(bytes, at, end, crc);
+}
+
 /** Stores the CRC-32 of `bytes[4, end)` in the first four bytes, and returns the same array. */
-export function sealChecksum(bytes: Uint8Array, end: number = bytes.length): Uint8Array {
-  setU32(bytes, 0, crc32OfRange(bytes, CHECKSUM_BYTES, end));
+export function sealChecksum(bytes: Uint8Array, end: number = bytes.length, parts?: CheckedPart[]): Uint8Array {
+  setU32(bytes, 0, crc32WithParts(bytes, CHECKSUM_BYTES, end, parts));
   return bytes;
 }
 
@@ -96,10 +108,10 @@ export function sealChecksum(bytes: Uint8Array, end: number = bytes.length): Uin
  * Verifies the checksum in the first four bytes, and returns a reader positioned after it. Throws DecodeError if the
  * checksum is wrong.
  */
-export function openChecksum(bytes: Uint8Array): ByteReader {
+export function openChecksum(bytes: Uint8Array, parts?: CheckedPart[]): ByteReader {
   const reader = new ByteReader(bytes);
   const expected = reader.u32("the checksum");
-  if (expected !== crc32OfRange(bytes, CHECKSUM_BYTES, bytes.length))
+  if (expected !== crc32WithParts(bytes, CHECKSUM_BYTES, bytes.length, parts))
     throw new DecodeError(0, "the checksum is wrong.");
   return reader;
 }

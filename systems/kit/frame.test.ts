@@ -1,6 +1,7 @@
 /** Frames against what a power loss leaves of them, and against streams that are cut anywhere. */
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";
+import { concatenate } from "./bytes.ts";
 import { DecodeError } from "./decode-error.ts";
 import { frame, readFrames, STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame, streamFrame } from "./frame.ts";
 import { ReusedBuffer } from "./reused-buffer.ts";
@@ -62,4 +63,43 @@ it("frames in a reused buffer equal new ones, whichever sizes follow each other"
     const bytes = new Uint8Array(length).fill(length % 251);
     expect(Buffer.compare(sealedFrame(BLOB, bytes, buffer), sealedFrame(BLOB, bytes))).toBe(0);
   }
+});
+
+it("streams that share a reused buffer return their frames, however they are cut and interleaved", () => {
+  const lengths = fc.array(fc.oneof(fc.nat(100), fc.integer({ min: 16_000, max: 40_000 })), { maxLength: 6 });
+  const reads = fc.array(fc.tuple(fc.nat(2), fc.integer({ min: 0, max: 50_000 })), { maxLength: 30, size: "max" });
+  fc.assert(
+    fc.property(fc.tuple(lengths, lengths, lengths), reads, (sent, steps) => {
+      const buffer = new ReusedBuffer();
+      const streams = sent.map((each, id) => {
+        const payloads = each.map((length, i) => new Uint8Array(length).fill(10 * id + i + 1));
+        const reader = new StreamFrames(STREAM_FRAME_BYTES_MAX, buffer);
+        return { payloads, reader, unread: concatenate(payloads.map(streamFrame)) };
+      });
+      for (const [id, count] of [...steps, ...streams.map((_, id) => [id, Infinity])]) {
+        const stream = streams[id];
+        const bytes = stream.unread.slice(0, count);
+        stream.unread = stream.unread.subarray(count);
+        for (const payload of stream.reader.push(bytes))
+          expect(Buffer.compare(payload, stream.payloads.shift())).toBe(0);
+        bytes.fill(0xff);
+      }
+      expect(streams.flatMap(({ payloads }) => payloads)).toEqual([]);
+    }),
+  );
+});
+
+it("with a reused buffer, a whole frame is not copied, and frames in parts share their memory", () => {
+  const [stream, reader] = [streamFrame(new Uint8Array(20_000)), new StreamFrames(undefined, new ReusedBuffer())];
+  expect(reader.push(stream)[0].buffer === stream.buffer).toBe(true);
+  const inParts = () => [stream.subarray(0, 9), stream.subarray(9)].flatMap((part) => reader.push(part))[0];
+  expect(new Set([inParts().buffer, inParts().buffer]).size).toBe(1);
+});
+
+it("a reused buffer keeps at most 8 MiB", () => {
+  const buffer = new ReusedBuffer();
+  const borrowAll = () => Array.from({ length: 10 }, () => buffer.borrow(1 << 20));
+  const first = borrowAll();
+  for (const bytes of first) buffer.giveBack(bytes);
+  expect(new Set([...first, ...borrowAll()].map((bytes) => bytes.buffer)).size).toBe(12);
 });

@@ -6,7 +6,7 @@
  * checksum: there are no torn writes, and every message has its own checksum.
  */
 import { ByteWriter, getU32, setU32 } from "./bytes.ts";
-import { CHECKSUM_BYTES, crc32, crc32OfRange } from "./checksum.ts";
+import { CHECKSUM_BYTES, crc32, crc32OfRange, crc32WithParts } from "./checksum.ts";
 import { DecodeError } from "./decode-error.ts";
 import type { ReusedBuffer } from "./reused-buffer.ts";
 import type { Shape } from "./shape.ts";
@@ -15,6 +15,8 @@ const LENGTH_BYTES = 4;
 export const FRAME_HEADER = 8;
 /** Default limit on the length of a frame on a connection. A longer frame is corrupt, or does not come from a peer. */
 export const STREAM_FRAME_BYTES_MAX: number = 16_777_216;
+/** Up to this length, a copy is cheaper than a view, because V8 keeps such an array on its heap. */
+const COPIED_BYTES_MAX = 64;
 
 /** Encodes a payload as a frame for a file, with its length and a checksum. */
 export function frame(payload: Uint8Array): Uint8Array {
@@ -69,21 +71,26 @@ export function sealedFrame<T>(shape: Shape<T>, value: T, buffer?: ReusedBuffer)
   shape.write(writer, value);
   const bytes = writer.finish();
   setU32(bytes, 0, bytes.length - LENGTH_BYTES);
-  setU32(bytes, LENGTH_BYTES, crc32OfRange(bytes, start, bytes.length));
+  setU32(bytes, LENGTH_BYTES, crc32WithParts(bytes, start, bytes.length, writer.checkedParts));
   return bytes;
 }
 
-/** Splits the bytes received on a connection into the payloads of their frames. It copies each byte once. */
+/**
+ * Splits the bytes received on a connection into the payloads of their frames. It copies each byte at most once. With
+ * `buffer`, a payload is valid only until the pushed bytes change or that buffer is used again.
+ */
 export class StreamFrames {
   readonly #bytesMax: number;
+  readonly #buffer: ReusedBuffer | undefined;
   /** The current frame's length prefix, of which only `#lengthBytes` bytes may have arrived so far. */
   #length = 0;
   #lengthBytes = 0;
   /** The received part of the current frame's payload, or null if none has arrived. */
   #partial: ByteWriter | null = null;
 
-  constructor(bytesMax: number = STREAM_FRAME_BYTES_MAX) {
+  constructor(bytesMax: number = STREAM_FRAME_BYTES_MAX, buffer?: ReusedBuffer) {
     this.#bytesMax = bytesMax;
+    this.#buffer = buffer;
   }
 
   /**
@@ -91,6 +98,14 @@ export class StreamFrames {
    * exceeds the length limit.
    */
   push(bytes: Uint8Array): readonly Uint8Array[] {
+    const wasPartial = this.#partial !== null;
+    const payloads = this.#split(bytes);
+    // Give the memory back only now, because the start of the next partial frame must not overwrite this payload.
+    if (wasPartial && payloads.length > 0) this.#buffer?.giveBack(payloads[0]!);
+    return payloads;
+  }
+
+  #split(bytes: Uint8Array): readonly Uint8Array[] {
     const payloads: Uint8Array[] = [];
     for (let at = 0; ; ) {
       for (; this.#lengthBytes < LENGTH_BYTES; this.#lengthBytes++) {
@@ -103,12 +118,14 @@ export class StreamFrames {
       const end = at + length - (this.#partial?.length ?? 0);
       if (end > bytes.length) {
         // The length prefix may be corrupt, so limit the first allocation. The buffer grows as more bytes arrive.
-        this.#partial ??= new ByteWriter(Math.min(length, STREAM_FRAME_BYTES_MAX));
+        const capacity = Math.min(length, STREAM_FRAME_BYTES_MAX);
+        this.#partial ??= new ByteWriter(this.#buffer?.borrow(capacity) ?? capacity);
         this.#partial.raw(bytes.subarray(at));
         return payloads;
       }
       this.#partial?.raw(bytes.subarray(at, end));
-      payloads.push(this.#partial?.finish() ?? bytes.slice(at, end));
+      const isCopied = this.#buffer === undefined || length <= COPIED_BYTES_MAX;
+      payloads.push(this.#partial?.finish() ?? (isCopied ? bytes.slice(at, end) : bytes.subarray(at, end)));
       this.#partial = null;
       this.#length = 0;
       this.#lengthBytes = 0;

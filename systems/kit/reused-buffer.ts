@@ -1,17 +1,30 @@
-/** A buffer that is reused for large messages, because allocating a large array costs far more than filling it. */
+/** Reuses the memory of large messages, because V8 runs a full garbage collection every few megabytes of new arrays. */
 
-/** Only sizes in this range reuse the buffer. Smaller arrays are cheap, and larger ones would pin too much memory. */
+/** Smaller arrays are cheap, and are not reused. */
 const REUSED_BYTES_MIN = 16_384;
-const REUSED_BYTES_MAX = 8_388_608;
+const KEPT_BYTES_MAX = 8_388_608;
 
 export class ReusedBuffer {
-  #bytes: Uint8Array | null = null;
+  readonly #free: ArrayBufferLike[] = [];
+  #freeBytes = 0;
 
-  /** Returns an array of zeros. The next call may overwrite that array. */
+  /** Returns an array with arbitrary contents. The next call of `take` or `borrow` may overwrite that array. */
   take(length: number): Uint8Array {
-    if (length < REUSED_BYTES_MIN || length > REUSED_BYTES_MAX) return new Uint8Array(length);
-    if (this.#bytes !== null && length <= this.#bytes.length) return this.#bytes.subarray(0, length).fill(0);
-    this.#bytes = new Uint8Array(length);
-    return this.#bytes;
+    const bytes = this.borrow(length);
+    this.giveBack(bytes);
+    return bytes;
+  }
+
+  /** Returns an array with arbitrary contents. Its whole buffer belongs to the caller until it calls `giveBack`. */
+  borrow(length: number): Uint8Array {
+    const buffer = length < REUSED_BYTES_MIN || length > KEPT_BYTES_MAX ? undefined : this.#free.pop();
+    this.#freeBytes -= buffer?.byteLength ?? 0;
+    return buffer && length <= buffer.byteLength ? new Uint8Array(buffer, 0, length) : new Uint8Array(length);
+  }
+
+  giveBack(bytes: Uint8Array): void {
+    if (bytes.length < REUSED_BYTES_MIN || this.#freeBytes + bytes.buffer.byteLength > KEPT_BYTES_MAX) return;
+    this.#free.push(bytes.buffer);
+    this.#freeBytes += bytes.buffer.byteLength;
   }
 }

@@ -10,7 +10,7 @@ import { crc32OfRange } from "../kit/checksum.ts";
 import { sizeOfText32 } from "../kit/sizes.ts";
 import type { CommandFormat } from "../raft/replica/command-format.ts";
 import { refuseOperation } from "./operation.ts";
-import { VALUE, type Value } from "./value.ts";
+import { readValue, VALUE, type Value } from "./value.ts";
 
 export type Write<V = Value> =
   | { readonly f: "put"; readonly key: string; readonly value: V }
@@ -85,13 +85,14 @@ export function writeWrite(writer: ByteWriter, write: Write): void {
   VALUE.write(writer, to);
 }
 
-export function readWrite(reader: ByteReader, f: Write["f"]): Write {
+/** Reads the key and the values of a write. `isBorrowed` is that of `readValue`. */
+export function readWrite(reader: ByteReader, f: Write["f"], isBorrowed: boolean = false): Write {
   const key = reader.text32();
-  if (f === "put") return { f, key, value: VALUE.read(reader) };
+  if (f === "put") return { f, key, value: readValue(reader, isBorrowed) };
   if (f === "delete") return { f, key };
   if (f !== "cas") refuseOperation(f, "readWrite");
-  const from = reader.flag() ? VALUE.read(reader) : null;
-  return { f, key, value: [from, VALUE.read(reader)] };
+  const from = reader.flag() ? readValue(reader, isBorrowed) : null;
+  return { f, key, value: [from, readValue(reader, isBorrowed)] };
 }
 
 /** Returns the same write with its values converted. */

@@ -102,3 +102,18 @@ test("a client reuses its connections for stale reads, and while it looks for a 
     // The call lasts five attempt timeouts, and makes about 200 attempts.
     expect(await countConnections((client) => client.invoke(put("second")))).toBeLessThanOrEqual(1 + 5 * 3);
   }));
+
+test("long values that arrive together stay intact on every server, although servers reuse their receive buffers", () =>
+  withStore(STORE, async (run) => {
+    const values = Array.from({ length: 12 }, (_, i) => `é${i}`.repeat([300, 7_000, 30_000][i % 3]));
+    const wrong = await run(async (host) => {
+      const client = createKvClient(host, STORE);
+      const forAll = (operationOf) => Promise.all(values.map((value, i) => client.invoke(operationOf(`k${i}`, value))));
+      await forAll((key, value) => ({ f: "put", key, value }));
+      await forAll((key, value) => ({ f: "cas", key, value: [value, `${value}!`] }));
+      await host.timers.sleep(SECOND);
+      const outcomes = await forAll((key) => ({ f: "get", key, isStaleOk: true }));
+      return outcomes.flatMap(({ value }, i) => (value === `${values[i]}!` ? [] : i));
+    });
+    expect(wrong).toEqual([]);
+  }));

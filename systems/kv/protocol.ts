@@ -22,6 +22,7 @@ export type KvRequest =
       readonly request: number;
       readonly session: number;
       readonly sequence: number;
+      /** Long values are views of the received bytes, so a server must copy them before its handler returns. */
       readonly write: Write;
     };
 
@@ -111,7 +112,7 @@ const SUBJECT = choice<KvSubject | null>((subject) => subject?.kind ?? "none", {
  * Returns the shape of a write request. Each kind of write (put, delete, cas) is a separate variant in the encoding.
  */
 function writeRequest(f: Write["f"]): Shape<KvMessage> {
-  const write: Shape<Write> = { size: sizeOfWrite, write: writeWrite, read: (reader) => readWrite(reader, f) };
+  const write: Shape<Write> = { size: sizeOfWrite, write: writeWrite, read: (reader) => readWrite(reader, f, true) };
   return struct({ kind: constant("write"), request: U48, session: U48, sequence: U48, write });
 }
 

@@ -8,7 +8,8 @@ import { borrowing } from "../../sim/borrowing.ts";
 import { type Address, type Connection, type ConnectionHandlers, type Host, NetError } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { TEXT32, U16 } from "../kit/fixed-shapes.ts";
-import { StreamFrames, sealedFrame } from "../kit/frame.ts";
+import { STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame } from "../kit/frame.ts";
+import { ReusedBuffer } from "../kit/reused-buffer.ts";
 import { unseal } from "../kit/sealed.ts";
 import { struct } from "../kit/shape.ts";
 import { KV_MESSAGE, type KvMessage, kvCodec } from "./protocol.ts";
@@ -51,6 +52,7 @@ export function acceptDatagrams(host: Host, port: number, onRequest: RequestHand
 }
 
 export function acceptStreams(host: Host, port: number, onRequest: StreamHandler): void {
+  const buffer = new ReusedBuffer();
   host.net.listen(port, (connection) => {
     let client: Address | null = null;
     connection.setKeepAlive(KEEP_ALIVE);
@@ -59,7 +61,7 @@ export function acceptStreams(host: Host, port: number, onRequest: StreamHandler
       if (client === null) client = unseal(HELLO, payload);
       else onRequest(kvCodec.decode(payload), client, reply, link.drain);
     };
-    const link: Link = openLink(connection, onFrame, () => {});
+    const link: Link = openLink(connection, onFrame, () => {}, buffer);
     return link.handlers;
   });
 }
@@ -122,10 +124,12 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
   };
 }
 
+type FrameHandler = (payload: Uint8Array) => void;
 type Link = { readonly handlers: ConnectionHandlers; readonly drain: Drain; send(frames: readonly Uint8Array[]): void };
 
-function openLink(connection: Connection, onFrame: (payload: Uint8Array) => void, onLost: () => void): Link {
-  const frames = new StreamFrames();
+/** With `buffer`, a payload is valid only until `onFrame` returns. */
+function openLink(connection: Connection, onFrame: FrameHandler, onLost: () => void, buffer?: ReusedBuffer): Link {
+  const frames = new StreamFrames(STREAM_FRAME_BYTES_MAX, buffer);
   const draining: ((isOpen: boolean) => void)[] = [];
   let isWritable = true;
   let isOpen = true;

@@ -3,7 +3,7 @@
  * values, and converting text that is not ASCII costs ten times as much as copying it. So a long value stays in its
  * encoding. The store then also shares those bytes with the log entry that wrote them.
  */
-import { equalBytes } from "../kit/bytes.ts";
+import { type ByteReader, equalBytes } from "../kit/bytes.ts";
 import { BLOB32, TEXT32 } from "../kit/fixed-shapes.ts";
 import type { Shape } from "../kit/shape.ts";
 import { checkText, readText, utf8Length, writeText } from "../kit/text.ts";
@@ -22,14 +22,17 @@ const WHAT = "a value";
 export const VALUE: Shape<Value> = {
   size: (value) => (typeof value === "string" ? TEXT32.size(value) : BLOB32.size(value)),
   write: (writer, value) => (typeof value === "string" ? TEXT32.write(writer, value) : BLOB32.write(writer, value)),
-  read: (reader) => {
-    const length = reader.u32(WHAT);
-    if (length < LONG_BYTES) return reader.rawText(length, WHAT);
-    const bytes = reader.rawOrView(length, LONG_BYTES);
-    checkText(bytes, WHAT);
-    return bytes;
-  },
+  read: (reader) => readValue(reader, false),
 };
+
+/** Reads and validates a value. If `isBorrowed`, a long value is never copied, and so changes if the input does. */
+export function readValue(reader: ByteReader, isBorrowed: boolean): Value {
+  const length = reader.u32(WHAT);
+  if (length < LONG_BYTES) return reader.rawText(length, WHAT);
+  const bytes = isBorrowed ? reader.view(length) : reader.rawOrView(length);
+  checkText(bytes, WHAT);
+  return bytes;
+}
 
 export function valueOfText(text: string): Value {
   const length = utf8Length(text);

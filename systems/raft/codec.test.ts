@@ -1,9 +1,12 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { crc32 } from "../kit/checksum.ts";
+import { crc32, sealChecksum } from "../kit/checksum.ts";
 import { DecodeError } from "../kit/decode-error.ts";
-import { raftCodec } from "./codec.ts";
+import { sealedFrame, streamFrame } from "../kit/frame.ts";
+import { VersionError } from "../kit/sealed.ts";
+import { RAFT_MESSAGE, raftCodec } from "./codec.ts";
 import type { Entry, Envelope, Message } from "./message.ts";
+import { decodeBatch, encodeBatch } from "./wal-format.ts";
 
 const u48 = fc.integer({ min: 0, max: 281_474_976_710_655 });
 const u32 = fc.integer({ min: 0, max: 4_294_967_295 });
@@ -110,5 +113,52 @@ test("a cut or lengthened message is refused", () => {
       expect(() => raftCodec.decode(Uint8Array.from([...encoded, 0]))).toThrow(DecodeError);
     }),
     { numRuns: 300 },
+  );
+});
+
+/** Entries on both sides of the size from which their checksums are combined into that of a message or batch. */
+const longEntries = fc
+  .array(fc.oneof(fc.nat(40), fc.integer({ min: 4_090, max: 9_000 })), { minLength: 1, maxLength: 4 })
+  .map((lengths) => lengths.map((length) => new Uint8Array(length).map((_, i) => i * length + (i >> 8))))
+  .map((commands) => entriesAfter(0, commands, 1));
+
+function appendOf(entries: readonly Entry[]): Envelope {
+  return {
+    cluster: 1,
+    message: { kind: "append", from: 1, to: 2, term: 1, prevIndex: 0, prevTerm: 0, commit: 0, entries },
+  };
+}
+
+test("a frame with long entries has the checksum of all its bytes, and a flipped bit is reported as a wrong one", () => {
+  fc.assert(
+    fc.property(longEntries, fc.oneof(fc.nat(60), fc.nat()), (entries, pick) => {
+      const encoded = sealChecksum(raftCodec.encode(appendOf(entries)));
+      expect(Buffer.compare(sealedFrame(RAFT_MESSAGE, appendOf(entries)), streamFrame(encoded))).toBe(0);
+      const decoded = raftCodec.decode(encoded);
+      const expected = encoded.slice();
+      encoded[pick % encoded.length] ^= 1 << (pick & 7);
+      expect(() => raftCodec.decode(encoded)).toThrow("the checksum is wrong");
+      // A connection reuses the memory of its frames.
+      encoded.fill(0);
+      expect(Buffer.compare(raftCodec.encode(decoded), expected)).toBe(0);
+    }),
+  );
+});
+
+test("an intact message is refused if its version is unknown, or if a long command does not match its checksum", () => {
+  const encoded = raftCodec.encode(appendOf(entriesAfter(0, [new Uint8Array(5_000)], 1)));
+  expect(() => raftCodec.decode(sealChecksum(encoded.with(4, 9)))).toThrow(VersionError);
+  expect(() => raftCodec.decode(sealChecksum(encoded.with(-1, 1)))).toThrow("entry 1 does not match its checksum");
+});
+
+test("a batch of the log with long entries is intact, and is the same in a used buffer", () => {
+  const head = { segment: 1, number: 1, syncedBytes: 0, isCheckpoint: false, term: 1, vote: 0, commit: 0 };
+  fc.assert(
+    fc.property(longEntries, (entries) => {
+      const batch = { ...head, baseIndex: 0, baseTerm: 0, lastIndexBefore: 0, entries };
+      const encoded = encodeBatch(batch, (length) => new Uint8Array(length).fill(0xff));
+      expect(decodeBatch(encoded, 0)?.end).toBe(encoded.length);
+      expect(Buffer.compare(encoded, encodeBatch(batch))).toBe(0);
+    }),
   );
 });

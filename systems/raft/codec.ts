@@ -4,7 +4,8 @@
  * replica's group (10) may follow.
  */
 import type { Codec } from "../../sim/host.ts";
-import { crc32 } from "../kit/checksum.ts";
+import { ByteReader, type ByteWriter } from "../kit/bytes.ts";
+import { CHECKSUM_BYTES, crc32, openChecksum } from "../kit/checksum.ts";
 import { BLOB32, U16, U32, U48 } from "../kit/fixed-shapes.ts";
 import { sealedCodec, withVersion } from "../kit/sealed.ts";
 import { checked, FLAG, listOf, type Shape, union } from "../kit/shape.ts";
@@ -17,6 +18,8 @@ const ENVELOPE_BYTES = 9;
 const GROUP_BYTES = 10;
 export const ENTRY_HEADER_BYTES = 20;
 const CONFIGURATION_FLAG = 0x8000_0000;
+/** From this size, combining a command's checksum into that of its message or batch is faster than reading it again. */
+const CHECKED_BYTES_MIN = 4_096;
 
 /**
  * The encoding of a log entry, with sizes in bytes: index (6), term (6), CRC-32 of the command (4), length (4),
@@ -29,6 +32,7 @@ export const ENTRY: Shape<Entry> = {
     writer.u48(entry.term);
     writer.u32(entry.checksum);
     writer.u32(entry.isConfiguration === true ? CONFIGURATION_FLAG + entry.data.length : entry.data.length);
+    noteChecked(writer, writer.length, entry.data.length, entry.checksum);
     writer.raw(entry.data);
   },
   read: (reader) => {
@@ -37,11 +41,18 @@ export const ENTRY: Shape<Entry> = {
     const checksum = reader.u32();
     const length = reader.u32();
     const isConfiguration = length >= CONFIGURATION_FLAG;
-    const data = reader.rawOrView(isConfiguration ? length - CONFIGURATION_FLAG : length);
+    const data = reader.raw(isConfiguration ? length - CONFIGURATION_FLAG : length);
     if (crc32(data) !== checksum) reader.fail(`the command of entry ${index} does not match its checksum.`);
+    noteChecked(reader, reader.offset - data.length, data.length, checksum);
     return isConfiguration ? { index, term, data, checksum, isConfiguration } : { index, term, data, checksum };
   },
 };
+
+function noteChecked(coder: ByteReader | ByteWriter, offset: number, length: number, checksum: number): void {
+  if (length < CHECKED_BYTES_MIN) return;
+  coder.checkedParts ??= [];
+  coder.checkedParts.push({ offset, length, checksum });
+}
 
 const HEAD = { from: U16, to: U16, term: U48 };
 const VOTE = { ...HEAD, lastIndex: U48, lastTerm: U48, isTransfer: FLAG };
@@ -100,6 +111,17 @@ export const RAFT_MESSAGE: Shape<Envelope> = withVersion(VERSION, ENVELOPE);
 
 export const raftCodec: Codec<Envelope> = {
   ...sealedCodec(RAFT_MESSAGE, ({ message }) => message.kind),
+  decode: (bytes) => {
+    const reader = new ByteReader(bytes, CHECKSUM_BYTES);
+    try {
+      const envelope = RAFT_MESSAGE.read(reader);
+      reader.end();
+      return envelope;
+    } finally {
+      // Verify the message last, so that its commands are read once. A wrong checksum replaces any other error.
+      openChecksum(bytes, reader.checkedParts);
+    }
+  },
   // Use a constant for the header's size, because the simulator calls this for every message.
   sizeOf: ({ message, group }) => ENVELOPE_BYTES + MESSAGE.size(message) + (group ? GROUP_BYTES : 0),
 };

@@ -92,7 +92,7 @@ function receiveFrames(
   sendBack?: SendBack,
 ): Pick<ConnectionHandlers, "sync" | "onData" | "onEnd"> {
   const { clock } = init.host;
-  const reader = new StreamFrames();
+  const reader = new StreamFrames(STREAM_FRAME_BYTES_MAX, new ReusedBuffer());
   let repeatable: Envelope | null = null;
   let deliveredUs = 0;
   const deliver = (envelope: Envelope): void => {

@@ -272,8 +272,8 @@ export class Storage {
   /** A reusable buffer for encoding a batch. Most batches fit in one block, and only one is written at a time. */
   readonly #block: Uint8Array = new Uint8Array(BLOCK_BYTES);
   readonly #buffer = new ReusedBuffer();
-  readonly #zerosOf = (length: number): Uint8Array =>
-    length === BLOCK_BYTES ? this.#block.fill(0) : this.#buffer.take(length);
+  readonly #bufferOf = (length: number): Uint8Array =>
+    length === BLOCK_BYTES ? this.#block : this.#buffer.take(length);
   readonly #slotBytes: Uint8Array = new Uint8Array(SLOT_BYTES);
   #file: File;
   #extentFile: File;
@@ -363,7 +363,7 @@ export class Storage {
   }
 
   #append(unsaved: UnsavedState): Promise<void> {
-    const bytes = encodeBatch(this.#batchOf(unsaved), this.#zerosOf);
+    const bytes = encodeBatch(this.#batchOf(unsaved), this.#bufferOf);
     const offset = this.#offset;
     this.#offset += bytes.length;
     return writeDurably(this.#logHost, this.#file, offset, bytes);

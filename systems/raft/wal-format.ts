@@ -47,14 +47,14 @@ export type Batch = {
 };
 
 /**
- * Encodes a batch, padded with zeros to a multiple of `BLOCK_BYTES`. If `zerosOf` is given, it supplies the zeroed
- * buffer for the result.
+ * Encodes a batch, padded with zeros to a multiple of `BLOCK_BYTES`. If `bufferOf` is given, it supplies the buffer
+ * for the result.
  */
-export function encodeBatch(batch: Batch, zerosOf?: (length: number) => Uint8Array): Uint8Array {
+export function encodeBatch(batch: Batch, bufferOf?: (length: number) => Uint8Array): Uint8Array {
   let bytes = HEADER_BYTES;
   for (const entry of batch.entries) bytes += ENTRY.size(entry);
   const paddedBytes = Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
-  const writer = new ByteWriter(zerosOf?.(paddedBytes) ?? paddedBytes);
+  const writer = new ByteWriter(bufferOf?.(paddedBytes) ?? paddedBytes);
   writer.skip(4);
   writer.u16(MAGIC);
   writer.u32(bytes);
@@ -72,7 +72,7 @@ export function encodeBatch(batch: Batch, zerosOf?: (length: number) => Uint8Arr
   for (const entry of batch.entries) ENTRY.write(writer, entry);
   writer.skip(paddedBytes - bytes);
   // The checksum excludes the padding, so damage to the padding is harmless.
-  return sealChecksum(writer.finish(), bytes);
+  return sealChecksum(writer.finish().fill(0, bytes), bytes, writer.checkedParts);
 }
 
 /**
