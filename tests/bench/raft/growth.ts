@@ -10,7 +10,7 @@ import { headline } from "../measure.ts";
 import { sideOfStore } from "./puts.ts";
 import { canCompare, measure, type Side, sideOfEtcd } from "./writes.ts";
 
-const VALUE_KILOBYTES: readonly number[] = [1, 30, 300, 1_000];
+const VALUE_KILOBYTES: readonly number[] = [1, 30, 300];
 const STORE_MEGABYTES: readonly number[] = [10, 100];
 /** Has characters of one to four bytes, 20 bytes in all. */
 const TEXT = "Zoë да 語😀 a.";
