@@ -22,14 +22,14 @@ const chunk = Buffer.alloc(1 << 16);
 
 /**
  * Blocks until `attempt` returns something other than undefined, and returns that. `attempt` receives the elapsed real
- * time.
+ * time. The sleeps between attempts grow with that time, up to `sleepMsMax`.
  */
-export function poll<T>(attempt: (elapsedMs: number) => T | undefined): T {
+export function poll<T>(attempt: (elapsedMs: number) => T | undefined, sleepMsMax: number = POLL_SLEEP_MS.max): T {
   const startMs = performance.now();
   for (let elapsedMs = 0; ; elapsedMs = performance.now() - startMs) {
     const result = attempt(elapsedMs);
     if (result !== undefined) return result;
-    Atomics.wait(sleeper, 0, 0, Math.min(POLL_SLEEP_MS.max, Math.max(POLL_SLEEP_MS.min, elapsedMs / 8)));
+    Atomics.wait(sleeper, 0, 0, Math.min(sleepMsMax, Math.max(POLL_SLEEP_MS.min, elapsedMs / 8)));
   }
 }
 

@@ -66,7 +66,7 @@ export function createOnce<T>(folder: string, find: () => T | null, make: (scrat
     if (existing !== null) return existing;
     fs.mkdirSync(folder, { recursive: true });
     return tryLock(lock) ? null : undefined;
-  });
+  }, LOCK_SLEEP_MS_MAX);
   if (found !== null) return found;
   const scratch = path.join(folder, `part-${process.pid}`);
   try {
@@ -86,6 +86,8 @@ export function createOnce<T>(folder: string, find: () => T | null, make: (scrat
  * this long.
  */
 const LOCK_MS_MAX = 600_000;
+/** The longest sleep between two attempts to take the lock. A build takes seconds, and each attempt reads files. */
+const LOCK_SLEEP_MS_MAX = 50;
 
 /**
  * Tries to take the lock, which is a symbolic link to its holder's process id. Removes a stale lock, so that the next
