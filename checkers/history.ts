@@ -105,37 +105,61 @@ export function show(value: unknown): string {
  * increase, a process invokes twice, or a completion has no invocation.
  */
 export function pairOperations(events: readonly HistoryEvent[]): Operation[] {
-  // Maps each process to the position of its open invocation. Entries are set to undefined instead of being deleted,
+  const pairing = new Pairing();
+  for (const event of events) pairing.add(event);
+  return pairing.finish();
+}
+
+/** Does the work of `pairOperations` one event at a time. It holds no event except the open invocations. */
+export class Pairing {
+  /** One slot for each invocation: its event while it is open, and then its operation, or undefined if it failed. */
+  readonly #slots: (HistoryEvent | Operation | undefined)[] = [];
+  // Maps each process to the slot of its open invocation. Entries are set to undefined instead of being deleted,
   // because deletions make a Map reallocate its table.
-  const open = new Map<number, number | undefined>();
-  const completions = new Int32Array(events.length).fill(-1);
-  const retired = new Set<number>();
-  let last = Number.NEGATIVE_INFINITY;
-  for (let position = 0; position < events.length; position += 1) {
-    const event = events[position]!; // defined, as position is in range
-    if (!(event.index > last)) throw new HistoryError(0, `an index above ${last}`, `${event.index} ${where(event)}`);
-    last = event.index;
-    if (event.type === "invoke") {
-      if (retired.has(event.process)) {
+  readonly #open = new Map<number, number | undefined>();
+  readonly #retired = new Set<number>();
+  #last = Number.NEGATIVE_INFINITY;
+
+  /** Adds the next event. Returns the invocation that it completes, if any. Throws like `pairOperations`. */
+  add(event: HistoryEvent): HistoryEvent | undefined {
+    const { index, process, type } = event;
+    if (!(index > this.#last)) throw new HistoryError(0, `an index above ${this.#last}`, `${index} ${where(event)}`);
+    this.#last = index;
+    const slot = this.#open.get(process);
+    if (type === "invoke") {
+      if (this.#retired.has(process)) {
         throw new HistoryError(0, `no invocation by a process after its info`, `${show(event.f)} ${where(event)}`);
       }
-      if (open.get(event.process) !== undefined) {
+      if (slot !== undefined) {
         throw new HistoryError(0, "the completion of the previous operation", `a second invoke ${where(event)}`);
       }
-      open.set(event.process, position);
-      continue;
+      this.#open.set(process, this.#slots.push(event) - 1);
+      return undefined;
     }
-    const invocation = open.get(event.process);
-    if (invocation === undefined) {
-      throw new HistoryError(0, "an invoke before the completion", `${event.type} ${where(event)}`);
-    }
-    requireSameOperation(events[invocation]!, event);
-    requireEchoedWrite(events[invocation]!, event);
-    completions[invocation] = position;
-    open.set(event.process, undefined);
-    if (event.type === "info") retired.add(event.process);
+    if (slot === undefined) throw new HistoryError(0, "an invoke before the completion", `${type} ${where(event)}`);
+    const invocation = this.#slots[slot] as HistoryEvent;
+    requireSameOperation(invocation, event);
+    requireEchoedWrite(invocation, event);
+    this.#slots[slot] = type === "fail" ? undefined : operationOf(invocation, type === "ok" ? event : undefined);
+    this.#open.set(process, undefined);
+    if (type === "info") this.#retired.add(process);
+    return invocation;
   }
-  return buildOperations(events, completions);
+
+  /** Returns the invocations that have no completion yet. */
+  openInvocations(): HistoryEvent[] {
+    return [...this.#open.values()].flatMap((slot) => (slot === undefined ? [] : (this.#slots[slot] as HistoryEvent)));
+  }
+
+  /** Returns the operations, in order of invocation. No event may be added afterwards. */
+  finish(): Operation[] {
+    const slots = this.#slots;
+    for (const slot of this.#open.values())
+      if (slot !== undefined) slots[slot] = operationOf(slots[slot] as HistoryEvent, undefined);
+    const operations = slots.filter((each) => each !== undefined) as Operation[];
+    for (let id = 0; id < operations.length; id += 1) (operations[id] as { id: number }).id = id;
+    return operations;
+  }
 }
 
 /**
@@ -201,28 +225,24 @@ function where(event: HistoryEvent): string {
   return `(entry ${event.index}, process ${event.process})`;
 }
 
-function buildOperations(events: readonly HistoryEvent[], completions: Int32Array): Operation[] {
-  const operations: Operation[] = [];
-  for (let position = 0; position < events.length; position += 1) {
-    const event = events[position]!;
-    if (event.type !== "invoke") continue;
-    const at = completions[position]!;
-    const completion = at < 0 ? undefined : events[at]!;
-    if (completion?.type === "fail") continue;
-    const done = completion?.type === "ok" ? completion : undefined;
-    operations.push({
-      id: operations.length,
-      process: event.process,
-      f: event.f,
-      key: event.key,
-      input: event.value,
-      output: done === undefined ? null : done.result === undefined ? done.value : done.result,
-      isPending: done === undefined,
-      call: event.index,
-      return: done === undefined ? Number.POSITIVE_INFINITY : done.index,
-      callUs: event.timeUs,
-      returnUs: done === undefined ? -1 : done.timeUs,
-    });
-  }
-  return operations;
+/** Returns an operation, which has no id yet. It is pending unless `done`, its `ok` completion, is given. */
+function operationOf(invocation: HistoryEvent, done: HistoryEvent | undefined): Operation {
+  return {
+    id: -1,
+    process: invocation.process,
+    f: invocation.f,
+    key: invocation.key,
+    input: invocation.value,
+    output: done === undefined ? null : done.result === undefined ? done.value : done.result,
+    isPending: done === undefined,
+    call: invocation.index,
+    return: done === undefined ? Number.POSITIVE_INFINITY : done.index,
+    callUs: invocation.timeUs,
+    returnUs: done === undefined ? -1 : done.timeUs,
+  };
 }
+
+// V8 would store these numbers as small integers, and copy every operation after the first Infinity or late time. One
+// operation with other values makes it choose a general representation from the start.
+const UNTYPED = { index: null, timeUs: null } as unknown as HistoryEvent;
+operationOf(UNTYPED, UNTYPED);

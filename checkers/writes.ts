@@ -55,6 +55,12 @@ export function writesOf(events: readonly HistoryEvent[], declared?: readonly st
   return { invoked, hasSucceeded, functions: [...functions] };
 }
 
+/** True if a call that is named like a write has succeeded. Later events then cannot change `hasSucceeded`. */
+export function hasNamedWriteSucceeded(events: readonly HistoryEvent[]): boolean {
+  const { hasSucceeded, functions } = writesOf(events);
+  return hasSucceeded && functions.some((f) => WRITES.test(firstWord(f)));
+}
+
 /**
  * Returns the message that no write succeeded, which makes a pass meaningless. Null if one succeeded or none was
  * invoked.
@@ -70,7 +76,7 @@ export function noWriteReason({ invoked, hasSucceeded, functions }: Writes): str
  * writes have failed. The copy is invalid if a read observed any of them. Otherwise returns null.
  */
 export function withoutWrites(history: RecordedHistory): { reason: string; history: RecordedHistory } | null {
-  const events = history.operations?.flatMap(eventsOf) ?? history.events;
+  const events = history.events.length > 0 ? history.events : (history.operations ?? []).flatMap(eventsOf);
   const reason = noWriteReason(writesOf(events));
   if (reason === null) return null;
   const isWrite = recognizer(events.filter(({ type }) => type === "invoke"));

@@ -5,8 +5,9 @@
 import { checkerFor, checkWith, optionsFromText } from "../checkers/check.ts";
 import { CheckUsageError, type HistoryChecker } from "../checkers/checker.ts";
 import { type LongestOrder, operationsOf } from "../checkers/checker.ts";
-import { readHistory } from "../checkers/formats/read-history.ts";
+import { streamHistory } from "../checkers/formats/read-history.ts";
 import { HistoryError } from "../checkers/history.ts";
+import { condenseHistory } from "../checkers/linearizability/condense.ts";
 import type { Verdict } from "../checkers/verdict.ts";
 import type { CheckedHistory } from "./report/check.ts";
 import type { HistorySource } from "./report/html/history-data.ts";
@@ -54,7 +55,9 @@ export function tryFile(file: string, request: CheckRequest, own?: HistoryChecke
 }
 
 function checkFile(file: string, args: CheckRequest, own: HistoryChecker | undefined): CheckedHistory {
-  const history = readHistory(chunksOf(file), args.format === undefined ? {} : { format: args.format });
+  const stream = streamHistory(chunksOf(file), args.format);
+  const needsEvents = own !== undefined || args.onChecked !== undefined;
+  const history = needsEvents ? { ...stream, events: [...stream.events] } : condenseHistory(stream, args.model);
   const checker = own ?? checkerFor(history, args.model);
   const options = optionsFromText(checker, args.options);
   const startMs = performance.now();

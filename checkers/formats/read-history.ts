@@ -58,9 +58,18 @@ const HEAD_LENGTH = 4096;
  */
 export function readHistory(chunks: Iterable<string>, options: { readonly format?: string } = {}): RecordedHistory {
   refuseUnknown("readHistory", options, { names: "format" });
+  const stream = streamHistory(chunks, options.format);
+  return { ...stream, events: [...stream.events] };
+}
+
+/** A history whose events are read as they are iterated, once. Its `nemesis` is complete only after that. */
+export type HistoryStream = Omit<RecordedHistory, "events"> & { readonly events: Iterable<HistoryEvent> };
+
+/** Like `readHistory`, but an error in an event is thrown when the iteration reaches it. */
+export function streamHistory(chunks: Iterable<string>, name: string | undefined): HistoryStream {
   const { head, all } = readHead(normalizeText(chunks));
   if (head.trim() === "") throw new HistoryError(1, "a history", "an empty file");
-  const format = options.format === undefined ? detectFormat(head) : formatNamed(options.format);
+  const format = name === undefined ? detectFormat(head) : formatNamed(name);
   if (format === undefined) {
     const other = unreadFormat(head);
     if (other !== undefined) {
@@ -128,43 +137,41 @@ function readHead(chunks: Iterable<string>): { head: string; all: Iterable<strin
   return { head, all: all() };
 }
 
-function readAs(format: FormatName, chunks: Iterable<string>, head: string): RecordedHistory {
+function readAs(format: FormatName, chunks: Iterable<string>, head: string): HistoryStream {
   const known = { format, operations: undefined, model: undefined, init: undefined };
   const nemesis: NemesisEntry[] = [];
   switch (format) {
     case "history-jsonl":
-      return { ...known, events: collect(readHistoryJsonl(chunks)) };
+      return { ...known, events: limited(readHistoryJsonl(chunks)) };
     case "jsonl-ops":
       return { format, events: [], ...readJsonlOps(chunks) };
     case "jepsen-edn":
-      return { ...known, events: collect(readJepsen(chunks, "edn", undefined, nemesis)), nemesis };
+      return { ...known, events: limited(readJepsen(chunks, "edn", undefined, nemesis)), nemesis };
     case "jepsen-json":
-      return { ...known, events: collect(readJepsen(chunks, "json", undefined, nemesis)), nemesis };
+      return { ...known, events: limited(readJepsen(chunks, "json", undefined, nemesis)), nemesis };
     case "jepsen-log":
       return {
         ...known,
-        events: collect(readJepsenLog(chunks, nemesis)),
+        events: limited(readJepsenLog(chunks, nemesis)),
         nemesis,
         model: isOldJepsenLog(head) ? "cas-register" : undefined,
       };
     case "awdit-test":
-      return { ...known, events: collect(readAwditEvents(chunks)) };
+      return { ...known, events: limited(readAwditEvents(chunks)) };
     case "porcupine-kv-edn":
-      return { ...known, events: collect(readPorcupineKv(chunks)), model: "kv-append" };
+      return { ...known, events: limited(readPorcupineKv(chunks)), model: "kv-append" };
   }
 }
 
 /**
- * Collects the events into an array, and throws HistoryError as soon as there are too many operations. The limit
- * applies to invocations and to completions, because some formats record only completions.
+ * Yields the events, and throws HistoryError as soon as there are too many operations. The limit applies to invocations
+ * and to completions, because some formats record only completions.
  */
-function collect(events: Iterable<HistoryEvent>): HistoryEvent[] {
-  const all: HistoryEvent[] = [];
+function* limited(events: Iterable<HistoryEvent>): Generator<HistoryEvent> {
   let invocations = 0;
+  let completions = 0;
   for (const event of events) {
-    all.push(event);
-    if (event.type === "invoke") invocations += 1;
-    requireOperationCount(Math.max(invocations, all.length - invocations));
+    requireOperationCount(event.type === "invoke" ? ++invocations : ++completions);
+    yield event;
   }
-  return all;
 }
