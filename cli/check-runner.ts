@@ -53,8 +53,10 @@ export async function checkInChild(
 function startChild(files: readonly string[]): ChildProcess {
   const flags = process.execArgv.filter((flag) => HEAP_FLAG.test(flag));
   const program = ownProgram("check-process", import.meta.url, { isBundled: true });
+  // The child opens no connection, and Node 20 would take longer to parse extra certificates than to start.
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
   // The garbage collector's helper threads would cost more processor time than they save.
-  return spawn(process.execPath, [...flags, "--single-threaded-gc", ...program], { stdio: stdioFor(files) });
+  return spawn(process.execPath, [...flags, "--single-threaded-gc", ...program], { env, stdio: stdioFor(files) });
 }
 
 /**

@@ -15,6 +15,12 @@ const HELP_COLUMNS = 80;
 
 type Finish = (exitCode: number) => void;
 
+/** The methods of a parser that the type definitions of yargs lack. */
+type UntypedMethods = {
+  usageConfiguration(options: object): void;
+  getInternalMethods(): { getUsageInstance(): { cacheHelpMessage(): void } };
+};
+
 /** Runs one command line and returns its exit code. Throws UsageError if the command line is invalid. */
 export async function main(words: readonly string[]): Promise<number> {
   const known = demandWords(
@@ -52,8 +58,11 @@ export async function main(words: readonly string[]): Promise<number> {
       if (error && error.name !== "YError") throw error;
       throw new UsageError(explained(message ?? error.message, words));
     });
-  // Hide markers such as [array] and [default: []] in the help text. The type definitions of yargs lack this method.
-  (parser as unknown as { usageConfiguration(options: object): void }).usageConfiguration({ "hide-types": true });
+  const untyped = parser as unknown as UntypedMethods;
+  // Hide markers such as [array] and [default: []] in the help text.
+  untyped.usageConfiguration({ "hide-types": true });
+  // yargs lays out the help of each command that it runs, in order to print it after a failure. `fail` prints no help.
+  untyped.getInternalMethods().getUsageInstance().cacheHelpMessage = () => {};
   if (isOverview)
     parser
       .usage(overview())

@@ -4,7 +4,6 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { buildOf, shippedOf } from "./loader/build.mjs";
-import { registerTypeScript } from "./loader/typescript.mjs";
 
 /** The exit code for a usage error. It repeats `EXIT.usage`, which cannot be imported if node_modules is missing. */
 const EXIT_USAGE = 64;
@@ -20,5 +19,5 @@ const entry = named.startsWith("file:") ? fileURLToPath(named) : path.resolve(na
 process.argv.splice(1, 1);
 const url = pathToFileURL(entry).href;
 const built = entry.endsWith(".js") ? shippedOf(url) : await buildOf(entry);
-if (built === null) await registerTypeScript();
+if (built === null) await (await import("./loader/typescript.mjs")).registerTypeScript();
 await import(built ?? url);
