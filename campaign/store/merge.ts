@@ -70,7 +70,7 @@ export function demandWhole({ parts, whole, isPartial }: Merging): void {
     const stored = new StoredCampaign(folder);
     const file = stored.path("results");
     for (const { line, number } of stored.results((message) => refuseTorn(message, isPartial))) {
-      if (!isPartial) demandFailure(stored.failure(line), line);
+      if (!isPartial) demandFailure(stored, line);
       if (line.origin === "baseline") continue;
       const index = whole.runs.indexOf(line);
       const why = index < 0 ? "not a run of this campaign" : isInShard(line, shard) ? null : "a run of another shard";
@@ -95,8 +95,10 @@ function refuseTorn(message: string, isPartial: boolean): void {
 }
 
 /** Throws UsageError if a shard was copied without the repro of this failure. */
-function demandFailure(failure: StoredFailure, line: RunLine): void {
-  if (line.repro === null || failure.has("repro")) return;
+function demandFailure(stored: StoredCampaign, line: RunLine): void {
+  if (line.repro === null) return;
+  const failure = stored.failure(line);
+  if (failure.has("repro")) return;
   throw new UsageError(
     `merge: ${failure.path("repro")} is missing, the repro of ${shownRun(line)}. Copy the whole folder of the shard, or merge without it with --partial.`,
   );
@@ -132,12 +134,12 @@ export function mergeInto(store: Store, { parts, whole, isPlanGiven }: Merging):
     for (const { line } of stored.results()) {
       // Skip duplicates: every shard with `--baseline` has run the same seeds of the baseline.
       if (line.origin === "baseline" && aggregate.samples.ofBaseline(line.scenario, line.seed) !== undefined) continue;
-      const failure = stored.failure(line);
-      const moved = moveFailure(line, failure, store);
+      const moved = line.repro === null ? line : moveFailure(line, stored.failure(line), store);
       store.append(moved);
       aggregate.add(moved);
       hasBug ||= line.properties.some(({ name }) => name === "internal-error");
-      addTraced(traced, { index: whole.runs.indexOf(line), line, failure });
+      if (line.verdict === "failed")
+        addTraced(traced, { index: whole.runs.indexOf(line), line, failure: stored.failure(line) });
     }
   }
   for (const { line, failure } of traced)
@@ -222,7 +224,6 @@ function worstReason(ends: readonly End[]): StopReason | null {
  * repro path.
  */
 function moveFailure(line: RunLine, from: StoredFailure, store: Store): RunLine {
-  if (line.repro === null) return line;
   if (!fs.existsSync(from.folder)) return { ...line, repro: null };
   const to = new StoredFailure(store.failureFolder(line));
   for (const name of fs.readdirSync(from.folder))
@@ -241,7 +242,7 @@ type Traced = { readonly index: number; readonly line: RunLine; readonly failure
  * campaign.
  */
 function addTraced(traced: Traced[], one: Traced): void {
-  if (one.line.verdict !== "failed" || !one.failure.has("trace")) return;
+  if (!one.failure.has("trace")) return;
   traced.push(one);
   traced.sort((x, y) => x.index - y.index).splice(TRACES_MAX);
 }

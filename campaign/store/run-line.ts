@@ -186,6 +186,9 @@ const lineSchema = z.looseObject({
   settings: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
 });
 
+/** `lineSchema` as generated code, which validates a line several times as fast. It is compiled on first use. */
+let compiledSchema: typeof lineSchema | undefined;
+
 /** Returns the key that identifies a run within its campaign. */
 export function runKey({ scenario, seed, corpusId, origin }: RunName): string {
   // Distinguish baseline runs, because a baseline's seed runs again if the campaign generated another input for that
@@ -199,7 +202,7 @@ export function formatLine(line: unknown): string {
 }
 
 function checksum(json: string): string {
-  return (crc32(Buffer.from(json, "utf8")) >>> 0).toString(16).padStart(8, "0");
+  return (crc32(json) >>> 0).toString(16).padStart(8, "0");
 }
 
 export type PlacedLine = {
@@ -272,8 +275,10 @@ function parseLine(json: string, where: string): RunLine {
   const next = "Remove the line to repeat its run.";
   const value = parseJson(json, where, next);
   demandVersion("results", value, where);
-  demandDocument(lineSchema, value, where, next);
-  const { format: _format, ...line } = value as RunLine & { readonly format?: number };
+  compiledSchema ??= z.compile(lineSchema);
+  if (!z.validate(compiledSchema, value)) demandDocument(lineSchema, value, where, next);
+  const line = value as RunLine & { format?: number };
+  delete line.format;
   const origin = storedOrigin(line);
-  return { ...line, ...(origin && { origin }) };
+  return Object.assign(line, origin && { origin });
 }

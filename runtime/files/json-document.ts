@@ -16,7 +16,7 @@ export function parseJson(text: string, where: string, next: string = ""): unkno
   const json = text.replace(/^\uFEFF/, "");
   try {
     const value: unknown = JSON.parse(json);
-    if (levelsOf(value, LEVELS_MAX) <= LEVELS_MAX) return value;
+    if (!isDeeperThan(value, LEVELS_MAX)) return value;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
@@ -34,13 +34,10 @@ export function demandUniqueKeys(text: string, file: string): void {
   if (problem !== null) throw new UsageError(`${file}: line ${problem.line}: ${problem.cause}`);
 }
 
-/** The nesting depth of lists and objects, counted up to `max` + 1. */
-function levelsOf(value: unknown, max: number): number {
-  const isNested = (each: unknown): each is object => typeof each === "object" && each !== null;
-  let level = 0;
-  for (let inner = [value].filter(isNested); inner.length > 0 && level <= max; level++)
-    inner = inner.flatMap((each) => Object.values(each).filter(isNested));
-  return level;
+/** True if lists and objects are nested in more than this many levels. */
+function isDeeperThan(value: unknown, levels: number): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return levels === 0 || Object.values(value).some((inner) => isDeeperThan(inner, levels - 1));
 }
 
 /** Validates `value`. Throws UsageError for the schema's first issue, as `where: place: expected …, found …. next`. */

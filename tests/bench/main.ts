@@ -25,6 +25,7 @@ import { benchGuests } from "./guests.ts";
 import { benchMaelstrom } from "./maelstrom.ts";
 import { headlines, machineName } from "./measure.ts";
 import { benchMembership } from "./membership.ts";
+import { benchMerge } from "./merge.ts";
 import { benchMapRepair } from "./membership/map.ts";
 import { benchDependencies } from "./dependencies.ts";
 import { benchMysql } from "./mysql.ts";
@@ -84,6 +85,7 @@ const PARTS: readonly (readonly [string, () => Promise<void>])[] = [
   ["raft-large", () => benchRaftLarge(builtPackage())],
   ["checkers", benchAllCheckers],
   ["check-files", () => benchCheckFiles()],
+  ["merge", () => benchMerge()],
   ["tla", benchTla],
   ["crdt-documents", benchDocuments],
   ["crdt-sync", benchDocumentSync],
