@@ -60,6 +60,10 @@ test.each([...new Set(REGRESSIONS.map(([name]) => name))])("guest-%s holds on th
   expect(campaign(`guest-${name}`, ...seeds, SAME_PLANS).said).toContain(`held: ${seeds.length} run`);
 });
 
+test("guest-postgres holds if a connection goes silent between a statement and its Sync", () => {
+  expect(campaign("guest-postgres", "--seed=hour5-0/1").said).toContain("held: 1 run");
+});
+
 test("packages that only these scenarios use have one digest under all barrier policies", () => {
   const names = ["guest-automerge", "guest-bullmq", "guest-postgres"];
   const args = ["runtime/boot.mjs", "tests/guests/policies.mjs", ...names];

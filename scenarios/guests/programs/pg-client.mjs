@@ -1,7 +1,9 @@
 // A bank client that uses pg. A transfer is one statement, because PGlite cannot overlap longer transactions.
 import pg from "pg";
 
-const pool = new pg.Pool({ host: "n1", user: "postgres", max: 1, connectionTimeoutMillis: 500, query_timeout: 500 });
+// A connection can go silent between a statement and its Sync message. The server's timeout then ends that transaction.
+const timeouts = { connectionTimeoutMillis: 500, query_timeout: 500, idle_in_transaction_session_timeout: 1_000 };
+const pool = new pg.Pool({ host: "n1", user: "postgres", max: 1, ...timeouts });
 pool.on("error", () => {}).on("connect", (client) => client.on("error", () => {}));
 
 async function balancesOf(client) {
