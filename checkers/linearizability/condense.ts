@@ -58,14 +58,12 @@ class Condenser {
   finish(head: RecordedHistory): RecordedHistory {
     const error = this.#error;
     const operations = this.#pairing.finish();
-    return {
-      ...head,
-      events: [...this.#kept],
-      get operations() {
-        if (error !== undefined) throw error;
-        return operations;
-      },
+    const get = (): typeof operations => {
+      if (error !== undefined) throw error;
+      return operations;
     };
+    // The build would turn a getter in a literal with a spread into a value.
+    return Object.defineProperty({ ...head, events: [...this.#kept] }, "operations", { get, enumerable: true });
   }
 
   #isKept({ f, key }: HistoryEvent, invocation: HistoryEvent | undefined): boolean {
