@@ -3,7 +3,7 @@ import * as path from "node:path";
 import { nearest } from "../sim/suggest.ts";
 import { loadListed } from "../scenarios/index.ts";
 import type { Listed } from "../scenarios/listed.ts";
-import { LISTED } from "../scenarios/index.ts";
+import { BASIC_TESTS, LISTED } from "../scenarios/index.ts";
 import { type Scenario, scenario as checked } from "../run/scenario.ts";
 import { requireScenario } from "../run/definition/scenario-schema.ts";
 import { withAbsoluteFolders } from "../run/specification/specification-files.ts";
@@ -134,6 +134,8 @@ export async function loadScenario(ref: ScenarioRef): Promise<Scenario> {
 }
 
 async function resolveArgument(argument: string, isAll: boolean): Promise<readonly Cataloged[]> {
+  const basic = BASIC_TESTS.find(({ name }) => name === argument);
+  if (basic !== undefined) return loadFile(path.join(toolRoot(), basic.file));
   const [, file, wanted] = SCENARIO_FILE.exec(argument) ?? [];
   if (file !== undefined) {
     const all = await loadFile(file);
@@ -150,10 +152,7 @@ async function resolveArgument(argument: string, isAll: boolean): Promise<readon
   const included = matching.filter((each) => each.name === argument || isIncluded(each, isAll));
   if (included.length > 0) return load(included);
   if (!/[*?]/.test(argument))
-    throw unknownScenario(
-      { name: argument, file: null },
-      LISTED.map(({ name }) => name),
-    );
+    throw unknownScenario({ name: argument, file: null }, [...LISTED, ...BASIC_TESTS].map(({ name }) => name));
   const hint =
     matching.length === 0
       ? SEE_LIST

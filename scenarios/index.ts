@@ -12,7 +12,7 @@ import * as lsm from "./lsm/index.ts";
 import * as membership from "./membership/index.ts";
 import * as mysql from "./mysql/index.ts";
 import * as supervisor from "./supervisor/index.ts";
-import type { Listed } from "./listed.ts";
+import type { Listed, Listing } from "./listed.ts";
 import * as ranges from "./ranges/index.ts";
 import * as sql from "./sql/index.ts";
 import * as stack from "./stack/index.ts";
@@ -41,6 +41,14 @@ const SYSTEMS = [
 ];
 
 export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
+
+/** The short tests of the core systems. A name selects each, but it is loaded from its `file` like a user's test. */
+export const BASIC_TESTS: readonly (Listing & { readonly file: string })[] = ["kv", "crdt", "membership"].map(
+  (system) => {
+    const file = `examples/basic/${system}-basic.scenario.mjs`;
+    return { name: `${system}-basic`, title: `a short test with a ready workload: ${file}`, default: false, file };
+  },
+);
 
 export function loadListed(name: string): Promise<Scenario> {
   const found = LISTED.find((each) => each.name === name);

@@ -1,7 +1,7 @@
 /** `seedbed list`: lists the scenarios with their settings and faults, the fault kinds and the checkers. */
 import { listLines } from "../report/list.ts";
 import { listParts } from "../report/list-parts.ts";
-import { LISTED } from "../../scenarios/index.ts";
+import { BASIC_TESTS, LISTED } from "../../scenarios/index.ts";
 import { makeTerminal } from "../terminal.ts";
 
 export type ListArguments = {
@@ -23,7 +23,7 @@ export async function listCommand(args: ListArguments): Promise<number> {
     terminal.out(`${JSON.stringify({ scenarios: await scenarios(), ...parts }, null, 2)}\n`);
     return 0;
   }
-  for (const line of listLines({ scenarios: LISTED, ...parts }, terminal.style)) terminal.out(`${line}\n`);
+  for (const line of listLines({ scenarios: [...LISTED, ...BASIC_TESTS], ...parts }, terminal.style)) terminal.out(`${line}\n`);
   if (terminal.isVerbose)
     terminal.out(`${(await import("../report/scenario.ts")).faultKindLines(terminal).join("\n")}\n`);
   terminal.out(`For a scenario's hosts, targets, settings and checks: ${terminal.command("list kv")}\n`);

@@ -8,6 +8,7 @@ import { AdminService } from "./admin-service.ts";
 import { adviceOf } from "./advice.ts";
 import { COMMANDS, type Write } from "./command.ts";
 import { EARLIER_LOG } from "./earlier-log.ts";
+import { Exposure } from "./exposure.ts";
 import { demandMember, type KvOptions, type KvSettings, settingsOf } from "./options.ts";
 import { isRequest } from "./protocol.ts";
 import { Service } from "./service.ts";
@@ -20,7 +21,7 @@ const FORMAT = { ...COMMANDS, earlier: EARLIER_LOG };
 /**
  * Returns the program that every server of the store runs, in a scenario or with `runProgram`. The program rejects
  * with RangeError on a host that is not in `members`, if its folder is already in use, or if `restore` is not a whole
- * backup of a store.
+ * backup of a store. In a simulation, it exposes a `KvServerState` to invariants, and calls `agree` for each command.
  *
  * @throws {RangeError} If an option is invalid.
  * @example
@@ -34,20 +35,31 @@ const FORMAT = { ...COMMANDS, earlier: EARLIER_LOG };
  */
 export function kvServer(options: KvOptions): Program {
   const settings = settingsOf(options);
-  return async (host) => void (await startServer(host, settings));
+  return async (host) => void (await startServer(host, settings, new Exposure(host)));
 }
 
 /** Starts a server, and resolves with its Raft replica. It opens the client port even if the replica cannot serve. */
-export async function startServer(host: Host, settings: KvSettings): Promise<Replica<Store, Write, boolean>> {
+export async function startServer(
+  host: Host,
+  settings: KvSettings,
+  exposure?: Exposure,
+): Promise<Replica<Store, Write, boolean>> {
   const { members, clientPort, raft } = settings;
   demandMember(settings, "host.name", host.name);
   const service = new Service(host, members);
   const machine: MachineDefinition<Store, Write> = {
     ...MACHINE,
     pieceCodec: STORE_PIECES,
-    format: { ...FORMAT, onApplied: (applied) => service.onApplied(applied) },
+    format: {
+      ...FORMAT,
+      onApplied: (applied) => {
+        exposure?.onApplied(applied);
+        service.onApplied(applied);
+      },
+    },
   };
   service.member = await startMember(host, memberSettingsOf(host, settings), machine);
+  exposure?.follow(service.member);
   const admin = new AdminService(host, service.member);
   acceptStreams(host, clientPort, (message, from, reply, drain) => {
     if (isRequest(message)) service.onRequest(message, from, reply);

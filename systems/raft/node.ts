@@ -25,6 +25,7 @@ import type {
   RaftLogChange,
   RaftStateRecord,
   RaftTurnRecord,
+  RaftView,
 } from "../../checkers/raft/record.ts";
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
 import { Applier } from "./applier.ts";
@@ -399,6 +400,12 @@ export class RaftNode {
   /** The number of leader changes that this node has seen, including the first leader that it learned of. */
   get leaderChanges(): number {
     return this.#leaderChanges;
+  }
+
+  /** Returns the core's variables, with the term of each entry after the log's base. */
+  inspect(): RaftView & { readonly terms: number[] } {
+    const { log } = this.#core;
+    return { ...viewOf(this.#core), terms: log.slice(log.baseIndex + 1, log.lastIndex).map(({ term }) => term) };
   }
 
   /** Returns the number of entries in the log, and the total size of their data. */

@@ -1,0 +1,77 @@
+// Tests replicas of a record of CRDTs as you would test your own sync engine: with a ready workload, invariants and
+// `agree`.
+import { crdtMap, crdtRecord, mvRegister, orSet, Replica, rgaList, textCodec } from "seedbed/crdt";
+import { replicas } from "seedbed/workloads";
+
+const items = orSet(textCodec);
+const labels = orSet(textCodec);
+const board = crdtMap(textCodec, labels.store);
+const latest = mvRegister(textCodec);
+const history = rgaList(textCodec);
+const type = crdtRecord({ items, board, latest, history });
+
+const contentOf = (state) => ({
+  items: items.values(state.items.store),
+  board: board.keys(state.board.store).map((key) => [key, labels.values(board.get(state.board.store, key))]),
+  latest: latest.valuesOf(state.latest.store),
+  history: history.read(state.history),
+});
+const countsOf = (clock) => Object.fromEntries(clock.dots().map(({ actor, counter }) => [actor, counter]));
+
+async function participant(host, { peers }) {
+  // With these small limits, even a short run compacts the journal, and repairs a peer with the whole state.
+  const limits = { journalBytesMax: 1024, deltaCountMax: 4, roundBytesMax: 300 };
+  const replica = await Replica.start(host, { type, peers, port: 7900, roundUs: 250_000, ...limits });
+  /** The number of this boot's updates that are acknowledged. */
+  const acknowledged = { [replica.actor]: 0 };
+  host.observe("state", () => ({ seen: countsOf(replica.seen), durable: countsOf(replica.durable), acknowledged }));
+
+  // Replicas that have seen the same updates have the same content, however those updates reached them.
+  function content() {
+    const value = contentOf(replica.state);
+    host.agree?.(JSON.stringify(replica.seen.entries), value);
+    return value;
+  }
+  async function change(field, prepare) {
+    content();
+    const id = await replica.update((state, actor) => {
+      const op = prepare(state[field], actor);
+      return op && { field, op };
+    });
+    if (id !== null) acknowledged[id.actor] = Math.max(acknowledged[id.actor], id.sequence);
+    content();
+  }
+  const label = (key, value) => (state, actor) =>
+    board.update(state.store, key, () => labels.add(state.seen, actor, value));
+  const record = (value) => (state, actor) =>
+    history.insert(state, actor, host.random.below(Math.min(2, history.lengthOf(state)) + 1), [value]);
+  const pick = (...names) => host.random.pick(names);
+  return {
+    edit: (item) => change("items", (state, actor) => items.add(state.seen, actor, item)),
+    remove: (item) => change("items", (state) => items.remove(state.store, item)),
+    update: (key, value) => Promise.all([change("board", label(key, value)), change("history", record(value))]),
+    read: () => content().items,
+    state: content,
+    // These make replicas add and remove the same things concurrently, which the workload's unique items never do.
+    actions: {
+      label: () => change("board", label(pick("a", "b"), pick("x", "y"))),
+      clear: () => change("board", (state) => board.remove(state.store, pick("a", "b"))),
+      overwrite: () => change("latest", (state, actor) => latest.put(state, actor, host.name)),
+    },
+  };
+}
+
+const covers = (counts, other) => Object.entries(other).every(([actor, count]) => (counts[actor] ?? 0) >= count);
+
+export const crdtBasic = replicas({
+  name: "crdt-basic",
+  participant,
+  guarantee: "durable",
+  invariants: {
+    "acknowledged-is-durable": ({ states }) =>
+      Object.values(states).every(({ durable, acknowledged }) => covers(durable, acknowledged)),
+    "durable-is-seen": ({ states }) => Object.values(states).every(({ seen, durable }) => covers(seen, durable)),
+    "durable-stays": ({ states, previous }) =>
+      Object.keys(states).every((name) => covers(states[name].durable, previous[name].durable)),
+  },
+});

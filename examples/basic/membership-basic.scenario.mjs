@@ -1,0 +1,71 @@
+// Tests membership and its replicated map as you would test your own gossip: with a ready workload, invariants and
+// `agree`.
+import { productionOptions, startMembership } from "seedbed/membership";
+import { membership } from "seedbed/workloads";
+
+const KEYS = ["a", "b", "c"];
+// With so few neighbours, even a small cluster must evict them and route through them.
+const NEIGHBOURS_MAX = 3;
+
+async function participant(host) {
+  const options = productionOptions(["n1", "n2"]);
+  const overlay = { ...options.overlay, activeViewMax: NEIGHBOURS_MAX };
+  const node = await startMembership(host, { ...options, overlay, kv: { ...options.kv, journalBytesMax: 1024 } });
+  const alive = () => node.members().filter(({ status }) => status === "alive");
+  const entriesOf = (key) => node.kv.read(key).value.sets.get("entries") ?? [];
+  const acknowledged = [];
+  let count = 0;
+  const unique = () => `${host.name}.${host.boot.id}.${++count}`;
+
+  // A version of a node's record stands for one list of neighbours, and a version of a key for one value.
+  node.gm.onChange(
+    ({ after }) => after && host.agree?.(`${after.node} ${after.epoch}.${after.clock}`, after.activeView),
+  );
+  node.kv.subscribe("", () => {
+    for (const key of KEYS) host.agree?.(`${key} ${JSON.stringify(node.kv.read(key).context.entries)}`, entriesOf(key));
+  });
+  host.observe("state", () => {
+    const { epoch, clock } = node.gm.record(host.name);
+    return { epoch, clock, neighbours: node.overlay.activeView(), entries: KEYS.flatMap(entriesOf), acknowledged };
+  });
+
+  return {
+    view: () => alive().map(({ name }) => name),
+    // After healing, all nodes must have the same map, and know the same tags.
+    state: () => ({ map: KEYS.map(entriesOf), tags: alive().map(({ name, tags }) => [name, tags]) }),
+    // At rest, links have two ends.
+    atRest: () => {
+      const isMutual = (peer) => node.gm.record(peer)?.activeView.includes(host.name);
+      return !node.overlay.activeView().every(isMutual) && "a neighbour does not list this node";
+    },
+    actions: {
+      async add() {
+        const members = [unique()];
+        const { kind } = await node.kv.requestOp(host.random.pick(KEYS), null, [
+          { kind: "add", field: "entries", members },
+        ]);
+        if (kind === "ok") acknowledged.push(...members);
+      },
+      setTags: () => node.setTags({ version: unique() }),
+    },
+  };
+}
+
+const onEveryNode =
+  (holds) =>
+  ({ states, previous }) =>
+    Object.keys(states).every((name) => holds(states[name], previous[name], name));
+
+export const membershipBasic = membership({
+  name: "membership-basic",
+  participant,
+  participants: 5,
+  faults: { also: { participants: ["power-loss"] } },
+  invariants: {
+    "versions-never-fall": onEveryNode((now, before) => (now.epoch - before.epoch || now.clock - before.clock) >= 0),
+    "few-neighbours": onEveryNode(
+      ({ neighbours }, _, name) => neighbours.length <= NEIGHBOURS_MAX && !neighbours.includes(name),
+    ),
+    "acknowledged-stays": onEveryNode(({ entries }, before) => before.acknowledged.every((it) => entries.includes(it))),
+  },
+});
