@@ -152,7 +152,10 @@ async function resolveArgument(argument: string, isAll: boolean): Promise<readon
   const included = matching.filter((each) => each.name === argument || isIncluded(each, isAll));
   if (included.length > 0) return load(included);
   if (!/[*?]/.test(argument))
-    throw unknownScenario({ name: argument, file: null }, [...LISTED, ...BASIC_TESTS].map(({ name }) => name));
+    throw unknownScenario(
+      { name: argument, file: null },
+      [...LISTED, ...BASIC_TESTS].map(({ name }) => name),
+    );
   const hint =
     matching.length === 0
       ? SEE_LIST

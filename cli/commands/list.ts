@@ -23,7 +23,8 @@ export async function listCommand(args: ListArguments): Promise<number> {
     terminal.out(`${JSON.stringify({ scenarios: await scenarios(), ...parts }, null, 2)}\n`);
     return 0;
   }
-  for (const line of listLines({ scenarios: [...LISTED, ...BASIC_TESTS], ...parts }, terminal.style)) terminal.out(`${line}\n`);
+  for (const line of listLines({ scenarios: [...LISTED, ...BASIC_TESTS], ...parts }, terminal.style))
+    terminal.out(`${line}\n`);
   if (terminal.isVerbose)
     terminal.out(`${(await import("../report/scenario.ts")).faultKindLines(terminal).join("\n")}\n`);
   terminal.out(`For a scenario's hosts, targets, settings and checks: ${terminal.command("list kv")}\n`);
