@@ -3,6 +3,7 @@
 import { crdtMap, crdtRecord, mvRegister, orSet, Replica, rgaList, textCodec } from "seedbed/crdt";
 import { replicas } from "seedbed/workloads";
 
+const NODES = ["n1", "n2", "n3"];
 const items = orSet(textCodec);
 const labels = orSet(textCodec);
 const board = crdtMap(textCodec, labels.store);
@@ -22,7 +23,7 @@ async function participant(host, { peers }) {
   // With these small limits, even a short run compacts the journal, and repairs a peer with the whole state.
   const limits = { journalBytesMax: 1024, deltaCountMax: 4, roundBytesMax: 300 };
   const replica = await Replica.start(host, { type, peers, port: 7900, roundUs: 250_000, ...limits });
-  /** The number of this boot's updates that are acknowledged. */
+  /** The number of this boot's last update that was acknowledged with a copy on a peer. */
   const acknowledged = { [replica.actor]: 0 };
   host.observe("state", () => ({ seen: countsOf(replica.seen), durable: countsOf(replica.durable), acknowledged }));
 
@@ -32,13 +33,13 @@ async function participant(host, { peers }) {
     host.agree?.(JSON.stringify(replica.seen.entries), value);
     return value;
   }
-  async function change(field, prepare) {
+  async function change(field, prepare, copies = 1) {
     content();
     const id = await replica.update((state, actor) => {
       const op = prepare(state[field], actor);
       return op && { field, op };
-    });
-    if (id !== null) acknowledged[id.actor] = Math.max(acknowledged[id.actor], id.sequence);
+    }, copies);
+    if (id !== null && copies > 0) acknowledged[id.actor] = Math.max(acknowledged[id.actor], id.sequence);
     content();
   }
   const label = (key, value) => (state, actor) =>
@@ -54,9 +55,9 @@ async function participant(host, { peers }) {
     state: content,
     // These make replicas add and remove the same things concurrently, which the workload's unique items never do.
     actions: {
-      label: () => change("board", label(pick("a", "b"), pick("x", "y"))),
-      clear: () => change("board", (state) => board.remove(state.store, pick("a", "b"))),
-      overwrite: () => change("latest", (state, actor) => latest.put(state, actor, host.name)),
+      label: () => change("board", label(pick("a", "b"), pick("x", "y")), 0),
+      clear: () => change("board", (state) => board.remove(state.store, pick("a", "b")), 0),
+      overwrite: () => change("latest", (state, actor) => latest.put(state, actor, host.name), 0),
     },
   };
 }
@@ -67,9 +68,13 @@ export const crdtBasic = replicas({
   name: "crdt-basic",
   participant,
   guarantee: "durable",
+  faults: { also: { participants: ["wipe", "power-loss"] } },
   invariants: {
-    "acknowledged-is-durable": ({ states }) =>
-      Object.values(states).every(({ durable, acknowledged }) => covers(durable, acknowledged)),
+    "acknowledged-has-copies": ({ states, damaged }) =>
+      Object.entries(states).every(([name, { acknowledged }]) => {
+        const holders = NODES.filter((node) => damaged.includes(node) || covers(states[node].durable, acknowledged));
+        return holders.includes(name) && holders.length >= 2;
+      }),
     "durable-is-seen": ({ states }) => Object.values(states).every(({ seen, durable }) => covers(seen, durable)),
     "durable-stays": ({ states, previous }) =>
       Object.keys(states).every((name) => covers(states[name].durable, previous[name].durable)),

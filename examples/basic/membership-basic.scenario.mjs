@@ -17,10 +17,7 @@ async function participant(host) {
   let count = 0;
   const unique = () => `${host.name}.${host.boot.id}.${++count}`;
 
-  // A version of a node's record stands for one list of neighbours, and a version of a key for one value.
-  node.gm.onChange(
-    ({ after }) => after && host.agree?.(`${after.node} ${after.epoch}.${after.clock}`, after.activeView),
-  );
+  // A version of a key stands for one value.
   node.kv.subscribe("", () => {
     for (const key of KEYS) host.agree?.(`${key} ${JSON.stringify(node.kv.read(key).context.entries)}`, entriesOf(key));
   });
@@ -60,7 +57,7 @@ export const membershipBasic = membership({
   name: "membership-basic",
   participant,
   participants: 5,
-  faults: { also: { participants: ["power-loss"] } },
+  faults: { also: { participants: ["wipe", "power-loss"] } },
   invariants: {
     "versions-never-fall": onEveryNode((now, before) => (now.epoch - before.epoch || now.clock - before.clock) >= 0),
     "few-neighbours": onEveryNode(

@@ -42,6 +42,7 @@ import { benchReports, REPORT_FLAGS } from "./reports.ts";
 import { benchScheduler } from "./scheduler.ts";
 import { benchSearch } from "./search.ts";
 import { benchServe } from "./serve.ts";
+import { benchShortTests } from "./short-tests.ts";
 import { benchShrinking } from "./shrinking.ts";
 import { benchSql } from "./sql.ts";
 import { benchSqlBulk } from "./sql-bulk.ts";
@@ -55,6 +56,7 @@ import { benchWorld } from "./world.ts";
 /** These take their own arguments, so each runs alone, and only when it is named first. */
 const STUDIES = new Map([
   ["search", benchSearch],
+  ["short-tests", benchShortTests],
   ["protocols", benchProtocols],
   ["first-failures", benchFirstFailures],
   ["guest-campaigns", benchGuestCampaigns],

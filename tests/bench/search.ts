@@ -2,8 +2,7 @@
  * `npm run bench -- search COMMIT…`: how soon the default campaigns find catalogued bugs of the core.
  * It takes the 40 bugs whose ids have the lowest SHA-256; tune with `--others` or `--bug ID`. Needs Linux.
  */
-import { execFile, execSync, spawn, spawnSync } from "node:child_process";
-import { createHash } from "node:crypto";
+import { execFile, execSync } from "node:child_process";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -15,6 +14,7 @@ import { UsageError } from "../../runtime/command/errors.ts";
 import type { Bug } from "../../scenarios/bug.ts";
 import { BUGS_BY_SYSTEM, patchPath } from "../../scenarios/bugs.ts";
 import { repository } from "../package/pack.ts";
+import { byHash, SEEDBED, search } from "./timed-search.ts";
 
 const COMMANDS: { readonly [system: string]: readonly string[] } = {
   kv: ["kv"],
@@ -24,7 +24,6 @@ const COMMANDS: { readonly [system: string]: readonly string[] } = {
   stack: ["stack"],
 };
 const HELD_OUT = 40;
-const SEEDBED = ["runtime/boot.mjs", "cli/main.ts"];
 
 export async function benchSearch(args: string[]): Promise<void> {
   const { values, positionals: commits } = parseArgs({
@@ -39,10 +38,9 @@ export async function benchSearch(args: string[]): Promise<void> {
   });
   if (commits.length === 0) throw new UsageError("search needs a commit, such as HEAD");
   const secondsMax = integerOf("--seconds", values.seconds, 1);
-  const hashOf = ({ id }: Bug): string => createHash("sha256").update(id).digest("hex");
   const all = Object.entries(COMMANDS)
     .flatMap(([system, scenarios]) => BUGS_BY_SYSTEM[system]!.map((bug) => ({ bug, scenarios })))
-    .sort((x, y) => (hashOf(x.bug) < hashOf(y.bug) ? -1 : 1));
+    .sort((x, y) => byHash(x.bug, y.bug));
   const chosen = all.filter(({ bug }, i) => values.bug?.includes(bug.id) ?? i >= HELD_OUT === values.others);
 
   const copies = commits.map(copyOf);
@@ -51,7 +49,7 @@ export async function benchSearch(args: string[]): Promise<void> {
     const undos = await Promise.all(copies.map((copy) => plant(copy, bug)));
     for (const base of values.base) {
       // At the same time, so that all commits meet the same load.
-      const found = await Promise.all(copies.map((copy) => search(copy, { bug, scenarios, base, secondsMax })));
+      const found = await Promise.all(copies.map((copy) => search(copy, { id: bug.id, scenarios, base, secondsMax })));
       rows.push(found.map(({ seconds }) => seconds));
       const cells = found.map(({ seconds, what }) => `${seconds?.toFixed(1) ?? "missed"} ${what}`);
       console.log([bug.id, base, ...cells].join("\t"));
@@ -82,14 +80,6 @@ function copyOf(commit: string): string {
   return copy;
 }
 
-type Search = {
-  readonly bug: Bug;
-  readonly scenarios: readonly string[];
-  readonly base: string;
-  readonly secondsMax: number;
-};
-type Found = { readonly seconds: number | null; readonly what: string };
-
 /** Returns a function that removes the bug. */
 async function plant(copy: string, bug: Bug): Promise<() => void> {
   const read = (file: string): string => fs.readFileSync(path.join(copy, file), "utf8");
@@ -102,57 +92,4 @@ async function plant(copy: string, bug: Bug): Promise<() => void> {
   return () => {
     for (const [file, text] of originals) fs.writeFileSync(path.join(copy, file), text);
   };
-}
-
-async function search(copy: string, { bug, scenarios, base, secondsMax }: Search): Promise<Found> {
-  const flags = "--seeds unlimited --time-limit 1h --bail --no-shrink --workers 1 --out out".split(" ");
-  const command = [...SEEDBED, "campaign", ...scenarios, ...flags, "--base", `${base}-${bug.id}`];
-  // The shell outlives the campaign, and so keeps the processor time of all its processes.
-  const script = '"$@" >/dev/null 2>&1; echo $?; read line';
-  const shell = spawn("sh", ["-c", script, "sh", process.execPath, ...command], { cwd: copy });
-  let [exitCode, seconds] = ["", 0];
-  shell.stdout.on("data", (data) => (exitCode += data));
-  for (let hasEnded = false; !hasEnded && seconds < secondsMax; await sleep(250)) {
-    hasEnded = exitCode !== "";
-    seconds = Math.max(
-      seconds,
-      treeOf(shell.pid!).reduce((sum, each) => sum + each.seconds, 0),
-    );
-  }
-  spawnSync("sh", [
-    "-c",
-    `kill -9 ${treeOf(shell.pid!)
-      .map(({ pid }) => pid)
-      .join(" ")}`,
-  ]);
-  if (!fs.existsSync(path.join(copy, "out/results.jsonl"))) {
-    const why = exitCode === "" ? `did not start in ${secondsMax} s` : `exited with ${exitCode.trim()}`;
-    throw new Error(`${bug.id}: the campaign ${why}, and has no results`);
-  }
-  const lines = fs.readFileSync(path.join(copy, "out/results.jsonl"), "utf8").trim().split("\n");
-  const failed = lines.find((line) => line.includes('"verdict":"failed"'));
-  const property = failed === undefined ? "" : JSON.parse(failed.slice(failed.indexOf("{"))).properties[0]?.name;
-  fs.rmSync(path.join(copy, "out"), { recursive: true, force: true, maxRetries: 5 });
-  const isFound = failed !== undefined && seconds < secondsMax;
-  return { seconds: isFound ? seconds : null, what: `(${lines.length} runs) ${property}` };
-}
-
-/** A process and its descendants. `seconds` is user and system time, with that of children that have ended. */
-function treeOf(root: number): { readonly pid: number; readonly seconds: number }[] {
-  const processes = fs.readdirSync("/proc").flatMap((name) => {
-    try {
-      const fields = fs
-        .readFileSync(`/proc/${Number(name)}/stat`, "utf8")
-        .split(") ")
-        .at(-1)!
-        .split(" ")
-        .map(Number);
-      return { pid: Number(name), parent: fields[1], seconds: fields.slice(11, 15).reduce((x, y) => x + y) / 100 };
-    } catch {
-      return []; // not a process, or one that has just ended
-    }
-  });
-  const tree = processes.filter(({ pid }) => pid === root);
-  for (const { pid } of tree) tree.push(...processes.filter(({ parent }) => parent === pid));
-  return tree;
 }
