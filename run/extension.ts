@@ -114,8 +114,6 @@ export type Findings = {
   readonly undecided?: Undecided | undefined;
   /** Sentences that are added to the reason if the run fails or is unknown. */
   readonly notes?: readonly string[];
-  /** The `unless` keys of entries in the scenario's `leftOut` that this run has tested after all. */
-  readonly covered?: readonly string[];
   /**
    * For each property that blames certain calls: one list per call, with the add-ons and APIs that the simulator
    * refused during it.
@@ -143,7 +141,6 @@ export function findingsOf(run: Run): Required<Findings> {
     idle: Object.assign({}, ...all.map(({ idle }) => idle)),
     undecided: all.find(({ undecided }) => undecided !== undefined)?.undecided,
     notes: all.flatMap(({ notes = [] }) => notes),
-    covered: all.flatMap(({ covered = [] }) => covered),
     refusalsInBlamed: Object.assign({}, ...all.map(({ refusalsInBlamed }) => refusalsInBlamed)),
   };
 }

@@ -8,6 +8,7 @@ import type { Control } from "../sim/control.ts";
 import type { Host, Program } from "../sim/host.ts";
 import { isGiven } from "./definition/optional-parts.ts";
 import type { Extension, Rank } from "./extension.ts";
+import type { Goal } from "./goals/goal.ts";
 import { mergeWatches } from "./merge-watches.ts";
 import type {
   Check,
@@ -35,6 +36,8 @@ export type ScenarioExtension<S extends SettingsSpec = SettingsSpec, State = unk
   /** The names of the fault targets that the extension's watch provides. */
   readonly targets?: readonly string[];
   readonly checks?: readonly Check[];
+  /** The situations of this feature that a campaign should reach. They follow the scenario's own goals. */
+  readonly goals?: readonly Goal[];
   /**
    * Creates the state of one run, if the scenario's own functions need it too. They get it from `stateOf`. Any other
    * state belongs into the local variables of `start`.
@@ -124,7 +127,7 @@ export function extended(
   given: readonly ScenarioExtension<never>[],
 ): ScenarioDefinition {
   const extensions = given as readonly ScenarioExtension[];
-  const { settings, faults, targets = [], checks = [] } = definition;
+  const { settings, faults, targets = [], checks = [], goals = [] } = definition;
   const having = (part: keyof ScenarioExtension): ScenarioExtension[] => extensions.filter((each) => part in each);
   const episodes = (values: Settings): FaultChains => {
     const added = having("episodes").map((each) => isOn(each, values) && each.episodes!(values));
@@ -137,6 +140,7 @@ export function extended(
     ...(having("episodes").length > 0 && { faults: { ...faults, episodes } }),
     ...(having("targets").length > 0 && { targets: targets.concat(extensions.flatMap((it) => it.targets ?? [])) }),
     ...(having("checks").length > 0 && { checks: checks.concat(extensions.flatMap((it) => it.checks ?? [])) }),
+    ...(having("goals").length > 0 && { goals: goals.concat(extensions.flatMap((it) => it.goals ?? [])) }),
     ...(having("start").length > 0 && starting(definition, having("start"))),
   };
 }

@@ -3,6 +3,7 @@
  *
  * The seed determines the settings, the operations and the faults in advance. See docs/simulation/scenarios.md.
  */
+import type { Goal } from "./goals/goal.ts";
 import type { Mismatch } from "../checkers/differences.ts";
 import type { HistoryEvent, PlainJson } from "../checkers/history.ts";
 import type { Verdict } from "../checkers/verdict.ts";
@@ -442,6 +443,8 @@ export type Scenario<S extends SettingsSpec = SettingsSpec> = {
    * (docs/simulation/scenarios.md). Default: none.
    */
   readonly covers?: readonly Combination[];
+  /** @internal The situations that a campaign seeks, besides those of `covers`, `leftOut` and the settings. */
+  readonly goals?: readonly Goal[];
 };
 
 type Optional = "client" | "operations" | "checks";

@@ -1,9 +1,12 @@
 /**
  * Defines the run classes of ready workloads, such as small, full and long runs (run/definition/run-class.ts), and the
- * classes and settings of the first runs of every campaign.
+ * goals that all of them have for the first runs of a campaign.
  */
 import type { RunClass } from "../run/definition/run-class.ts";
-import { COMMON_SETTINGS, type Setting, type SettingsSpec } from "../run/settings.ts";
+import type { Goal } from "../run/goals/goal.ts";
+import { hasChecked } from "../run/goals/reached.ts";
+import { COMMON_SETTINGS, type Combination, type Setting, type SettingsSpec } from "../run/settings.ts";
+import { CALLS_SUCCEED } from "../run/workload-names.ts";
 import type { RunSizes } from "./load.ts";
 
 /**
@@ -32,55 +35,53 @@ export function classesOf({ small, medium, full }: RunSizes, bulkSize: number | 
   ];
 }
 
-/** One of the first runs of every campaign. `run` is the number at the end of its seed, as in "base/2". */
-type FirstRun = { readonly run: number; readonly class?: string; readonly settings?: RunClass["settings"] };
-
-const CALM = { hasFaults: false, healing: "all" };
-
 /**
- * The classes and settings of a campaign's first runs. Small runs come first, because their failures are quick to find
- * and easy to read. Only a run without faults can treat every error or hang as a failure, and a short campaign would
- * often draw no such run. So four of the first 20 runs have no faults, each with a different kind of concurrency. The
- * first of those four has no bursts of calls, which would excuse a timeout. Run 30 has `hasBulk` (thousands of calls at
- * once), which fewer than one seed in a hundred may draw.
+ * Returns the goals that give a campaign's first runs their classes. Small runs come first, because their failures are
+ * quick to find and easy to read. Only a run without faults can treat every error or hang as a failure, and a short
+ * campaign would often draw no such run. So four of the first 20 runs have no faults, each with a different kind of
+ * concurrency. The first of those four has no bursts of calls, which would excuse a timeout.
  */
-const FIRST_RUNS: readonly FirstRun[] = [
-  { run: 0, class: "small", settings: { startsOnDemand: false } },
-  { run: 1, class: "small", settings: { startsOnDemand: true } },
-  {
-    run: 2,
-    class: "medium",
-    settings: { ...CALM, hasBursts: false, isOpenLoop: false, hasVolleys: true, startsOnDemand: false },
-  },
-  { run: 3, class: "small" },
-  { run: 4, class: "small" },
-  { run: 5, class: "medium" },
-  { run: 6, class: "small" },
-  { run: 7, class: "medium", settings: { ...CALM, hasBursts: true, hasOneWriter: false, startsOnDemand: true } },
-  { run: 8, class: "small" },
-  { run: 9, class: "full" },
-  { run: 12, class: "full", settings: { ...CALM, hasBursts: true, isOpenLoop: true } },
-  { run: 14, class: "unreliable" },
-  { run: 17, settings: { ...CALM, hasUnreliableNetwork: false, startsOnDemand: true } },
-  { run: 30, class: "bulk" },
-];
-
-/**
- * Returns the workload's settings with `hasFaults` and `hasUnreliableNetwork` added. The values that `FIRST_RUNS` fixes
- * for a setting are copied into that setting's `inRuns`.
- */
-export function withClassSettings(classes: readonly RunClass[], sizes: RunSizes, settings: SettingsSpec): SettingsSpec {
-  const { hasFaults } = COMMON_SETTINGS;
-  const all = { hasFaults, ...settings, hasUnreliableNetwork: unreliableSetting(sizes, settings) };
-  const fixedIn = (first: FirstRun): RunClass["settings"] => ({
-    ...classes.find(({ name }) => name === first.class)?.settings,
-    ...first.settings,
+export function classGoals(classes: readonly RunClass[], spec: SettingsSpec): Goal[] {
+  const listed = (values: RunClass["settings"] = {}): Combination =>
+    Object.fromEntries(Object.entries(values).flatMap(([name, value]) => (name in spec ? [[name, [value]]] : [])));
+  const ofClass = (name: string): Combination => listed(classes.find((each) => each.name === name)?.settings);
+  const calm = (run: number, settings: RunClass["settings"], prefers: Combination): Goal => ({
+    settings: listed({ hasFaults: false, ...settings }),
+    prefers: { healing: ["all"], ...prefers },
+    fromRuns: [run],
+    addedFromSeeds: run + 1,
   });
-  const withFirstRuns = ([name, setting]: [string, Setting]): [string, Setting] => {
-    const values = FIRST_RUNS.flatMap((first) => (name in fixedIn(first) ? [[first.run, fixedIn(first)[name]]] : []));
-    return [name, values.length === 0 ? setting : ({ ...setting, inRuns: Object.fromEntries(values) } as Setting)];
-  };
-  return Object.fromEntries(Object.entries<Setting>(all).map(withFirstRuns));
+  const joining = (settings: Combination, ...fromRuns: number[]): Goal => ({
+    settings,
+    fromRuns,
+    sharesRun: true,
+    importance: "minor",
+  });
+  const orderly = { hasBursts: false, isOpenLoop: false };
+  return [
+    {
+      what: "errors and hangs without faults (more seeds, or --set hasFaults=false)",
+      ...calm(2, {}, { ...ofClass("medium"), ...listed({ ...orderly, hasVolleys: true, startsOnDemand: false }) }),
+      reachedBy: (_run, facts) => hasChecked(facts, CALLS_SUCCEED),
+      addedFromSeeds: 0,
+    },
+    { ...calm(2, orderly, {}), sharesRun: true },
+    calm(7, { hasBursts: true }, { ...ofClass("medium"), hasOneWriter: [false], startsOnDemand: [true] }),
+    calm(12, { hasBursts: true, isOpenLoop: true }, ofClass("full")),
+    { settings: ofClass("unreliable"), fromRuns: [14] },
+    calm(17, {}, { hasUnreliableNetwork: [false], startsOnDemand: [true] }),
+    joining(ofClass("small"), 0, 1, 2, 3, 4, 6, 8),
+    joining(ofClass("medium"), 5),
+    joining(ofClass("full"), 9),
+    joining({ startsOnDemand: [false] }, 0),
+    joining({ startsOnDemand: [true] }, 1),
+  ];
+}
+
+/** Returns the workload's settings with `hasFaults` and `hasUnreliableNetwork` added. */
+export function withClassSettings(sizes: RunSizes, settings: SettingsSpec): SettingsSpec {
+  const { hasFaults } = COMMON_SETTINGS;
+  return { hasFaults, ...settings, hasUnreliableNetwork: unreliableSetting(sizes, settings) };
 }
 
 /** Declares `hasUnreliableNetwork`: a short run with overlapping calls, whose only faults are late or lost messages. */

@@ -38,7 +38,6 @@ const hasJointCrashes: Setting = {
   truePerMillion: 250_000,
   inOlderRepros: false,
   inProfile: false,
-  inRuns: { 1: true, 4: true, 8: true },
   // Even an empty `requires` makes this setting a feature, so the seed cannot enable it in a run with a given plan.
   requires: {},
   about: "the servers and all participants crash together",
@@ -46,6 +45,7 @@ const hasJointCrashes: Setting = {
 
 export const jointCrashes: ScenarioExtension = {
   settings: { hasJointCrashes },
+  goals: [{ importance: "guarantee", settings: { hasJointCrashes: [true], hasFaults: [true] }, fromRuns: [1, 4, 8] }],
   isOn: (settings) => settings["hasJointCrashes"] === true,
   patterns: [
     {

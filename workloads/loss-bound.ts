@@ -6,10 +6,10 @@ import type { ScenarioContext } from "../run/scenario.ts";
 import type { Control } from "../sim/control.ts";
 import { DEFAULT_DISK_OPTIONS } from "../sim/disk/options.ts";
 import { mayAffect, withAftermath } from "./holder-watch.ts";
-import type { LeftOut } from "./stress.ts";
+import type { Goal } from "../run/goals/goal.ts";
 
 /** Reports durability as untested if a program writes to disk, but the test makes no claim of durability. */
-export const NO_DURABILITY: LeftOut[number] = {
+export const NO_DURABILITY: Goal = {
   what: 'durability (durableAfterUs, or guarantee: "durable")',
   applies: ({ hosts }) => hosts.some(({ disk }) => disk.hasWritten),
 };

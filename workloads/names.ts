@@ -62,11 +62,11 @@ export function naming(preposition: string, name: Name): string {
 export function withNames(noun: string, definition: Names, parts: Parts<never>["scenario"]): typeof parts {
   if (definition?.names === undefined) return parts;
   const what = `a second ${noun} (more seeds, or --set hasTwoNames=true)`;
-  const leftOut = [...(parts.leftOut ?? []), { what, unless: "hasTwoNames" }];
+  const goals = [...(parts.goals ?? []), { what, settings: { hasTwoNames: [true] }, sharesRun: true, fromRuns: [1] }];
   const hasTwoNames = { kind: "boolean", inOlderRepros: false, about: `the run uses a second ${noun}` } as const;
   return {
     ...parts,
-    leftOut,
+    goals,
     settings: { ...parts.settings, hasTwoNames },
     operations: (random, context) => {
       const names = namesIn(definition, context);

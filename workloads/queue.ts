@@ -9,7 +9,7 @@ import { childFunctions } from "../runtime/guest-bridge/child-functions.ts";
 import type { Host } from "../sim/host.ts";
 import { assemble, stepsOf } from "./assemble.ts";
 import { type Definition, hasServers, WITHIN_US } from "./definition.ts";
-import { jobKills, NO_JOB_KILL, workFor } from "./job-kills.ts";
+import { jobKills, JOB_KILL, workFor } from "./job-kills.ts";
 import { type Event, Jobs } from "./jobs.ts";
 import { loadOf, spread } from "./load.ts";
 import { argumentOf, keyOf, NAME_FIELDS, type Name, type Names, nameOf, namesIn, naming, withNames } from "./names.ts";
@@ -151,9 +151,11 @@ export function queue(definition: QueueDefinition): Scenario {
         ...(hasServers(definition ?? {}) && definition.participants === undefined && { clients: WORKERS }),
         hasBacklog: BACKLOG,
       },
-      leftOut: [
-        ...(hasHangingJobs ? [] : [{ what: "a job handler that hangs (hasHangingJobs: true)" }]),
-        ...(guarantee === "exactly-once" ? [] : [NO_JOB_KILL]),
+      goals: [
+        ...(hasHangingJobs
+          ? []
+          : [{ what: "a job handler that hangs (hasHangingJobs: true)", importance: "minor" } as const]),
+        ...(guarantee === "exactly-once" ? [] : [JOB_KILL]),
       ],
       operations: (random, context) => {
         const planned = spread(JOBS, (_, id) => ({ f: "enqueue", value: `j${id}` }))(random, context);

@@ -1,9 +1,9 @@
 /**
  * Chooses the seeds that a campaign adds to the requested seeds. `run --seed` can repeat each of them.
  *
- * Covering seeds: a seed determines its settings, so the campaign knows in advance which wanted settings its first
- * seeds lack. It begins with those of `<base>/cover/0`, `<base>/cover/1` and so on that have them. These are ordinary
- * runs of the plan.
+ * Covering seeds: the number at the end of a seed selects its goals (run/goals/first-runs.ts). If a campaign's seeds are
+ * too few for a goal that it must have, or are not numbered, it begins with `<base>/cover/N`, where N is the number of
+ * that goal's run. These are ordinary runs of the plan.
  *
  * Added seeds: a scenario with generated faults does not pass unless some fault had an effect. If none did in its
  * counted seeds, the campaign adds `<base>/added/0`, `<base>/added/1` and so on. It runs them one at a time, after all
@@ -17,13 +17,9 @@ import type { RunInput } from "../../run/result.ts";
 import type { Given } from "../../run/definition/features.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { ScenarioError } from "../../run/definition/scenario-error.ts";
-import {
-  type Combination,
-  coveredSettings,
-  resolveSettings,
-  type SettingValue,
-  settingsSpec,
-} from "../../run/settings.ts";
+import { firstRunsOf, pickedValues } from "../../run/goals/first-runs.ts";
+import { type Goal, hasSettings } from "../../run/goals/goal.ts";
+import { type Combination, resolveSettings, settingsSpec } from "../../run/settings.ts";
 import { UsageError } from "../../runtime/command/errors.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { RunLine } from "../store/run-line.ts";
@@ -31,7 +27,6 @@ import { numberedSeeds, type PlannedRun, type RunPlan, type RunSelection, type S
 import { isInShard, shardNumber } from "./shard.ts";
 import { canRunWithoutFaults } from "../without-faults.ts";
 import { forPlans } from "./chosen-kinds.ts";
-import { CALLS_SUCCEED } from "../../run/workload-names.ts";
 
 /**
  * Maximum number of seeds added per scenario to get a fault with an effect. If half of its runs have no fault, one
@@ -40,33 +35,8 @@ import { CALLS_SUCCEED } from "../../run/workload-names.ts";
 export const ADDED_SEEDS_MAX: number = 20;
 /** Upper bound on the numbers of added seeds. It is more than all shards of any campaign can add together. */
 const NUMBERS_MAX = 100_000_000;
-/**
- * A setting's value counts as covered only if one of this many first seeds has it, since a time limit may skip the
- * rest.
- */
-const EARLY_SEEDS = 20;
-/**
- * A combination in a scenario's `covers` must occur within this many first seeds, so that a one-minute campaign has it.
- */
-const EARLIEST_SEEDS = 4;
-/** Minimum number of seeds for which runs are added for `covers`. They would dominate a shorter campaign. */
-const COVERING_SEEDS_MIN = 8;
-/**
- * Maximum number of seeds examined to find one with a wanted setting. It suffices for a value that one seed in 100
- * draws.
- */
-const CANDIDATES_MAX = 1_000;
-/**
- * Maximum number of seeds examined to find a combination of settings from `covers`, which may be ten times rarer than a
- * single value.
- */
-const COMBINATION_CANDIDATES_MAX = 10_000;
-
-/** The settings that distinguish the different kinds of runs without faults. */
-const FAULT_FREE_SETTINGS = ["hasFaults", "healing", "hasBursts", "isOpenLoop"];
-
-/** Settings that one of the first `seedsMax` runs of a campaign should have together. */
-type CoverageGoal = { readonly settings: Combination; readonly seedsMax: number };
+/** The number of first seeds in which a goal's settings count, since a time limit may skip the rest. */
+const EARLY_SEEDS = 60;
 
 export type Covering = {
   /** The scenario's requested seeds, as far as they are known before the campaign starts. */
@@ -82,77 +52,36 @@ export type Covering = {
 };
 
 /**
- * Returns the combinations of settings that a campaign's first seeds should have. A range of seeds is meant to be
- * exact, so it gets only the runs without faults, and its summary merely names the values that it lacks.
+ * Returns extra runs for the goals with `addedFromSeeds` whose settings no early seed has, and `--set` does not fix. A
+ * range of seeds is meant to be exact, so it gets only the runs without faults.
  */
-function goalsOf(scenario: Scenario, covering: Covering): CoverageGoal[] {
-  const early = (settings: Combination): CoverageGoal => ({ settings, seedsMax: EARLY_SEEDS });
-  const faultFree = faultFreeGoals(scenario, covering).map(early);
-  if (covering.isRange) return faultFree;
-  const ofValues = coveredSettings(scenario).flatMap(({ name, values }) =>
-    values.map((value) => ({ [name]: [value] })),
-  );
-  const covers = covering.seeds.length >= COVERING_SEEDS_MIN ? (scenario.covers ?? []) : [];
-  const declared = covers.map((settings) => ({ settings, seedsMax: EARLIEST_SEEDS }));
-  return [...ofValues.map(early), ...faultFree, ...declared];
-}
-
-/**
- * Returns the combinations of settings for the fault-free runs that every campaign of a ready workload should have. A
- * setting's `inRuns` fixes its value in certain numbered runs (seed `B/3` is run 3), but arbitrary seeds may have no
- * such numbers. The result has the combinations that seeds numbered from 0 would get in a campaign of this size, and
- * always that of the first fault-free run.
- */
-function faultFreeGoals(scenario: Scenario, { seeds, fixed }: Covering): Combination[] {
-  const checksCalls = scenario.leftOut?.some(({ unless }) => unless === CALLS_SUCCEED);
-  if (!checksCalls || !canRunWithoutFaults(scenario)) return [];
-  const spec = settingsSpec(scenario);
-  const inRuns = (name: string): { readonly [run: number]: SettingValue } => {
-    const setting = spec[name];
-    return (setting?.kind !== "integer" && fixed[name] === undefined && setting?.inRuns) || {};
-  };
-  const numbers = Object.entries(inRuns("hasFaults")).flatMap(([number, value]) => (value ? [] : Number(number)));
-  const goals = numbers
-    .filter((number, i) => i === 0 || number < seeds.length)
-    .map((number) => {
-      const names = FAULT_FREE_SETTINGS.filter((name) => inRuns(name)[number] !== undefined);
-      return Object.fromEntries(names.map((name) => [name, [inRuns(name)[number]!]]));
-    });
-  return [{ hasFaults: [false] }, ...goals];
-}
-
-/** Returns extra runs whose seeds draw the wanted settings that no early seed has and that `--set` does not fix. */
 export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[] {
-  const { seeds, prefix, fixed, given, inputOf } = covering;
-  const isFree = ({ settings }: CoverageGoal): boolean =>
-    Object.keys(settings).every((name) => fixed[name] === undefined);
-  requireCoveredSettings(entry.scenario);
-  const open = new Set(goalsOf(entry.scenario, covering).filter(isFree));
-  const fulfil = (seed: string, position = 0): boolean => {
-    const settings = resolveSettings(entry.scenario, seed, fixed, given);
-    const isMet = (goal: CoverageGoal): boolean =>
-      position < goal.seedsMax &&
-      Object.entries(goal.settings).every(([name, values]) => values.includes(settings[name]!));
-    const met = [...open].filter(isMet);
+  const { seeds, prefix, isRange, fixed, given, inputOf } = covering;
+  const { scenario } = entry;
+  requireCoveredSettings(scenario);
+  const first = [...firstRunsOf(scenario, settingsSpec(scenario))].sort(([x], [y]) => x - y);
+  const isDue = ({ settings = {}, addedFromSeeds = Infinity }: Goal): boolean =>
+    seeds.length >= addedFromSeeds &&
+    Object.keys(settings).every((name) => fixed[name] === undefined) &&
+    (settings["hasFaults"]?.includes(true) === false ? canRunWithoutFaults(scenario) : !isRange);
+  const open = new Set(first.flatMap(([, { goals }]) => goals.filter(isDue)));
+  const fulfil = (seed: string): boolean => {
+    const settings = resolveSettings(scenario, seed, fixed, given);
+    const met = [...open].filter((goal) => hasSettings(goal.settings!, settings));
     for (const goal of met) open.delete(goal);
     return met.length > 0;
   };
-  for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i), i);
+  for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i));
   const runs: PlannedRun[] = [];
-  // Insist on `covers` only if no settings or fault kinds were given, since those may rule a combination out on
-  // purpose.
-  const isUnrestricted = given === "nothing" && Object.keys(fixed).length === 0;
-  const firstUnmet = (): CoverageGoal | undefined =>
-    isUnrestricted ? [...open].find(({ settings }) => entry.scenario.covers?.includes(settings)) : undefined;
-  for (let i = 0; open.size > 0 && i < (firstUnmet() ? COMBINATION_CANDIDATES_MAX : CANDIDATES_MAX); i++) {
-    const seed = `${prefix}/cover/${i}`;
-    if (fulfil(seed)) runs.push({ entry, input: inputOf(entry, seed), origin: "covering" });
+  for (const [number, { goals }] of first) {
+    const seed = `${prefix}/cover/${number}`;
+    if (goals.some((goal) => open.has(goal)) && fulfil(seed))
+      runs.push({ entry, input: inputOf(entry, seed), origin: "covering" });
   }
-  const unmet = firstUnmet();
-  if (unmet !== undefined) {
-    const what = `none of ${COMBINATION_CANDIDATES_MAX} seeds has ${JSON.stringify(unmet.settings)}`;
-    covering.notify(`scenario ${entry.scenario.name}: covers: ${what}, so no run was added for it.`);
-  }
+  const isPlaced = (wanted: Combination): boolean =>
+    first.some(([, { settings }]) => hasSettings(wanted, pickedValues(settings, "")));
+  for (const each of (scenario.covers ?? []).filter((wanted) => !isPlaced(wanted)))
+    covering.notify(`scenario ${scenario.name}: covers: no seed can have ${JSON.stringify(each)}, so no run has it.`);
   return runs;
 }
 

@@ -14,20 +14,22 @@ type Requirement = readonly [setting: string, values: readonly SettingValue[]];
 
 /**
  * Changes the drawn `settings` so that each feature (a Boolean setting with `requires`) that stays on has the values it
- * requires. Fixed features are handled first, then the others in the order of `spec`. Returns a message if fixed
- * settings contradict each other, or else null.
+ * requires. Fixed features are handled first, then those that a goal has `chosen`, then the others in the order of
+ * `spec`. Returns a message if fixed settings contradict each other, or else null.
  */
 export function fitFeatures(
   settings: { [name: string]: SettingValue },
   spec: SettingsSpec,
   isFixed: (name: string) => boolean,
   given: Given,
+  chosen: { readonly [name: string]: SettingValue } = {},
 ): string | null {
+  const rankOf = (name: string): number => (isFixed(name) ? 2 : Number(name in chosen));
   const features = Object.entries(spec)
     .flatMap(([name, it]) =>
       it.kind === "boolean" && it.requires ? [[name, Object.entries(it.requires)] as const] : [],
     )
-    .sort(([x], [y]) => Number(isFixed(y)) - Number(isFixed(x)));
+    .sort(([x], [y]) => rankOf(y) - rankOf(x));
   const settled = new Set(Object.keys(spec).filter(isFixed));
   const fitted: Requirement[][] = [];
   for (const [position, [name, own]] of features.entries()) {
@@ -36,7 +38,7 @@ export function fitFeatures(
     const ofVariants = fitted.filter((earlier) => requiresFeature(earlier, name)).flat();
     const requires = own.filter((requirement) => !ofVariants.some((other) => contradicts(requirement, other)));
     const unmet = requires.filter(([other, values]) => !values.includes(settings[other]!));
-    const conflicts = unmet.filter(([other]) => settled.has(other));
+    const conflicts = unmet.filter(([other]) => settled.has(other) || (other in chosen && !settled.has(name)));
     // Turn a randomly enabled feature off if it conflicts, or if a plan is given. That plan may name a host that the
     // feature leaves idle, or a fault that it does not survive.
     if (!settled.has(name) && (given !== "nothing" || conflicts.length > 0)) {

@@ -132,6 +132,7 @@ const scenarioSchema = z.strictObject({
   aimsFaults: z.boolean().optional(),
   drawsIndependently: z.union([z.boolean(), text], "expected true, false or the name").optional(),
   covers: z.array(z.record(text, choices.min(1))).optional(),
+  goals: z.array(z.looseObject({})).optional(),
 });
 
 type Shape = z.infer<typeof scenarioSchema>;

@@ -6,8 +6,9 @@
 import type { Profile } from "../../nemesis/draw/fitted/profile.ts";
 import { Random } from "../../sim/random.ts";
 import type { RunClass } from "../definition/run-class.ts";
+import { chosenSettings } from "../goals/first-runs.ts";
 import type { Scenario } from "../scenario.ts";
-import { canDraw, drawnSetting, type SettingValue, settingsOfRun, settingsSpec } from "../settings.ts";
+import { canDraw, drawnSetting, type SettingValue, settingsSpec } from "../settings.ts";
 import { longerChaosOf } from "./longer-chaos.ts";
 import { costOf, meanLoad, sizesOf } from "./sizes.ts";
 
@@ -32,7 +33,8 @@ export function classOf(scenario: Scenario, profile: Profile, seed: string, fixe
   const allowed = ranked(new Random(seed, "class"), candidatesOf(scenario, profile, seed)).filter(agreesWith(fixed));
   // Prefer a class that keeps the seed's own `hasFaults`. A campaign selects its fault-free seeds by that setting,
   // before it has the profile that is needed to draw a class.
-  const wanted = { hasFaults: drawnSetting(scenario, seed, "hasFaults"), ...settingsOfRun(scenario, seed), ...fixed };
+  const chosen = chosenSettings(scenario, settingsSpec(scenario), seed);
+  const wanted = { hasFaults: drawnSetting(scenario, seed, "hasFaults"), ...chosen, ...fixed };
   return allowed.find(agreesWith(wanted)) ?? allowed[0];
 }
 

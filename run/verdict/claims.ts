@@ -9,11 +9,6 @@ import type { Scenario } from "../scenario.ts";
 import { summarizeStack, withErrors } from "./errors.ts";
 import { errorKind } from "./text-kinds.ts";
 
-/**
- * A value for `unless` in a scenario's `leftOut`. The entry counts as tested in a run that calls `always` or `agree`.
- */
-export const ASSERTIONS = "own-assertions";
-
 export const UNCAUGHT_PROPERTY = "no-uncaught-error";
 const OTHER_ERRORS_SHOWN = 3;
 

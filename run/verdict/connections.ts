@@ -2,12 +2,6 @@
 import type { Control } from "../../sim/control.ts";
 import type { Unanswered } from "../../sim/net/contacts.ts";
 
-/**
- * A value for `unless` in a scenario's `leftOut`. The entry counts as tested in a run that does not pass and ends with
- * a half-open connection.
- */
-export const HALF_OPEN = "half-open";
-
 /** The prefix of each note about a port that never replied. */
 export const UNANSWERED = "no operation succeeded, and ";
 

@@ -7,30 +7,27 @@ import { countsOf } from "../../checkers/values.ts";
 import { writesOf, writeTest } from "../../checkers/writes.ts";
 import { type FaultKind, familyOf } from "../../nemesis/kinds/registry.ts";
 import type { CallRecord } from "../clients/call-records.ts";
-import { lacksOf, isGiven } from "../definition/optional-parts.ts";
+import { isGiven } from "../definition/optional-parts.ts";
 import type { Findings } from "../extension.ts";
 import { LEAK_PROPERTY } from "../leaks.ts";
 import type { Counts, FaultCounts, FaultWindow, Happened, OperationRow, RunResult, Tested } from "../result.ts";
-import { MINORITY_DOWN } from "../minority.ts";
 import { coveredSettings } from "../settings.ts";
-import { TORN_APPENDS } from "../power-loss/torn-appends.ts";
 import type { Run } from "../run.ts";
 import { readData } from "./read-data.ts";
 import { countErrors, errorRows, thrownErrors } from "./error-rows.ts";
 import { ERROR_LENGTH_MAX } from "./text-kinds.ts";
 import { allKindsOf } from "../../nemesis/reach.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
-import { HALF_OPEN, halfOpenNotes } from "./connections.ts";
+import { unreachedGoals } from "../goals/reached.ts";
 import { denialNotes } from "./denials.ts";
 import { acceptsGap, readTest } from "../definition/floors.ts";
 import type { HistoryEvent } from "../../checkers/history.ts";
 import { AGREE } from "../../sim/agreement.ts";
 import type { Exit } from "../../sim/control.ts";
 import { addedCallRecords } from "../extension.ts";
-import { ASSERTIONS } from "./claims.ts";
 import type { Decision } from "./decide.ts";
 
-type Facts = Decision & {
+export type Facts = Decision & {
   readonly windows: readonly FaultWindow[];
   readonly findings: Required<Findings>;
   readonly history: readonly HistoryEvent[];
@@ -70,7 +67,9 @@ export function testedPartsOf(run: Run, facts: Facts): TestedParts {
   const isHeld = facts.verdict === "held" && (run.options.soleProperty ?? null) === null;
   const writes = isHeld ? writesOf(facts.history, floors?.writes) : null;
   const searched = (): Happened =>
-    script?.search === false ? {} : { ...monitorActivity(run, facts), ...faultReach(run), ...leftOutParts(run, facts) };
+    script?.search === false
+      ? {}
+      : { ...monitorActivity(run, facts), ...faultReach(run), ...unreachedGoals(run, facts) };
   const isRefused = facts.findings.undecided !== undefined && facts.verdict === "unknown";
   const happened: Happened = isRefused ? { wasRefused: true } : withIdle(searched(), facts.findings.idle);
   return {
@@ -226,33 +225,6 @@ function testedLittle({ scenario, context }: Run, facts: Facts, loops: ReadonlyM
   ].filter((reason) => typeof reason === "string");
   const errors = loops.size > 0 && { errors: Object.fromEntries(loops) };
   return reasons.length === 0 ? {} : { untested: { reasons, isStrict: floors?.mustTest === true, ...errors } };
-}
-
-function leftOutParts(run: Run, { verdicts, counts, findings }: Facts): Happened {
-  const { scenario, control, context, keptDown, watch } = run;
-  const leftOut: NonNullable<Run["scenario"]["leftOut"]> = [
-    ...(scenario.leftOut ?? lacksOf(scenario)),
-    ...[...control.world.properties.leftOut].map((what) => ({ what })),
-  ];
-  if (leftOut.length === 0) return {};
-  const { properties } = control.world;
-  const isTested = (unless: string): boolean =>
-    unless === HALF_OPEN
-      ? verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0
-      : context.settings[unless] === true ||
-        (counts[unless] ?? 0) > 0 ||
-        (unless === ASSERTIONS && (properties.hasAssertions || properties.agreement.compared > 0)) ||
-        (unless === MINORITY_DOWN && keptDown !== null) ||
-        (unless === TORN_APPENDS && control.hosts.some(({ disk }) => disk.losses.tornAppends > 0)) ||
-        watch.eventually?.some(({ name, applies }) => name === unless && applies?.()) ||
-        verdicts.some(({ name, verdict }) => name === unless && verdict.operations > 0);
-  const untested = leftOut.filter(({ unless = "" }) => !findings.covered.includes(unless) && !isTested(unless));
-  const moot = untested.filter(({ applies }) => applies?.(control) === false);
-  return {
-    leftOut: untested.filter((each) => !moot.includes(each)).map(({ what }) => what),
-    ...(control.world.properties.leftOut.size > 0 && { limits: [...control.world.properties.leftOut] }),
-    ...(moot.length > 0 && { inapplicable: moot.map(({ what }) => what) }),
-  };
 }
 
 function monitorActivity({ scenario, control, watch, topics, isOfEpisodes }: Run, { verdicts }: Facts): Happened {

@@ -5,6 +5,7 @@
 import { actionCalls, actionsOf, runningActions } from "../../nemesis/kinds/action.ts";
 import type { CallRecord } from "../../run/clients/call-records.ts";
 import type { Extension } from "../../run/extension.ts";
+import type { Goal } from "../../run/goals/goal.ts";
 import type { Run } from "../../run/run.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import type { ScenarioExtension } from "../../run/scenario-extension.ts";
@@ -16,10 +17,14 @@ const POLL_US = 50_000;
 
 export const actions: ScenarioExtension = { patterns: [ACTIONS], hooks: { actions: hooksOf } };
 
+export const NO_ACTIONS: Goal = {
+  what: "actions (hasActions is true, but no program has any)",
+  reachedBy: hasAnyAction,
+};
+
 function hooksOf({ faults }: Scenario): Extension {
   return {
     phases: faults.hasActions === true ? { heal } : {},
-    findings: (run) => ({ covered: hasAnyAction(run) ? [ACTION_ROW] : [] }),
     callRecords: actionRecords,
     outcome(run, take) {
       const outcome = take();

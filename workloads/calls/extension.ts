@@ -5,7 +5,8 @@
  */
 import { awaitConditions, endOperations, POLL_US } from "../../run/deadlines.ts";
 import type { Extension } from "../../run/extension.ts";
-import { HALF_OPEN } from "../../run/verdict/connections.ts";
+import type { Goal } from "../../run/goals/goal.ts";
+import { halfOpenNotes } from "../../run/verdict/connections.ts";
 import { withCallRows } from "./tested-rows.ts";
 import { blamedIn, callsReturn, callsSucceed, describeCalls, refusalsInBlamedCalls } from "./accounting.ts";
 import { CallLog, callLogOf } from "./call-log.ts";
@@ -27,6 +28,18 @@ export const callChecks: ScenarioExtension = {
     return {};
   },
   hooks: { declinedWrites, calls: loggedCalls },
+};
+
+/** The advice is omitted if the participants abandon silent connections anyway, or a failure already names one. */
+export const SILENT: Goal = {
+  what: "silent TCP connections (hasSilentConnections: true)",
+  importance: "minor",
+  applies: ({ network }) => network.connectionsOpened > 0,
+  reachedBy: ({ control }, { verdicts }) => {
+    const calls = callLogOf(control);
+    const isNamed = verdicts.some(({ verdict }) => verdict.kind !== "valid") && halfOpenNotes(control).length > 0;
+    return isNamed || (calls !== undefined && abandonsConnections(calls));
+  },
 };
 
 /** The hooks have no effect while the log is empty, as it is if a copy of the scenario has replaced its `client`. */
@@ -69,7 +82,6 @@ function loggedCalls(): Extension {
       return {
         verdicts: callsSucceed(calls, unexcused),
         notes: declinedNotes(run),
-        covered: abandonsConnections(calls) ? [HALF_OPEN] : [],
         refusalsInBlamed: refusalsInBlamedCalls(calls, unexcused),
       };
     },
