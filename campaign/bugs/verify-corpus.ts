@@ -47,7 +47,8 @@ export async function verifyEntries(entries: readonly ListedEntry[], options: Co
       const own = entries.filter((entry) => patchOf(entry) === patch);
       const texts = patchedTexts(patch, patchedFolder(own[0]!.file));
       if (typeof texts === "string") {
-        for (const entry of own) conclude({ entry, patch, status: "stale", reason: texts }, entry.repro, options);
+        for (const entry of own)
+          conclude({ entry, patch, status: "stale", reason: `does not apply: ${texts}` }, entry.repro, options);
         continue;
       }
       const folder = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-verify-"));

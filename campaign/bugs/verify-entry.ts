@@ -1,7 +1,7 @@
 /**
  * Checks that a corpus entry still finds its bug (docs/campaigns/corpus.md). Workers with the bug's patch execute the
  * recorded runs, then their variations, and then fresh seeds. A failure counts only if the same run does not fail in
- * that way without the patch.
+ * that way without the patch. A failure of another property than the entry's counts only if that run holds.
  */
 import { demandInput, reproPlaces } from "../../run/definition/demand-input.ts";
 import { runsEpisodes } from "../../run/episodes/episodes.ts";
@@ -27,8 +27,11 @@ import type { PoolResult } from "../workers/pool.ts";
 import type { FailureDetails } from "../workers/protocol.ts";
 import { batchesOf } from "./batches.ts";
 
-/** A run that fails only with the patch, and its kind of failure. */
-type Found = { readonly kind: string; readonly details: FailureDetails };
+/**
+ * A run that fails with the patch, and its kind of failure. `isUnrelated` is true if the run violates only other
+ * properties than the entry's.
+ */
+type Found = { readonly kind: string; readonly details: FailureDetails; readonly isUnrelated: boolean };
 
 export type Finding =
   /** A recorded run still fails with the entry's kind of failure. `runs` says which of the entry's runs fail. */
@@ -42,9 +45,11 @@ export type Finding =
   | { readonly status: "failing"; readonly kind: string }
   /**
    * No run finds the bug. `isCut` is true if the search was stopped before all runs were tried. `others` lists the
-   * errors and the unrelated kinds of failure that occurred.
+   * errors that occurred, and the kinds of failure that are not due to the patch.
    */
-  | { readonly status: "dead"; readonly runs: number; readonly isCut: boolean; readonly others: readonly string[] };
+  | { readonly status: "dead"; readonly runs: number; readonly isCut: boolean; readonly others: readonly string[] }
+  /** The patch has an effect, but the runs that it breaks all have an error, as after a rename in the patched code. */
+  | { readonly status: "stale"; readonly reason: string };
 
 export type VerifyOptions = {
   /** The workers with the patch, and those without it. */
@@ -72,6 +77,8 @@ export class EntryVerifier {
   readonly #as: RunsAs;
   readonly #options: VerifyOptions;
   readonly #others: Set<string> = new Set();
+  /** The first run that has an error instead of the entry's kind of failure. */
+  #broken: Found | null = null;
   #runs = 0;
   #untilMs = 0;
   #isCut = false;
@@ -86,12 +93,13 @@ export class EntryVerifier {
   async verify(): Promise<Finding> {
     const recorded = recordedRunsOf(this.#repro).filter(({ input }) => this.#fits(input));
     const results = await this.#run(recorded.map(({ input }) => input));
-    const failures = results.flatMap((result, i) => {
+    const failures: (Found & { readonly isShrunk: boolean })[] = [];
+    for (const [i, result] of results.entries()) {
       const found = this.#failureIn(result);
-      return found === null ? [] : { ...found, isShrunk: recorded[i]!.isShrunk };
-    });
-    for (const failure of failures)
-      if (await this.#failsUnpatched(failure)) return { status: "failing", kind: failure.kind };
+      if (found === null) continue;
+      if (!(await this.#failsUnpatched(found))) failures.push({ ...found, isShrunk: recorded[i]!.isShrunk });
+      else if (!found.isUnrelated) return { status: "failing", kind: found.kind };
+    }
     const [own, alsoOwn] = failures.filter(({ kind, details }) => this.#isOwn(kind, details));
     if (own !== undefined)
       return { status: "live", kind: own.kind, runs: alsoOwn ? "both" : own.isShrunk ? "shrunk" : "full" };
@@ -103,7 +111,10 @@ export class EntryVerifier {
       return result?.type === "done" ? { ...run, ...costOf(result.summary) } : [];
     });
     const finding = (await this.#inVariations(origins)) ?? (await this.#inSeeds(origins));
-    return finding ?? { status: "dead", runs: this.#runs, isCut: this.#isCut, others: [...this.#others] };
+    if (finding !== null) return finding;
+    if (this.#broken !== null && !(await this.#failsUnpatched(this.#broken)))
+      return { status: "stale", reason: `causes an error instead of the bug (${this.#broken.kind})` };
+    return { status: "dead", runs: this.#runs, isCut: this.#isCut, others: [...this.#others] };
   }
 
   /**
@@ -178,7 +189,6 @@ export class EntryVerifier {
       for (const result of await this.#run(inputs.slice(results.length, results.length + size))) {
         const found = this.#failureIn(result);
         if (found !== null && !(await this.#failsUnpatched(found))) return { found, results };
-        if (found !== null) this.#others.add(`${found.kind} (also without the patch)`);
         results.push(result);
       }
     return { found: null, results };
@@ -197,8 +207,8 @@ export class EntryVerifier {
   }
 
   /**
-   * Returns a run's failure if it has the entry's kind of failure, or at least violates the same property. An entry
-   * that was recorded after the fix names no property, so a violation of any property counts.
+   * Returns a run's failure: the entry's kind, or else a violation of the same property, or else any failure of a run
+   * without an error. An entry that was recorded after the fix names no property, so every property counts as its own.
    */
   #failureIn(result: PoolResult | undefined): Found | null {
     if (result?.type === "error") this.#others.add(result.message.split("\n")[0]!);
@@ -207,10 +217,13 @@ export class EntryVerifier {
     const { details } = result;
     const { property } = this.#repro;
     const kinds = describeKinds(details);
+    const errors = kinds.filter((each) => OF_ANY_ERROR.test(each.split(":")[0]!));
     const kind =
       kinds.find((each) => this.#isOwn(each, details)) ??
-      kinds.find((each) => (property === null || isKindOf(each, property)) && !OF_ANY_ERROR.test(each.split(":")[0]!));
-    if (kind !== undefined) return { kind, details };
+      kinds.find((each) => (property === null || isKindOf(each, property)) && !errors.includes(each));
+    if (kind !== undefined) return { kind, details, isUnrelated: false };
+    if (errors[0] === undefined) return kinds[0] === undefined ? null : { kind: kinds[0], details, isUnrelated: true };
+    this.#broken ??= { kind: errors[0], details, isUnrelated: true };
     for (const other of kinds) this.#others.add(other);
     return null;
   }
@@ -219,9 +232,13 @@ export class EntryVerifier {
     return namesOf(formerKindsOf(details), kind).some((name) => isOwnKind(this.#repro, name));
   }
 
-  async #failsUnpatched({ kind, details }: Found): Promise<boolean> {
+  async #failsUnpatched({ kind, details, isUnrelated }: Found): Promise<boolean> {
     const [result] = await this.#options.unpatched.run(this.#as, [details.result.input]);
-    return result?.type === "done" && result.details !== null && describeKinds(result.details).includes(kind);
+    const fails = isUnrelated
+      ? result?.type !== "done" || result.summary.verdict !== "held"
+      : result?.type === "done" && result.details !== null && describeKinds(result.details).includes(kind);
+    if (fails) this.#others.add(`${kind} (the run does not hold without the patch either)`);
+    return fails;
   }
 
   /** Returns false for a recorded run that the scenario no longer accepts. A fresh seed can then replace it. */

@@ -124,7 +124,7 @@ function linesOf(result: Verification, command: Command): string[] {
     }
     case "stale":
       return [
-        `${patch} does not apply: ${result.reason}`,
+        `${patch} ${result.reason}`,
         `Edit the patch, or store a new one: ${command(`keep ${id} --bug FILE`)}`,
         remove,
       ];

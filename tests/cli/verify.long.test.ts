@@ -31,6 +31,7 @@ const CLIENT = `const library = require("library");
 exports.invoke = async ({ value }, host) => ({ type: "ok", value: library.echo(value, host) });
 `;
 const BUG = "    value = -1;\n";
+const MARK = '     host?.mark?.("rare");\n';
 const library = (condition, bug = "") => `exports.echo = (value, host) => {
   if (${condition}) {
     host?.mark?.("rare");
@@ -103,6 +104,23 @@ test("an entry is live, moves, is renewed, dies and goes stale, and the sources 
   expect(await tool(VERIFY, 2)).toMatch(/^stale: .*does not apply.*\n.*keep \w+ --bug FILE/);
   await tool(`corpus remove ${await id()}`);
   expect(fs.existsSync(path.join(cwd, "corpus/bugs"))).toBe(false);
+});
+
+test("an entry whose patch breaks another property has moved, and one whose patch only throws is stale", async () => {
+  const { write, tool } = project("(host) => ({ invoke: (operation) => invoke(operation, host) })");
+  await tool(`${CAMPAIGN} --seeds 30 --bail`, 1);
+  write("library/index.js", library("value >= 15"));
+  write("bug.patch", `--- a/library/index.js\n+++ b/library/index.js\n@@ -3,2 +3,3 @@\n${MARK}+${BUG}   }\n`);
+  await tool("keep 1 --bug bug.patch");
+  const endingWith = (text) => write("library/index.js", library("value >= 15").replace("return value", text));
+
+  endingWith('host.always(value >= 0, "not-negative");\n  return 0');
+  expect(await tool(VERIFY)).toMatch(/^moved: .*the entry fails with another kind \(.*not-negative/);
+  // The failure of the other property is not due to the patch.
+  endingWith('host.always(false, "not-negative");\n  return 0');
+  expect(await tool(VERIFY, 2)).toMatch(/^dead: .*\n {2}Instead: .*not-negative.*does not hold without the patch/);
+  endingWith("if (value < 0) queueMicrotask(() => renamed());\n  return 0");
+  expect(await tool(VERIFY, 2)).toMatch(/^stale: .*causes an error instead of the bug .*ReferenceError/);
 });
 
 test("a bug in a hard-linked package of an unmodified program is verified, and its fix is refused as a patch", async () => {
