@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
+import yargs from "yargs";
 import { withSubcommands } from "../runtime/command/definition.ts";
 import { HELP } from "./definitions/help.ts";
 import { DEFINITIONS } from "./definitions/index.ts";
@@ -24,6 +25,17 @@ test("the help lists every command once, in groups, within 80 columns", async ()
   expect([...inFull, ...byName]).toEqual(DEFINITIONS.map(({ name }) => name));
   expect(help.split("\n").filter((line) => line.length > 80)).toEqual([]);
   expect(await printed("--no-color", "-h")).toBe(help);
+});
+
+// program.ts replaces an internal method of yargs for this, which another version may rename or no longer call.
+test("a command that runs does not lay out its help", async () => {
+  // yargs reads this only while it lays out a help text.
+  const layout = vi.spyOn(Object.getPrototypeOf(yargs()), "getDeprecatedOptions");
+  vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  await printed("corpus", "list");
+  expect(layout).not.toHaveBeenCalled();
+  await printed("corpus", "list", "--help");
+  expect(layout).toHaveBeenCalled();
 });
 
 test("the help of a command has its summary, also after a global flag", async () => {

@@ -62,6 +62,7 @@ export async function main(words: readonly string[]): Promise<number> {
   // Hide markers such as [array] and [default: []] in the help text.
   untyped.usageConfiguration({ "hide-types": true });
   // yargs lays out the help of each command that it runs, in order to print it after a failure. `fail` prints no help.
+  // yargs has no option for this, so program.long.test.ts checks that the replacement still has its effect.
   untyped.getInternalMethods().getUsageInstance().cacheHelpMessage = () => {};
   if (isOverview)
     parser
