@@ -1,8 +1,10 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import * as fs from "node:fs";
+import * as path from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { EVERY_KIND } from "../../nemesis/index.ts";
 import { postgres } from "../../servers/index.ts";
+import { temporaryFolder } from "../../tests/cli/seedbed.ts";
 import { repository } from "../../tests/docs/pages.ts";
 import { campaign } from "../../tests/guests/campaign.fixture.ts";
 import { install } from "../../tests/guests/install.fixture.ts";
@@ -61,7 +63,19 @@ test.each([...new Set(REGRESSIONS.map(([name]) => name))])("guest-%s holds on th
 });
 
 test("guest-postgres holds if a connection goes silent between a statement and its Sync", () => {
-  expect(campaign("guest-postgres", "--seed=hour5-0/1").said).toContain("held: 1 run");
+  const settings = `clients=2 chaosUs=4219835 latencyUs=3368 hasFaults=true healing=all ties=random isBuggified=false
+    isSteady=false isSliced=false isFifo=false userTimeoutUs=71703207`;
+  const faults = [
+    { kind: "partition", shape: "isolate", atUs: 1_158_031, forUs: 184_871, hosts: ["n1"], cutClients: true },
+    { kind: "partition", shape: "isolate", atUs: 1_260_151, forUs: 72_644, hosts: ["n1"] },
+    { kind: "pause", atUs: 1_290_417, forUs: 28_571, hosts: ["n1"] },
+    { kind: "blackhole", atUs: 1_409_030, forUs: 1_888_471, loses: "reply", pick: 885 },
+    { kind: "kill", atUs: 2_943_731, forUs: 10_243, hosts: ["c2"] },
+  ];
+  const plan = path.join(temporaryFolder(), "plan.json");
+  fs.writeFileSync(plan, JSON.stringify({ format: 1, faults }));
+  const flags = ["--seed=hour5-0/1", "--plan", plan, ...settings.split(/\s+/).map((each) => `--set=${each}`)];
+  expect(campaign("guest-postgres", ...flags).said).toContain("held: 1 run");
 });
 
 test("packages that only these scenarios use have one digest under all barrier policies", () => {
