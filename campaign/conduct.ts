@@ -77,7 +77,12 @@ export type ShrinkBudget = Pick<
 
 export type CampaignStep =
   /** The store is open, and the first run is about to start. */
-  | { readonly type: "started"; readonly folder: string; readonly isSimulated: boolean }
+  | {
+      readonly type: "started";
+      readonly folder: string;
+      readonly isSimulated: boolean;
+      readonly isInTrials: () => boolean;
+    }
   /** The runs have ended, and the report is in the store. */
   | { readonly type: "reported"; readonly folder: string; readonly report: CampaignReport }
   | { readonly type: "shrinking" };
@@ -171,11 +176,16 @@ async function runAndShrink(
 ): Promise<CampaignResult> {
   const { running, signal, onStep } = request;
   const { folder } = store;
-  await onStep?.({ type: "started", folder, isSimulated: realTimeWorkers === undefined });
+  const executor = new Executor({ runMsMax: running.runMsMax, signal });
+  await onStep?.({
+    type: "started",
+    folder,
+    isSimulated: realTimeWorkers === undefined,
+    isInTrials: executor.isInTrials,
+  });
   const startMs = performance.now();
   // Failures of real processes are not shrunk, because their repros already contain only the failing episodes.
   const shrinkBudgetMs = realTimeWorkers ? 0 : (request.shrinking?.budgetMs ?? 0);
-  const executor = new Executor({ runMsMax: running.runMsMax, signal });
   const controlsUntilMs = startMs + controlsMs(running.timeLimitMs);
   const controls = new Controls(chosen.selected, (event) => request.onEvent?.(event), executor, controlsUntilMs);
   let needsLink = request.out === undefined && request.resume === undefined;

@@ -119,10 +119,10 @@ export type Happened = {
   readonly wasRefused?: true;
   readonly connectionBroke?: boolean;
   readonly clientWasHit?: boolean;
-  /** The entries of the scenario's `leftOut` that this run has not tested. */
+  /** The situations that this run has not tested, such as the entries of the scenario's `leftOut`. */
   readonly leftOut?: readonly string[];
   /**
-   * The entries of the scenario's `leftOut` that do not apply to this run, for example because it opened no connection.
+   * The situations that do not apply to this run, for example because it opened no connection.
    */
   readonly inapplicable?: readonly string[];
   /**

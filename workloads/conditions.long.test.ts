@@ -5,7 +5,7 @@ import { resolveInput } from "../run/resolve.ts";
 import { scenario } from "../run/scenario.ts";
 import { keepingData, redisServer } from "../runtime/guests/emulators.ts";
 import { queue, replicas } from "./index.ts";
-import { NO_JOB_KILL } from "./job-kills.ts";
+import { JOB_KILL } from "./job-kills.ts";
 
 const [encode, decode] = [(text) => new TextEncoder().encode(`${text}\n`), (bytes) => new TextDecoder().decode(bytes)];
 
@@ -213,7 +213,7 @@ test("a job hangs only if the queue claims to survive that, and the summary name
     (
       await run(jobs({}, options), { seed: "1", settings: settings && { ...settings, hasTwoNames: true } })
     ).happened.leftOut.join();
-  expect(await leftOut({})).toMatch(/hasSilentConnections: true.*hasHangingJobs: true/);
+  expect(await leftOut({})).toMatch(/hasHangingJobs: true.*hasSilentConnections: true/);
   const all = {
     hasSilentConnections: true,
     names: ["a", "b"],
@@ -221,11 +221,11 @@ test("a job hangs only if the queue claims to survive that, and the summary name
     ...hanging,
   };
   const calm = { hasFaults: false, hasBursts: false };
-  expect(await leftOut(all, calm)).toBe(`concurrent calls (more seeds, or --set hasBursts=true),${NO_JOB_KILL.what}`);
+  expect(await leftOut(all, calm)).toBe(`${JOB_KILL.what},concurrent calls (more seeds, or --set hasBursts=true)`);
   expect(await leftOut({ ...all, stress: false }, { hasFaults: false })).toBe(
-    `concurrent calls (stress: true),${NO_JOB_KILL.what}`,
+    `${JOB_KILL.what},concurrent calls (stress: true)`,
   );
-  expect(await leftOut(all, { ...calm, hasBursts: true })).toBe(NO_JOB_KILL.what);
+  expect(await leftOut(all, { ...calm, hasBursts: true })).toBe(JOB_KILL.what);
   const plan = { format: 1, faults: [{ kind: "kill", hosts: ["c1"], atUs: 1_000_000, forUs: 1_000 }] };
   const killed = await run(jobs({}, all), { seed: "1", plan, settings: { hasTwoNames: false } });
   expect(killed.happened.leftOut).toContain("errors and hangs without faults (more seeds, or --set hasFaults=false)");

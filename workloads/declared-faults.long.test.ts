@@ -1,4 +1,5 @@
 /** In every way to define a test, what is declared has an effect, or the user reads why it cannot. */
+import { reportedGoals } from "../run/goals/reached.ts";
 import { describe, expect, test } from "vitest";
 import { describeScenario } from "../campaign/describe.ts";
 import { compose, rpc, scenario, scripted } from "../index.ts";
@@ -148,17 +149,24 @@ test("with the strategy targeted, every fault of a workload has a trigger, and m
 
 test("a composition keeps the conditions, client targets and gaps of its parts", () => {
   const part = lock({ server: serve, participant, overlapUs: 0 });
-  const { faults, leftOut } = both(part, part);
+  const { faults } = both(part, part);
+  const goals = reportedGoals(both(part, part));
   expect(faults).toMatchObject({ conditions: part.faults.conditions, clientTargets: ["holder", "b-holder"] });
-  expect(leftOut).toContainEqual({ what: "fencing tokens (export token) in b", unless: "b-fencing-tokens" });
-  expect(leftOut.filter(({ what }) => what.includes("silent"))).toHaveLength(1);
+  expect(goals).toContainEqual({
+    what: "fencing tokens (export token) in b",
+    reachedBy: "b-fencing-tokens",
+    part: "b/",
+  });
+  expect(goals.filter(({ what }) => what.includes("silent"))).toHaveLength(1);
 });
 
 test("a composition names the storms that a part lacks, unless it decides on them itself", () => {
   const parts = { a: ready(["kill"]), b: plain({ kinds: ["kill"] }) };
   const gap = { what: "storms (faults.storms)" };
-  expect(compose({ name: "c", title: "c", parts }).leftOut).toContainEqual(gap);
-  expect(compose({ name: "c", title: "c", parts, faults: { storms: true } }).leftOut).not.toContainEqual(gap);
+  expect(compose({ name: "c", title: "c", parts }).goals).toContainEqual(expect.objectContaining(gap));
+  expect(compose({ name: "c", title: "c", parts, faults: { storms: true } }).goals).not.toContainEqual(
+    expect.objectContaining(gap),
+  );
 });
 
 test("a composed workload asks its participants after healing", async () => {

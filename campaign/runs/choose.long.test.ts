@@ -4,7 +4,9 @@ import * as path from "node:path";
 import { expect, test } from "vitest";
 import { LISTED } from "../../scenarios/index.ts";
 import type { Plan } from "../../nemesis/index.ts";
+import { hasSettings } from "../../run/goals/goal.ts";
 import { resolveInput } from "../../run/resolve.ts";
+import { resolveSettings } from "../../run/settings.ts";
 import { selectScenarios } from "../catalog.ts";
 import { coveringRuns } from "./added-seeds.ts";
 import { chooseRuns } from "./choose.ts";
@@ -109,11 +111,11 @@ test.each([
   expect(notices.filter((text) => text.includes("storm"))).toEqual(expected);
 });
 
-test("a campaign begins with each loss in each mode of replication, unless it is only a quick look", async () => {
+test("a campaign of eight seeds has each loss in each mode of replication, unless it is only a quick look", async () => {
   const choice = { scenarios: ["crdt-sets", "crdt-maps"], isAll: false, base: "b", settings: {}, kinds: null };
   const endings = async (count: number): Promise<Set<string>> => {
     const { runs } = await chooseRuns({ ...choice, seeds: { kind: "counted", count } }, null, () => {});
-    const early = [...runs].filter(({ input, origin }) => origin !== "corpus" && /cover|\/[0-3]$/.test(input.seed));
+    const early = [...runs].filter(({ origin }) => origin === "seed" || origin === "covering");
     return new Set(
       early.flatMap(({ entry, input }) => {
         const { settings, plan } = resolveInput(entry.scenario, input);
@@ -132,21 +134,25 @@ test("a combination that no seed has gets a notice, and a misspelt setting is re
   const notices: string[] = [];
   const covering = { seeds: numberedSeeds("b/", 0, 8), prefix: "b", isRange: false, fixed: {}, given: "nothing" };
   const runsFor = (covers) =>
-    coveringRuns({ ref, scenario: { ...scenario, covers } }, { ...covering, notify: (text) => notices.push(text) });
+    coveringRuns(
+      { ref, scenario: { ...scenario, covers } },
+      { ...covering, inputOf: (_, seed) => ({ seed }), notify: (text) => notices.push(text) },
+    );
   expect(runsFor([{ nodes: [99] }])).toEqual([]);
-  expect(notices).toEqual([expect.stringContaining('none of 10000 seeds has {"nodes":[99]}')]);
+  expect(notices).toEqual([expect.stringContaining('no seed can have {"nodes":[99]}')]);
   expect(() => runsFor([{ node: [3] }])).toThrow('there is no setting "node"');
 });
 
 test("every base covers the rarest combinations of membership", async () => {
   const [entry] = await selectScenarios({ arguments: ["membership"] });
   const notices: string[] = [];
-  const numbers = [..."abcdefgh"].flatMap((prefix) => {
+  for (const prefix of "abcdefgh") {
     const seeds = numberedSeeds(`${prefix}/`, 0, 8);
     const covering = { seeds, prefix, isRange: false, fixed: {}, given: "nothing", inputOf: (_, seed) => ({ seed }) };
-    const runs = coveringRuns(entry, { ...covering, notify: (text) => notices.push(text) });
-    return runs.map(({ input }) => Number(input.seed.split("/").at(-1)));
-  });
+    const added = coveringRuns(entry, { ...covering, notify: (text) => notices.push(text) });
+    const all = [...Array.from({ length: 8 }, (_, i) => seeds.at(i)), ...added.map(({ input }) => input.seed)];
+    const drawn = all.map((seed) => resolveSettings(entry.scenario, seed, {}));
+    expect(entry.scenario.covers.filter((wanted) => !drawn.some((it) => hasSettings(wanted, it)))).toEqual([]);
+  }
   expect(notices).toEqual([]);
-  expect(Math.max(...numbers)).toBeGreaterThan(1_000);
 });

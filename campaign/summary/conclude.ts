@@ -9,7 +9,7 @@ import { type EpisodesReport, episodesLeftOut, episodesPlanned } from "./episode
 import { FORMAT_VERSIONS } from "../store/formats.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
 import { gapsOf } from "./gaps.ts";
-import { withPlanAdvice } from "./never.ts";
+import { withPlanAdvice, withRankedGoals } from "./never.ts";
 import { nameOf, type PlannedRun, type RunPlan } from "../runs/run-plan.ts";
 import { shownRun } from "../store/run-line.ts";
 import type { Task } from "../workers/executor.ts";
@@ -59,7 +59,7 @@ export function conclude(conclusion: Conclusion): { report: CampaignReport; exit
   const missing = [...notRun.values()].reduce((sum, count) => sum + count, 0);
   const scenarios = aggregate
     .scenarios(notRun, (name) => episodesPlanned(plan, name), isEndless)
-    .map((each) => withAccount(withoutAdvice(each, plan), conclusion))
+    .map((each) => withAccount(withRankedGoals(each, conclusion), conclusion))
     .map((each) => withDeclared(each, plan))
     .map((each) => (conclusion.isPlanGiven ? withPlanAdvice(each) : each))
     .map((each) => ({ ...each, gaps: gapsOf(each, conclusion) }));
@@ -161,16 +161,6 @@ function entriesNotRun({ plan, aggregate, stopReason, lacksShards }: Conclusion)
   if (count <= 0 || !(lacksShards || stopReason === "time")) return [];
   const why = lacksShards ? "a shard is missing" : "the time limit came first";
   return [`${count === 1 ? "1 entry" : `${count} entries`} of the corpus did not run: ${why}`];
-}
-
-/**
- * Removes the `never` advice from a built-in scenario's report, since only its author could follow it. It stays if a
- * monitor checked nothing.
- */
-function withoutAdvice(report: ScenarioReport, { entries }: RunPlan): ScenarioReport {
-  const { never, ...rest } = report;
-  const isBuiltIn = entries?.some(({ ref }) => ref.name === report.name && ref.file === null) === true;
-  return isBuiltIn && never?.monitors === undefined ? rest : report;
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Reports things that happened in no run of a scenario, such as a monitor that never checked anything. */
+import { reportedGoals } from "../../run/goals/reached.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { coveredSettings } from "../../run/settings.ts";
 import type { Gap, ScenarioReport } from "./aggregate.ts";
@@ -42,6 +43,32 @@ export function idleMonitors({ name, failed, never = {} }: ScenarioReport): Gap[
   if (never.monitors === undefined || failed > 0) return [];
   const text = `${listed("monitor", never.monitors)} checked nothing in any run of ${name}: ${silence(never)}`;
   return [{ text, isUnknown: true }];
+}
+
+/**
+ * Sorts the goals that no run reached by their importance. A limitation of Seedbed is not in the table, and follows the
+ * goals of the guarantee. A built-in scenario keeps only the goals that more counted seeds can reach, since only its
+ * author could follow the other advice. That stays if a monitor checked nothing.
+ */
+export function withRankedGoals(report: ScenarioReport, { plan, isExact }: Conclusion): ScenarioReport {
+  const entry = plan.entries?.find(({ scenario }) => scenario.name === report.name);
+  if (entry === undefined || report.never === undefined) return report;
+  const {
+    never: { leftOut = [], ...others },
+    ...rest
+  } = { ...report, never: report.never };
+  const hasAdvice = entry.ref.file !== null || others.monitors !== undefined;
+  const goals = reportedGoals(entry.scenario);
+  const open = goals.filter(({ what, settings }) => leftOut.includes(what) && (hasAdvice || (settings && !isExact)));
+  const guarantees = open.flatMap(({ what, importance }) => (importance === "guarantee" ? what : []));
+  const limits = hasAdvice ? leftOut.filter((text) => !goals.some(({ what }) => what === text)) : [];
+  const ranked = [...new Set([...guarantees, ...limits, ...open.map(({ what }) => what)])];
+  const never = {
+    ...(hasAdvice && others),
+    ...(ranked.length > 0 && { leftOut: ranked }),
+    ...(guarantees.length > 0 && { guaranteeGaps: guarantees.length }),
+  };
+  return Object.keys(never).length === 0 ? rest : { ...report, never };
 }
 
 /**

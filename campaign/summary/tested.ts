@@ -46,8 +46,10 @@ export type NeverReport = {
   readonly clientWasHit?: true;
   /** Set if the faults came from `--plan`, so that neither the scenario nor more seeds can add any. */
   readonly isPlanGiven?: true;
-  /** The items of the scenario's `leftOut` that no run tested, and the limitations that its runs reported. */
+  /** The goals that no run reached, and the limitations that the runs reported. The most important is first. */
   readonly leftOut?: readonly string[];
+  /** How many of the first entries of `leftOut` are situations that the test's guarantee is about. */
+  readonly guaranteeGaps?: number;
 };
 
 type Sums = Map<string, number | Sums>;

@@ -66,6 +66,9 @@ export class Executor {
     this.#options = options;
   }
 
+  /** Returns true while a worker makes the trial runs from which it learns a scenario's timing. */
+  readonly isInTrials = (): boolean => this.#profiles.isLearning;
+
   /**
    * Opens a pool with the executor's limits, for a caller that dispatches jobs itself. The caller must close the pool.
    */

@@ -29,6 +29,11 @@ export class SharedProfiles {
     this.#release(scenario, profile);
   }
 
+  /** True while some runner makes trial runs. */
+  get isLearning(): boolean {
+    return this.#learners.size > 0;
+  }
+
   isWaiting(runner: object): boolean {
     return this.#waiting.has(runner);
   }

@@ -35,6 +35,13 @@ test("a campaign that stops at a failure says what it still does", () => {
   expect(progress.text(9000)).toContain("1 failed, finishing the last runs, and repeating failures for their traces");
 });
 
+test("trial runs are named", () => {
+  const progress = new CampaignProgress();
+  expect(progress.text(3000, true)).toMatch(/^making trial runs, /);
+  progress.add({ type: "run", line: line("kv", "1", "held"), done: 1, total: 20 });
+  expect(progress.text(4000, true)).toBe("1 of 20 runs, 0 failed, making trial runs");
+});
+
 test("unknown runs are counted", () => {
   const progress = new CampaignProgress();
   progress.add({ type: "run", line: line("kv", "1", "unknown"), done: 1, total: 20 });

@@ -49,8 +49,9 @@ export class CampaignProgress {
     if (this.#recentMs.length > Math.min(RECENT_MAX, Math.ceil(this.#seeds / 2))) this.#recentMs.shift();
   }
 
-  text(elapsedMs: number): string {
+  text(elapsedMs: number, isInTrials = false): string {
     const { done, total } = this.#runs;
+    if (isInTrials && done === 0) return "making trial runs, to learn how the programs behave without faults";
     const { entriesToReplay = 0, nearRuns, nearRunsMax } = this.#search;
     const near = nearRuns < nearRunsMax ? [`${grouped(nearRuns)} of ${grouped(nearRunsMax)} corpus variations`] : [];
     return [
@@ -60,6 +61,7 @@ export class CampaignProgress {
         : near),
       `${grouped(this.#failed)} failed`,
       ...(this.#unknown > 0 ? [`${grouped(this.#unknown)} unknown`] : []),
+      ...(isInTrials ? ["making trial runs"] : []),
       ...this.#left(elapsedMs),
     ].join(", ");
   }

@@ -31,7 +31,7 @@ export type Terminal = {
 };
 
 /** The event that reporters receive just before a campaign's first run starts. */
-type Started = { readonly type: "started"; readonly isSimulated: boolean };
+type Started = { readonly type: "started"; readonly isSimulated: boolean; readonly isInTrials?: () => boolean };
 
 export type Reporter = {
   onEvent(event: CampaignEvent | Started): void;
@@ -75,7 +75,7 @@ export function progressReporter(terminal: Terminal, timeLimitMs?: number): Repo
   let printer: ReturnType<typeof progressPrinter> | undefined;
   const announce = announcer(terminal, () => printer?.clear());
   const progress = new CampaignProgress(timeLimitMs);
-  let isSimulated = true;
+  let started: Started | undefined;
   return {
     onEvent: (event) => {
       if (event.type === "run" && terminal.isVerbose) {
@@ -86,10 +86,11 @@ export function progressReporter(terminal: Terminal, timeLimitMs?: number): Repo
         );
       }
       // Runs against real processes show their own phases instead of this progress line.
-      if (event.type === "started") isSimulated = event.isSimulated;
+      if (event.type === "started") started = event;
       if (event.type === "run" || event.type === "search") progress.add(event);
       printer ??= progressPrinter(terminal);
-      if (isSimulated) printer.show((elapsedMs) => progress.text(elapsedMs));
+      if (started?.isSimulated !== false)
+        printer.show((elapsedMs) => progress.text(elapsedMs, started?.isInTrials?.()));
       announce(event);
     },
     onEnd: () => printer?.stop(),

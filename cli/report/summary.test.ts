@@ -22,11 +22,10 @@ test("the last line counts the runs of the corpus, as the table does", () => {
   expect(summaryOf(report)).toMatch(/^failed: 1 run, 1 failed/m);
 });
 
-test("unreached conditions are counted, and listed with --verbose", () => {
+test("unreached conditions are named", () => {
   const unreached = [{ name: "torn", scenario: "mine", runs: 1, seed: "1" }];
   const report = { ...reportOf([line("mine", "1", "held")]), unreached };
-  expect(summaryOf(report)).toContain("1 situation that the test should reach, but no run did");
-  expect(summaryOf(report)).not.toContain("torn");
+  expect(summaryOf(report)).toContain('untested: "torn", which no run reached');
   expect(summaryOf(report, true)).toContain("never reached: torn");
 });
 
@@ -37,7 +36,7 @@ test("warnings about one field are printed once", () => {
   expect(summaryOf(report)).toMatch(/x is NaN; b: message.y.*; 1 similar/);
 });
 
-test("a pass with everything to report has eight lines, and drops nothing", () => {
+test("a pass with everything to report has ten lines, and drops nothing", () => {
   const known = {
     kinds: ["linearizable: a", "linearizable: b"],
     known: { "linearizable: a": "1", "linearizable: b": "2" },
@@ -61,7 +60,7 @@ test("a pass with everything to report has eight lines, and drops nothing", () =
     },
   };
   const text = summaryOf(report);
-  expect(text.split("\n")).toHaveLength(8);
+  expect(text.split("\n")).toHaveLength(10);
   for (const part of [
     "crashed in a loop",
     "needs integers",
@@ -74,6 +73,19 @@ test("a pass with everything to report has eight lines, and drops nothing", () =
   ])
     expect(text).toContain(part);
   expect(text).toMatch(/^known failure: linearizable: a.*linearizable: b/m);
+});
+
+test("a pass names its three most important gaps, and those of the guarantee come before other remarks", () => {
+  const report = reportOf([line("mine", "1", "held", { happened: { clientWasHit: false } })]);
+  const linesWith = (more, isVerbose = false) => {
+    const never = { ...report.scenarios[0].never, leftOut: ["e", "d", "c", "b", "a"], ...more };
+    const whole = { ...report, verdict: "held", scenarios: [{ ...report.scenarios[0], never }] };
+    return summaryOf(whole, isVerbose).match(/^(untested|tested little): [^(\n]*/gm);
+  };
+  const [little, untested] = ["tested little: no client was hit ", "untested: e; d; c; 2 more "];
+  expect(linesWith({})).toEqual([little, untested]);
+  expect(linesWith({ guaranteeGaps: 1 })).toEqual([untested, little]);
+  expect(linesWith({}, true)).toContain("untested: a");
 });
 
 test("the last line of an unknown campaign has its reason", () => {

@@ -1,6 +1,6 @@
 /**
  * Formats the summary at the end of a campaign: a block for each kind of failure, what was tested and checked, what was
- * not, and the verdict. A passing summary has at most eight lines, plus one for each further scenario (see
+ * not, and the verdict. A passing summary has at most ten lines, plus one for each further scenario (see
  * tests/output).
  */
 import type { ChalkInstance } from "chalk";
@@ -87,10 +87,10 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, opti
 
 /**
  * Returns the lines about everything that was skipped, left untested or tested too little. Unless verbose, the notes
- * are joined into one line, and most of the rest into another.
+ * are joined into one line, and so are the lines with the label "untested", those with "tested little", and the rest.
  */
 export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: SummaryOptions): readonly string[] {
-  const { scenarios, unreached } = report;
+  const { scenarios } = report;
   const gaps = [
     ...notRunLines(report),
     ...skippedLines(report),
@@ -103,17 +103,21 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
       ].map((line) => `${name}: ${line}`),
     ),
     ...gapRemarks(scenarios, isVerbose),
-    ...(unreached.length === 0 || isVerbose || report.stopped === "failures"
-      ? []
-      : [
-          `untested: ${counted(unreached.length, "situation")} that the test should reach, but no run did (see --verbose)`,
-        ]),
+    ...(isVerbose || report.stopped === "failures" ? [] : unreachedLine(report)),
   ];
   const notes = noteLines(scenarios, false);
   const remarks = scenarios.flatMap(remarkLines);
   const others = gaps.filter((line) => !notes.includes(line) && !remarks.includes(line));
-  const shown = isVerbose ? gaps : [...remarks, ...oneLine(notes), ...oneLine(others)];
+  const labelOf = (line: string): string | undefined => /^(untested|tested little): /.exec(line)?.[1];
+  const byLabel = [...new Set(others.map(labelOf))].map((label) => others.filter((line) => labelOf(line) === label));
+  const shown = isVerbose ? gaps : [...remarks, ...oneLine(notes), ...byLabel.flatMap(oneLine)];
   return [...departureLines(scenarios), ...shown];
+}
+
+/** Names the first of the program's own `sometimes` and `reachable` that no run reached. */
+function unreachedLine({ unreached }: CampaignReport): string[] {
+  const names = [...new Set(unreached.map(({ name }) => JSON.stringify(name)))];
+  return names.length === 0 ? [] : [`untested: ${fitted(names, "situations (see --verbose)")}, which no run reached`];
 }
 
 /** Returns one warning for each violated design rule, however many scenarios violated it. */

@@ -7,6 +7,7 @@ import { counted, grouped } from "./style.ts";
 import { runLabel } from "../../campaign/runs/run-name.ts";
 
 const REASONS_MAX = 4;
+const GOALS_MAX = 3;
 const HOSTS_MAX = 8;
 
 export type Remarked = Pick<
@@ -19,13 +20,15 @@ export type Remarked = Pick<
  * prints these lines.
  */
 export function gapRemarks(scenarios: readonly Remarked[], hasAll = false): string[] {
-  return [
-    ...scenarios.flatMap(remarkLines),
-    ...noteLines(scenarios, hasAll),
+  const little = [
     ...remarksOf(scenarios, hasAll, false).map((text) => `tested little: ${text}`),
     ...untestedLines(scenarios, hasAll),
-    ...neverLines(scenarios),
+    ...neverLines(scenarios, "tested little", neverSentences),
   ];
+  const goals = goalLines(scenarios, hasAll);
+  const isGrave = goals.length > 0 && scenarios.some(({ never }) => never?.guaranteeGaps !== undefined);
+  const gaps = isGrave ? [...goals, ...little] : [...little, ...goals];
+  return [...scenarios.flatMap(remarkLines), ...noteLines(scenarios, hasAll), ...gaps];
 }
 
 /** Returns the notes about calls that threw or never returned, but did not fail any run. */
@@ -65,24 +68,33 @@ export function untestedLines(scenarios: readonly Remarked[], hasAll = false): s
   return more > 0 ? [...lines.slice(0, REASONS_MAX), `tested little: ${more} more reasons, in report.json`] : lines;
 }
 
-/** Returns one line for each situation that never occurred, naming the scenarios in which it did not. */
-function neverLines(scenarios: readonly Remarked[]): string[] {
-  const linesOf = (label: string, sentencesOf: (scenario: Remarked) => readonly string[]) => {
-    const names = new Map<string, string[]>();
-    for (const scenario of scenarios)
-      for (const sentence of sentencesOf(scenario))
-        names.set(sentence, [...(names.get(sentence) ?? []), scenario.name]);
-    return [...names].map(([sentence, of]) => {
-      const where = of.length > 2 ? counted(of.length, "scenario") : of.join(" and ");
-      return `${label}: ${scenarios.length === 1 ? "" : `in ${where}, `}${sentence}`;
-    });
-  };
+/** Returns the lines about the most important goals that no run reached, or with `hasAll` about all of them. */
+function goalLines(scenarios: readonly Remarked[], hasAll: boolean): string[] {
   // A failure ends its run early and may stop the campaign, so what was left untested then says nothing about the
   // scenario.
   const hasFailed = scenarios.some(({ failed }) => failed > 0);
-  const leftOut = ({ failed, notRun = 0, never }: Remarked): readonly string[] =>
-    failed > 0 || (hasFailed && notRun > 0) ? [] : (never?.leftOut ?? []);
-  return [...linesOf("tested little", neverSentences), ...linesOf("untested", leftOut)];
+  const lines = neverLines(scenarios, "untested", ({ failed, notRun = 0, never }) =>
+    failed > 0 || (hasFailed && notRun > 0) ? [] : (never?.leftOut ?? []),
+  );
+  const more = hasAll ? 0 : lines.length - GOALS_MAX;
+  return more > 1 ? [...lines.slice(0, GOALS_MAX), `untested: ${more} more (see --verbose)`] : lines;
+}
+
+/**
+ * Returns one line for each situation that never occurred, naming the scenarios in which it did not. The first sentences
+ * of all scenarios precede their second ones.
+ */
+function neverLines(
+  scenarios: readonly Remarked[],
+  label: string,
+  sentencesOf: (scenario: Remarked) => readonly string[],
+): string[] {
+  const all = scenarios.flatMap((it) => sentencesOf(it).map((sentence, rank) => ({ sentence, rank, name: it.name })));
+  return [...new Set(all.toSorted((x, y) => x.rank - y.rank).map(({ sentence }) => sentence))].map((sentence) => {
+    const of = all.flatMap((each) => (each.sentence === sentence ? each.name : []));
+    const where = of.length > 2 ? counted(of.length, "scenario") : of.join(" and ");
+    return `${label}: ${scenarios.length === 1 ? "" : `in ${where}, `}${sentence}`;
+  });
 }
 
 export function restartLines({ name, restarts = {} }: ScenarioReport): string[] {

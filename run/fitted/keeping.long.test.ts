@@ -142,8 +142,7 @@ test("an exact list, an exception, declared clocks and a workload of leases leav
 
 test("a workload about time lists clock steps as untested, unless the test has decided on them", () => {
   const participant = () => ({ acquire: () => true, release() {} });
-  const isListed = (more) =>
-    lock({ overlapUs: 0, participant, ...more }).leftOut.some(({ what }) => /clock/.test(what));
+  const isListed = (more) => lock({ overlapUs: 0, participant, ...more }).goals.some(({ what }) => /clock/.test(what));
   const decided = [{ faults: { also: { participants: ["clock-step"] } } }, { faults: { except: ["clock-step"] } }];
   expect([{}, ...decided].map(isListed)).toEqual([true, false, false]);
 });
@@ -200,6 +199,6 @@ test("torn appends are listed as untested until a power loss has torn one", asyn
 });
 
 test("a workload with a database lists failed statements as untested", () => {
-  const isListed = (db) => JSON.stringify(testOf(() => ({}), { servers: { db } }).leftOut).includes("failed database");
+  const isListed = (db) => JSON.stringify(testOf(() => ({}), { servers: { db } }).goals).includes("failed database");
   expect([postgres({ engine: "seedbed" }), redisServer].map(isListed)).toEqual([true, false]);
 });

@@ -72,7 +72,7 @@ test.each([
 });
 
 test("the processes of one machine are not taken for replicas", () => {
-  const gapsOf = (oneMachine) => JSON.stringify(counter("racy", { oneMachine }).leftOut);
+  const gapsOf = (oneMachine) => JSON.stringify(counter("racy", { oneMachine }).goals);
   expect(gapsOf(false)).toMatch(/a minority/);
   expect(gapsOf(true)).not.toMatch(/a minority/);
 });

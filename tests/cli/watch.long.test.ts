@@ -47,7 +47,7 @@ test("each round tests the present files, and a failure stays until its variatio
   expect(await edit("counter.ts", null)).toContain("Cannot find module");
   expect(await edit("counter.ts", CORRECT)).toContain("held: 4 runs");
 
-  await edit("counter.ts", counterWith("for (;;)"), "0 runs, 0 failed");
+  await edit("counter.ts", counterWith("for (;;)"), "making trial runs");
   expect(await edit("counter.ts", CORRECT)).toMatch(/the round in progress has no result.*held: 3 runs/s);
 
   await edit("counter.ts", `${CORRECT} for (;;);`, "Changed");

@@ -194,7 +194,7 @@ test.each([
 });
 
 test("a scenario of the lower level reports the storms and final reads that it lacks", async () => {
-  const { leftOut: _, ...whole } = list();
+  const { leftOut: _, goals: __, ...whole } = list();
   const lacking = { ...whole, faults: { kinds: ["pause"] }, finalOperations: undefined };
   const leftOutBy = async (scenario) => (await run(scenario, WITHOUT_MODEL)).happened?.leftOut;
   expect(await leftOutBy(lacking)).toEqual(["storms (faults.storms)", "final reads (finalOperations)"]);
