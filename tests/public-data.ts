@@ -9,7 +9,7 @@ import type { TestProject } from "vitest/node";
 const folder = process.env["SEEDBED_TEST_DATA"] ?? "";
 
 const HISTORIES = ["porcupine", "knossos", "elle", "elle/elle-cases.json", "elle-cli", "awdit", "generated"];
-const SETS = [...HISTORIES.map((name) => `histories/${name}`), "editing-traces", "tla-examples", "tla-examples.json"];
+const SETS = [...HISTORIES.map((name) => `histories/${name}`), "editing-traces", "tla-examples"];
 const missing = SETS.filter((set) => folder === "" || !fs.existsSync(path.join(folder, set)));
 
 /** A test is declared with `runIf(hasPublicData(…))` for the sets that it reads. */

@@ -14,8 +14,6 @@ export type ModelEntry = {
   readonly total: number | null;
   readonly depth: number | null;
 };
-type PublishedEntry = ModelEntry & { readonly tlcHere?: { readonly depth: number | null } | null };
-type Manifest = { readonly small: readonly PublishedEntry[]; readonly expectedFailures: readonly PublishedEntry[] };
 
 const QUICK_STATES_MAX = 2_000;
 /** Up to two seconds each, like those with more states: `npm run test:long`. */
@@ -48,29 +46,26 @@ const SLOW: readonly string[] = [
   "dag-consensus/TLCSailfish1.cfg",
 ];
 
-/** Three disks take 2^3 - 1 moves, which is a behaviour of 8 states. */
-const HANOI_STATES = 8;
+/**
+ * Reads our selection of the models. Verdicts and counts are those of the examples' manifests. Depths come from TLC with
+ * one worker, because several workers overestimate them. An animated model has the depth of its search without the
+ * animation.
+ */
+function readModels(): ModelEntry[] {
+  const [, ...rows] = readFileSync(new URL("../tests/tla-examples.tsv", import.meta.url), "utf8").trim().split(/\r?\n/);
+  return rows.map((row) => {
+    const [cfg, module, result, ...counts] = row.split("\t");
+    const [distinct, total, depth] = counts.map((count) => (count === "-" ? null : Number(count)));
+    return { spec: `${dirname(cfg)}/${module}.tla`, cfg, result, distinct, total, depth };
+  });
+}
 
 /** Empty without the public data. */
-export function publishedModels(speed: "quick" | "medium" | "all"): readonly ModelEntry[] {
-  if (!hasPublicData("tla-examples", "tla-examples.json")) return [];
-  const { small, expectedFailures } = JSON.parse(readFileSync(publicData("tla-examples.json"), "utf8")) as Manifest;
-  // Depths were published from runs with several workers, which overestimate them; `tlcHere` is TLC with one worker.
-  const entries = [...small, ...expectedFailures].map((entry) => ({
-    ...entry,
-    spec: entry.spec.replace(/^specifications\//, ""),
-    cfg: entry.cfg.replace(/^specifications\//, ""),
-    depth: entry.tlcHere?.depth ?? entry.depth,
-  }));
-  // The data has no depth for the animated models. An animation does not change the search.
-  const animatedDepths = new Map([
-    ["SlidingPuzzles/SlidingPuzzles_anim.cfg", entries.find(({ cfg }) => cfg.endsWith("/SlidingPuzzles.cfg"))!.depth],
-    ["tower_of_hanoi/Hanoi_anim.cfg", HANOI_STATES],
-  ]);
-  const all = entries.map((entry) => ({ ...entry, depth: entry.depth ?? animatedDepths.get(entry.cfg) ?? null }));
-  if (speed === "all") return all;
-  const isMedium = ({ cfg, total }: ModelEntry): boolean => MEDIUM.includes(cfg) || (total ?? 0) > QUICK_STATES_MAX;
-  return all.filter((entry) => !SLOW.includes(entry.cfg) && isMedium(entry) === (speed === "medium"));
+export function publishedModels(speed: "quick" | "medium" | "slow" | "all"): readonly ModelEntry[] {
+  if (!hasPublicData("tla-examples")) return [];
+  const speedOf = ({ cfg, total }: ModelEntry): string =>
+    SLOW.includes(cfg) ? "slow" : MEDIUM.includes(cfg) || (total ?? 0) > QUICK_STATES_MAX ? "medium" : "quick";
+  return readModels().filter((entry) => speed === "all" || speedOf(entry) === speed);
 }
 
 export function publishedSource({ spec, cfg }: Pick<ModelEntry, "spec" | "cfg">): ModelSource {

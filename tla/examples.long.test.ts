@@ -4,7 +4,7 @@ import { hasPublicData } from "../tests/public-data.ts";
 import { agree, publishedModels, publishedSource } from "./examples.fixture.ts";
 import { checkSpecification } from "./index.ts";
 
-describe.runIf(hasPublicData("tla-examples", "tla-examples.json"))("published models that take longer", () => {
+describe.runIf(hasPublicData("tla-examples"))("published models that take longer", () => {
   it.each(publishedModels("medium"))("$cfg gives the published counts and verdict", (entry) => {
     agree(checkSpecification(publishedSource(entry)), entry);
   });

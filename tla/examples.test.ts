@@ -8,7 +8,7 @@ import { hasPublicData } from "../tests/public-data.ts";
 import { agree, publishedModels, publishedSource } from "./examples.fixture.ts";
 import { checkSpecification } from "./index.ts";
 
-describe.runIf(hasPublicData("tla-examples", "tla-examples.json"))("published models", () => {
+describe.runIf(hasPublicData("tla-examples"))("published models", () => {
   it("are all in the data", () => {
     expect(publishedModels("all").length).toBeGreaterThanOrEqual(92);
   });

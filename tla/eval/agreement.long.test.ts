@@ -69,7 +69,7 @@ const PUBLISHED: readonly ModelName[] = [
 ];
 
 describe("generator and predicate", () => testAgreement(ownModel, OWN));
-describe.runIf(hasPublicData("tla-examples", "tla-examples.json"))("generator and predicate, in published models", () =>
+describe.runIf(hasPublicData("tla-examples"))("generator and predicate, in published models", () =>
   testAgreement(publishedModel, PUBLISHED),
 );
 

@@ -2,8 +2,8 @@
  * The specifications of the repository as data: which configurations there are, with the counts they must have
  * (expected.json), and which changes must be rejected (mutants.json).
  *
- * `size` says where a configuration is checked: "tiny" by the tests in this folder, and "small" (under 30 s)
- * and "large" (under 5 min) by `npm run test:tla`.
+ * `size` says where a configuration is checked: "tiny" by the tests in this folder, "small" (under 30 s) by
+ * tla/larger.long.test.ts, and "large" (under 5 min) by that test in the soak, and in `npm run test:tla`.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
