@@ -2,10 +2,12 @@
 import { expect, test } from "vitest";
 import { selectScenarios } from "../campaign/catalog.ts";
 import { run } from "../run/execute.ts";
-import { testNeutrality } from "./neutrality.ts";
+import { randomYields, testNeutrality } from "./neutrality.ts";
+import { sweep } from "./sweep.ts";
 
 const selected = await selectScenarios({ arguments: [] });
-testNeutrality(selected.map(({ scenario }) => [scenario.name, "neutral/2"]));
+// The test below switches all kinds of observation at once. Only the soak also runs each kind on its own.
+testNeutrality(sweep([], selected).map(({ scenario }) => [scenario.name, "neutral/2"]));
 
 test.each(selected)(
   "$ref.name has one digest with every kind of observation at once, and with none",
@@ -14,7 +16,8 @@ test.each(selected)(
     const plain = await run(scenario, input);
     expect(await run(scenario, JSON.parse(JSON.stringify(plain.input)))).toEqual(plain);
     const all = { isTracing: true, isDeepChecking: true, isValidating: true, yieldPolicy: { every: 1 } };
-    for (const options of [all, { hasMonitors: false, yieldPolicy: "never" } as const])
+    const none = { hasMonitors: false, yieldPolicy: "never" } as const;
+    for (const options of [all, none, { yieldPolicy: randomYields() }])
       expect((await run(scenario, input, options)).digest).toBe(plain.digest);
   },
 );

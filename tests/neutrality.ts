@@ -9,6 +9,11 @@ import type { Scenario } from "../run/scenario.ts";
 
 export const scenarioOf = (name: string): Promise<Scenario> => loadScenario({ name, file: null });
 
+export function randomYields(): { random(): number } {
+  let bits = 12345;
+  return { random: () => (bits = (Math.imul(bits, 69069) + 1) >>> 0) >>> 16 };
+}
+
 /** Two tests for each pair of a scenario's name and a seed. */
 export function testNeutrality(
   cases: readonly (readonly [scenario: string, seed: string])[],
@@ -19,8 +24,6 @@ export function testNeutrality(
     async (name, seed) => {
       const scenario = await scenarioOf(name);
       const plain = await run(scenario, { seed, settings });
-      let bits = 12345;
-      const random = (): number => (bits = (Math.imul(bits, 69069) + 1) >>> 0) >>> 16;
       const variants = {
         again: await run(scenario, { seed, settings }),
         traced: await run(scenario, { seed, settings }, { isTracing: true }),
@@ -28,7 +31,7 @@ export function testNeutrality(
         unwatched: await run(scenario, { seed, settings }, { hasMonitors: false }),
         validated: await run(scenario, { seed, settings }, { isValidating: true }),
         yieldingAlways: await run(scenario, { seed, settings }, { yieldPolicy: { every: 1 } }),
-        yieldingAtRandom: await run(scenario, { seed, settings }, { yieldPolicy: { random } }),
+        yieldingAtRandom: await run(scenario, { seed, settings }, { yieldPolicy: randomYields() }),
         neverYielding: await run(scenario, { seed, settings }, { yieldPolicy: "never" }),
       };
       const digests = Object.fromEntries(Object.entries(variants).map(([variant, { digest }]) => [variant, digest]));

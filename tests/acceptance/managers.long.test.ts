@@ -66,7 +66,7 @@ async function commitWorkingTree(clone: Project): Promise<string> {
     if (fs.lstatSync(file, { throwIfNoEntry: false })?.isFile()) fs.cpSync(file, path.join(clone.folder, name));
   }
   const manifest = JSON.parse(clone.read("package.json"));
-  manifest.scripts.build = oncePerNpm(manifest.scripts.build);
+  manifest.scripts.build = once(manifest.scripts.build);
   clone.write({ "package.json": JSON.stringify(manifest) });
   const settings = "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false";
   await clone.expect(`git init -q && git add -A && git ${settings} commit -qm sources`);
@@ -74,11 +74,11 @@ async function commitWorkingTree(clone: Project): Promise<string> {
 }
 
 /**
- * Wraps the build script, so that each version of npm compiles the sources once. Later installations with that version
- * still have to run the script, which then copies the first result.
+ * Wraps the build script, so that only the first installation compiles the sources. That is the one with npm 12, which
+ * allows the fewest scripts. Later installations still have to run the script, which then copies the first result.
  */
-function oncePerNpm(build: string): string {
-  const kept = `"${origin.folder}/dist-$npm_config_npm_version"`;
+function once(build: string): string {
+  const kept = `"${origin.folder}/dist"`;
   return `if [ -d ${kept} ]; then cp -a ${kept} dist; else ${build} && cp -a dist ${kept}; fi`;
 }
 
@@ -111,8 +111,8 @@ test.each([
 );
 
 test.each([
-  ["npm@11", "npm 10 and 11"],
   ["npm@12", "npm 12"],
+  ["npm@11", "npm 10 and 11"],
 ])(
   "the git URL with %s",
   async (manager, row) => {

@@ -1,7 +1,8 @@
 /**
- * `npm run test:majors [-- A..B]`: the same seeds on every supported major of Node, with one worker and with two, the
- * latter in another order: every digest must be the same, and the tests of SUITES must pass on each. Exit 1 on any
- * difference. With `--quick`, it only compares a few digests between the running and the newest major, and tests the production host on the newest.
+ * `npm run test:majors [-- A..B]` runs the same seeds on every supported major of Node. The running major has one
+ * worker, and the others have two, with the scenarios in another order. Every digest must be the same, and the tests of
+ * SUITES must pass on each other major. With `--quick`, it only compares a few digests between the running and the
+ * newest major, and tests the production host on the newest.
  */
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
@@ -10,11 +11,11 @@ import * as path from "node:path";
 import { LISTED } from "../../scenarios/index.ts";
 import { readLines } from "../../campaign/store/store.ts";
 import { table } from "../../cli/report/style.ts";
+import { sweep } from "../sweep.ts";
 import { type Column, differences } from "./compare.ts";
 import { MAJORS, type NodeBinary, nodeOf, repository } from "./nodes.ts";
 
-/** As many as four minutes on two cores allow. */
-const SEEDS_DEFAULT = "1..10";
+const SEEDS_DEFAULT = sweep("1..3", "1..10");
 
 /**
  * Tests whose answer depends on the Node that runs them, as arguments of vitest: frozen digests, what the guards make of
@@ -106,13 +107,11 @@ function main(seeds: string, isQuick: boolean): number {
   const names = [...(isQuick ? QUICK.names : scenarioNames()), path.join(starter, "register.scenario.ts")];
   for (const major of majors) {
     const node = nodeOf(major);
-    // A push runs the suites on the running Node anyway.
-    if (!isQuick || major !== running)
-      for (const suite of suites) passed.set(`${suite} ${node.version}`, passes(node, suite));
-    for (const workers of isQuick ? [2] : [1, 2]) {
-      rows.push(campaign(node, workers, seeds, workers === 1 ? names : names.toReversed()));
-      process.stderr.write(`Node ${node.version}, ${workers} workers: ${rows.at(-1)!.seconds.toFixed(0)} s\n`);
-    }
+    // The scheduled tests include the suites on the running Node.
+    if (major !== running) for (const suite of suites) passed.set(`${suite} ${node.version}`, passes(node, suite));
+    const workers = major === running && !isQuick ? 1 : 2;
+    rows.push(campaign(node, workers, seeds, workers === 1 ? names : names.toReversed()));
+    process.stderr.write(`Node ${node.version}, ${workers} workers: ${rows.at(-1)!.seconds.toFixed(0)} s\n`);
   }
   fs.rmSync(starter, { recursive: true, force: true });
   const found = differences(rows.map(({ column }) => column));
