@@ -8,6 +8,7 @@ import { describe, expect, test } from "vitest";
 import { inProcess } from "../cli/in-process.ts";
 import { main, seedbed, temporaryFolder } from "../cli/seedbed.ts";
 import { exampleFiles } from "../docs/pages.ts";
+import { withoutDraws } from "./draws.ts";
 
 const LINES_MAX = { pass: 8, block: 15, replay: 30 };
 
@@ -70,7 +71,7 @@ function project(files, start = inProcess) {
   return Object.assign(run, { cwd });
 }
 
-const golden = (name, text) => expect.soft(`${text}\n`).toMatchFileSnapshot(`${name}.txt`);
+const golden = (name, text) => expect.soft(`${withoutDraws(text)}\n`).toMatchFileSnapshot(`${name}.txt`);
 const linesIn = (text) => text.split("\n").length;
 const blocksIn = (text) => text.split("\n\n").filter((part) => /^(\d+\) )?FAIL /.test(part.trimStart()));
 const sentenceOf = (text) => /^ +\S.*\n {4}(.{40})/m.exec(text)[1];
