@@ -28,6 +28,7 @@ jobs:
         env:
           SEEDBED_SOAK: ${{ inputs.all && '1' || '0' }}
           SEEDBED_TEST_TURN: ${{ github.run_number }}
+          SEEDBED_TEST_SINCE: ${{ github.event.pull_request.base.sha || github.event.before }}
       - uses: actions/upload-artifact@v7
         if: failure()
         with: { name: "campaigns-${{ matrix.shard }}", path: .seedbed, include-hidden-files: true, if-no-files-found: ignore }

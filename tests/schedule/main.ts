@@ -7,7 +7,8 @@ import { parseArgs } from "node:util";
 import { createVitest } from "vitest/node";
 import { runsGuests } from "../../runtime/guests/majors.ts";
 import { reportLeftOut } from "./audit.ts";
-import { buildNumber, filesInTurn, secondsOf } from "./rotation.ts";
+import { agesSince, changedFiles } from "./changes.ts";
+import { BUDGET, buildNumber, filesInTurn, secondsOf } from "./rotation.ts";
 import { type Entry, readSchedule, secondsOnPush, shardOf, TURN_COUNT } from "./schedule.ts";
 
 const { values, positionals: filters } = parseArgs({
@@ -63,10 +64,22 @@ async function select(entries: readonly Entry[]): Promise<readonly Entry[]> {
   if (values.all || filters.length > 0 || process.env["SEEDBED_TEST_RECORD"] === "1") return entries;
   const build = buildNumber();
   const inTurn = filesInTurn(entries, build);
-  const isWaiting = (entry: Entry): boolean => entry.when === "turn" && !inTurn.includes(entry);
+  const { fitting, rest } = changedFiles(
+    entries.filter((entry) => !inTurn.includes(entry)),
+    {
+      ageOf: agesSince(process.env["SEEDBED_TEST_SINCE"], vitest.config.root),
+      seconds: count * BUDGET.changedSeconds,
+      build,
+    },
+  );
+  const isWaiting = (entry: Entry): boolean => entry.when === "turn" && ![...inTurn, ...fitting].includes(entry);
   reportLeftOut(`Turn ${build % TURN_COUNT} (SEEDBED_TEST_TURN=${build}) has ${sizeOf(inTurn)}.`);
+  reportFiles("Added for their changed inputs", fitting, () => true);
+  reportFiles("Not run for lack of time, although their inputs have changed", rest, () => true);
   reportFiles(`Left to the other ${TURN_COUNT - 1} turns`, entries, isWaiting);
-  return entries.filter((entry) => !isWaiting(entry));
+  return entries
+    .filter((entry) => !isWaiting(entry))
+    .map((entry) => (fitting.includes(entry) ? { ...entry, when: "push" } : entry));
 }
 
 function patternOf({ names }: Entry): RegExp | undefined {

@@ -1,12 +1,13 @@
-/** Decides which files a push runs: the fixed files, and those of one turn. tests/README.md describes the rule. */
+/** Decides which rotating files a push runs. tests/README.md describes the rule. */
 import { execFileSync } from "node:child_process";
 import { type Entry, isLong, secondsOnPush, TURN_COUNT } from "./schedule.ts";
 
 /**
- * The most recorded seconds that the fixed files, including those of `npm test`, and the files of one turn may cost.
- * Three files run at a time on two cores, so a push takes about a third of the sum for its tests.
+ * The most recorded seconds that the fixed files, including those of `npm test`, the files of one turn, and the files
+ * with changed inputs may cost. Three files run at a time on two cores, so a push takes about a third of the sum for
+ * its tests. Its other steps take about 11 minutes.
  */
-export const BUDGET = { fixedSeconds: 2_900, turnSeconds: 1_000 } as const;
+export const BUDGET = { fixedSeconds: 2_000, turnSeconds: 1_150, changedSeconds: 750 } as const;
 
 /** The number of this build: SEEDBED_TEST_TURN if a CI server counts its builds, and otherwise the number of commits. */
 export function buildNumber(): number {
@@ -28,7 +29,8 @@ export function secondsOf(entries: readonly Entry[]): number {
 
 /** The row of a test file that the schedule does not list yet, before its cost is measured. */
 export function newEntry(file: string): Entry {
-  return { file, when: isLong(file) ? "turn" : "push", turn: null, seconds: 0, needs: [], partSeconds: 0, names: [] };
+  const when = isLong(file) ? "turn" : "push";
+  return { file, when, turn: null, seconds: 0, needs: [], inputs: [], partSeconds: 0, names: [] };
 }
 
 /**

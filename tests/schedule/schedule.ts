@@ -20,6 +20,8 @@ export type Entry = {
   readonly seconds: number;
   /** What a machine may lack, as SEEDBED_TEST_MAY_LACK names it. The file then skips tests. */
   readonly needs: readonly string[];
+  /** The files and folders whose change makes a push run this file outside its turn. */
+  readonly inputs: readonly string[];
   /** With `names`, a push runs only the tests whose full names contain one of them, which take `partSeconds`. */
   readonly partSeconds: number;
   readonly names: readonly string[];
@@ -28,7 +30,7 @@ export type Entry = {
 export type Shard = { readonly index: number; readonly count: number };
 
 const FILE = path.join(import.meta.dirname, "schedule.tsv");
-const HEADER = "file\twhen\tseconds\tneeds\tpart seconds\tnames";
+const HEADER = "file\twhen\tseconds\tneeds\tinputs\tpart seconds\tnames";
 
 export function readSchedule(): Entry[] {
   return parseSchedule(fs.readFileSync(FILE, "utf8"));
@@ -41,7 +43,7 @@ export function writeSchedule(entries: readonly Entry[]): void {
 export function parseSchedule(text: string): Entry[] {
   const rows = text.split(/[\r\n]+/).filter((row) => row.trim() !== "");
   return rows.slice(1).map((row) => {
-    const [file = "", timing = "", seconds, needs = "", partSeconds, ...names] = row.trim().split("\t");
+    const [file = "", timing = "", seconds, needs = "", inputs = "", partSeconds, ...names] = row.trim().split("\t");
     const problem = (what: string): Error => new Error(`schedule.tsv: ${file}: ${what}.`);
     const numbered = /^turn (\d+)$/.exec(timing);
     const when = numbered === null ? timing : "turn";
@@ -54,15 +56,17 @@ export function parseSchedule(text: string): Entry[] {
     if (when === "deferred" && names.length > 0) throw problem("a deferred file has no part");
     if (Number(partSeconds) > Number(seconds)) throw problem("a part cannot cost more than its file");
     if ((when !== "push" || names.length > 0) && !isLong(file)) throw problem("quick tests run on each push");
+    if (when === "push" && inputs !== "") throw problem("a fixed file has no inputs");
+    const wordsOf = (text: string): string[] => text.split(" ").filter(Boolean);
     const numbers = { seconds: Number(seconds), partSeconds: Number(partSeconds ?? 0) };
-    return { file, when, turn, ...numbers, needs: needs.split(" ").filter(Boolean), names };
+    return { file, when, turn, ...numbers, needs: wordsOf(needs), inputs: wordsOf(inputs), names };
   });
 }
 
 export function formatSchedule(entries: readonly Entry[]): string {
-  const rows = entries.map(({ file, when, turn, seconds, needs, partSeconds, names }) => {
+  const rows = entries.map(({ file, when, turn, seconds, needs, inputs, partSeconds, names }) => {
     const timing = turn === null ? when : `turn ${turn}`;
-    return [file, timing, seconds, needs.join(" "), partSeconds || "", ...names].join("\t").trimEnd();
+    return [file, timing, seconds, needs.join(" "), inputs.join(" "), partSeconds || "", ...names].join("\t").trimEnd();
   });
   return `${[HEADER, ...rows.sort()].join("\n")}\n`;
 }
