@@ -4,9 +4,11 @@ steps_name=
 steps_pid=
 # If it is set, the whole run should take less. A slow machine only gets a warning.
 steps_budget_minutes=
+# A temporary folder, which is removed at the end.
+steps_folder=$(mktemp -d)
 # The tests add lines to this file too (tests/schedule/audit.ts).
-SEEDBED_TEST_LEFT_OUT=$(mktemp)
-export SEEDBED_TEST_LEFT_OUT
+export SEEDBED_TEST_LEFT_OUT=$steps_folder/left-out
+touch "$SEEDBED_TEST_LEFT_OUT"
 
 left_out() {
   echo "$1" >>"$SEEDBED_TEST_LEFT_OUT"
@@ -55,7 +57,7 @@ steps_end() {
     echo "Warning: the run should take less than $steps_budget_minutes minutes."
   fi
   fmt --split-only --width 120 "$SEEDBED_TEST_LEFT_OUT"
-  rm "$SEEDBED_TEST_LEFT_OUT"
+  rm -rf "$steps_folder"
 }
 
 trap steps_end EXIT

@@ -36,8 +36,17 @@ function sweeps(pattern: RegExp): number {
 
 type Size = { readonly runs: number; readonly limitMs: number };
 
+/** The scenarios that the campaign of `.ci/run` has just tested with fresh seeds. Another shard may have that step. */
+function testedBefore(): ReadonlySet<string> {
+  const folder = process.env["SEEDBED_TEST_CAMPAIGN"];
+  if (!folder || !fs.existsSync(folder)) return new Set();
+  const { lines } = readLines(path.join(folder, "results.jsonl"), console.error, ({ isCorpus }) => !isCorpus);
+  return new Set(lines.map(({ scenario }) => scenario));
+}
+
 function campaigns(pattern: RegExp, { runs, limitMs }: Size, base: string): number {
-  const listed = LISTED.filter(({ name }) => !name.startsWith("lesson-") && pattern.test(name));
+  const tested = testedBefore();
+  const listed = LISTED.filter(({ name }) => !name.startsWith("lesson-") && !tested.has(name) && pattern.test(name));
   const runnable = listed.filter(({ variable }) => variable === undefined || process.env[variable]);
   if (runnable.some(({ packages }) => packages))
     for (const each of ["scenarios/guests/programs", "servers/postgres/emulator"]) install(each);

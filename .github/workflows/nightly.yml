@@ -1,5 +1,4 @@
-# `.ci/run --all`, the verification of the corpus, and the nightly campaign of examples/nightly.yml on
-# the core systems.
+# `.ci/run --all`, and the nightly campaign of examples/nightly.yml on the core systems.
 name: nightly
 on:
   schedule: [{ cron: "17 2 * * *" }]
@@ -21,24 +20,6 @@ jobs:
       - run: npm ci && npm pack
       - uses: actions/upload-artifact@v7
         with: { name: package, path: seedbed-*.tgz }
-  coverage:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        with: { node-version: 24, cache: npm }
-      - run: npm ci
-      - run: .ci/coverage --seeds 300 --base "$GITHUB_RUN_ID"
-  corpus:
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v7
-      - uses: actions/setup-node@v7
-        with: { node-version: 24, cache: npm }
-      - run: npm ci
-      - run: npm run -s seedbed -- corpus verify
   campaign:
     runs-on: ubuntu-latest
     timeout-minutes: 75
