@@ -73,6 +73,16 @@ export function originByName({ seed, isCorpus }: Named): Origin | undefined {
   return episodeNumber(seed) === null ? undefined : "episodes";
 }
 
+/** Returns the name of the follow-up run that takes the place of a numbered seed: `base/follow/7` for `base/7`. */
+export function followUpName(seed: string): string {
+  return seed.replace(/\/\d+$/, "/follow$&");
+}
+
+/** Returns the seed whose place a follow-up run has taken. Any other name is returned unchanged. */
+export function replacedSeed(name: string): string {
+  return name.replace(/\/follow(?=\/\d+$)/, "");
+}
+
 /** For each origin, the number of slash-separated parts that a campaign appends to its base to name such a run. */
 const NAME_PARTS: { readonly [Each in Origin]?: number } = { guided: 3, aimed: 2, directed: 1 };
 

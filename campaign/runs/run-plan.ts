@@ -7,7 +7,7 @@ import type { RunInput } from "../../run/result.ts";
 import type { Cataloged } from "../catalog.ts";
 import type { Repro } from "../failures/repro.ts";
 import { type EntryResult, type RunLine, runKey } from "../store/run-line.ts";
-import type { Origin, RunName } from "./run-name.ts";
+import { followUpName, type Origin, type RunName, replacedSeed } from "./run-name.ts";
 import { isInShard, type Shard } from "./shard.ts";
 import { runsEpisodes } from "../../run/episodes/episodes.ts";
 
@@ -156,6 +156,7 @@ export type RunSelection = {
   /** Returns the seeds to use for one scenario instead of `seeds`. The list must have the same length. */
   readonly seedsOf?: (entry: Cataloged) => SeedList;
   readonly scenarios: readonly Cataloged[];
+  /** Returns the input for a seed. An input with another seed is a follow-up run, which takes that seed's place. */
   readonly inputOf: (entry: Cataloged, seed: string) => RunInput;
   /** Restricts the plan to the runs of this shard. Default: all runs. */
   readonly shard?: Shard;
@@ -182,6 +183,7 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
     if (index < first.length) return first[index]!;
     const { entry, seed } = drawnAt(index);
     const input = inputOf(entry, seed);
+    if (input.seed !== seed) return { entry, input, origin: "aimed", name: followUpName(seed) };
     return { ...seedRun({ entry, input }), ...(input.aim !== undefined && { name: seed }) };
   };
   const has = (index: number): boolean => {
@@ -204,7 +206,8 @@ export function planRuns({ first, seeds, seedsOf, scenarios, inputOf, shard = WH
       const place = places.get(runKey(run));
       if (place !== undefined) return place;
       const column = columns.get(scenario);
-      const row = corpusId === undefined && column !== undefined ? lists[column]!.indexOf(seed) : -1;
+      const list = corpusId === undefined && column !== undefined ? lists[column] : undefined;
+      const row = list?.indexOf(run.origin === "aimed" ? replacedSeed(seed) : seed) ?? -1;
       return row < 0 ? -1 : first.length + row * scenarios.length + column!;
     },
     *[Symbol.iterator]() {

@@ -3,7 +3,7 @@
  * so the machines need no coordination.
  */
 import { crc32 } from "node:zlib";
-import type { RunName } from "./run-name.ts";
+import { type RunName, replacedSeed } from "./run-name.ts";
 
 /** One of `count` shards of a campaign. `index` counts from 0. */
 export type Shard = { readonly index: number; readonly count: number };
@@ -12,7 +12,8 @@ export type Shard = { readonly index: number; readonly count: number };
  * Returns the index of the shard that a run belongs to. Consecutive seeds go to consecutive shards, so the shards are
  * balanced even with few seeds.
  */
-export function shardNumber({ scenario, seed, corpusId }: RunName, count: number): number {
+export function shardNumber({ scenario, seed: name, corpusId }: RunName, count: number): number {
+  const seed = replacedSeed(name);
   const digits = /\d{1,15}$/.exec(seed)?.[0] ?? "";
   const rest = `${scenario}\0${corpusId ?? ""}\0${seed.slice(0, seed.length - digits.length)}`;
   return ((crc32(rest) >>> 0) + Number(digits)) % count;

@@ -4,20 +4,24 @@
  * The runs of a scenario form generations of doubling length, and an aimed run is given the fault hits of all earlier
  * generations. Its input therefore depends neither on timing nor on the order within a generation. With a time limit,
  * each scenario's share of a round follows its recent discoveries. That changes only the order, and counts events, not
- * time.
+ * time. The retries of missed goals (retries.ts) depend on the earlier generations in the same way.
  */
 import type { PairHits } from "../../nemesis/index.ts";
 import type { Cataloged } from "../catalog.ts";
 import { Novelty } from "../summary/novelty.ts";
 import type { RunLine } from "../store/run-line.ts";
-import { planRuns, type RunPlan, type RunSelection, type Schedule } from "../runs/run-plan.ts";
+import { planRuns, type RunPlan, type RunSelection, type Schedule, type SeedList } from "../runs/run-plan.ts";
 import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "./aimed.ts";
+import { Retries } from "./retries.ts";
 
 /** The scheduling state of one scenario. Its runs are called rows, and are numbered from 0. */
 type Lane = {
   readonly scenario: string;
   readonly isAimed: boolean;
+  readonly seeds: SeedList;
   readonly pairs: PairCoverage;
+  /** Null if the campaign has no runs that depend on earlier ones. */
+  readonly retries: Retries | null;
   readonly novelty: Novelty;
   events: number;
   /** How often each fault kind was injected at each point, summed over the completed generations of runs. */
@@ -29,12 +33,15 @@ type Lane = {
   nextRow: number;
   endRow: number;
   /**
-   * The number of runs in the current generation that have no result yet. Counted only if the scenario has aimed runs.
+   * The number of runs in the current generation that have no result yet. Counted only if later runs depend on them.
    */
   missing: number;
 };
 
-const FIRST_GENERATION_RUNS = 24;
+/** A scenario with aimed runs has longer generations, so that each adds enough hits. */
+const FIRST_GENERATION_RUNS = { aimed: 24, other: 10 };
+/** Retries take their places among this many first seeds of a generation, which may have millions. */
+const RETRY_SEEDS_MAX = 200;
 /** With a time limit, each scenario gets this many runs before its share of the rounds is estimated. */
 const FIRST_ROUND_RUNS = 6;
 /** The fraction of a round that is divided equally among the scenarios, so that one that seems exhausted still runs. */
@@ -46,24 +53,30 @@ const EQUAL_SHARE = 0.25;
  */
 export function scheduleRuns(selection: RunSelection, base: string, mayAim: boolean): RunPlan {
   const { first, seeds, scenarios, inputOf } = selection;
-  const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(entry, mayAim)]));
-  const laneOf = (entry: Cataloged): Lane => lanes.get(entry)!;
-  const mixed = aimedSeeds(base, seeds.length);
+  const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(entry, selection, base, mayAim)]));
   const plan = planRuns({
     ...selection,
-    seedsOf: (entry) => (laneOf(entry).isAimed ? mixed : seeds),
+    seedsOf: (entry) => lanes.get(entry)!.seeds,
     inputOf: (entry, seed) => {
-      const isAimed = laneOf(entry).isAimed && isAimedAt(mixed.indexOf(seed));
-      return { ...inputOf(entry, seed), ...(isAimed ? { aim: laneOf(entry).hits } : {}) };
+      const lane = lanes.get(entry)!;
+      if (lane.isAimed && isAimedAt(lane.seeds.indexOf(seed))) return { ...inputOf(entry, seed), aim: lane.hits };
+      return inputOf(entry, lane.retries?.seedFor(seed) ?? seed);
     },
   });
   return { ...plan, schedule: new Generations(plan, [...lanes.values()], first.length, seeds.length) };
 }
 
-function emptyLane({ scenario }: Cataloged, mayAim: boolean): Lane {
+function emptyLane(entry: Cataloged, { seeds, inputOf }: RunSelection, base: string, mayAim: boolean): Lane {
+  const { scenario } = entry;
   const isAimed = mayAim && isAimable(scenario);
-  const counts = { events: 0, nextRow: 0, endRow: 0, missing: 0 };
-  return { scenario: scenario.name, isAimed, pairs: new PairCoverage(), novelty: new Novelty(), hits: {}, ...counts };
+  return {
+    scenario: scenario.name,
+    isAimed,
+    seeds: isAimed ? aimedSeeds(base, seeds.length) : seeds,
+    retries: mayAim ? new Retries(scenario, inputOf(entry, base).settings) : null,
+    ...{ pairs: new PairCoverage(), novelty: new Novelty(), hits: {} },
+    ...{ events: 0, nextRow: 0, endRow: 0, missing: 0 },
+  };
 }
 
 class Generations implements Schedule {
@@ -127,8 +140,9 @@ class Generations implements Schedule {
     const lane = this.#lanes[column]!;
     if (this.#lanes.length > 1) lane.novelty.add(line);
     lane.events += line.events;
-    if (!lane.isAimed) return;
+    if (lane.missing === 0) return;
     lane.pairs.add(line);
+    lane.retries?.add(line);
     lane.missing--;
     this.#nextGeneration(column);
   }
@@ -139,12 +153,22 @@ class Generations implements Schedule {
    */
   #nextGeneration(column: number): void {
     const lane = this.#lanes[column]!;
-    if (!lane.isAimed) lane.endRow = this.#rowCount;
     while (lane.missing === 0 && lane.endRow < this.#rowCount) {
       const startRow = lane.endRow;
+      if (!lane.isAimed && !lane.retries?.isOpen) {
+        lane.endRow = this.#rowCount;
+        return;
+      }
       lane.hits = lane.pairs.hits();
-      lane.endRow = Math.min(this.#rowCount, Math.max(FIRST_GENERATION_RUNS, 2 * startRow));
-      for (let row = startRow; row < lane.endRow; row++) if (this.#plan.has(this.#indexOf(column, row))) lane.missing++;
+      const length = Math.max(FIRST_GENERATION_RUNS[lane.isAimed ? "aimed" : "other"], startRow);
+      lane.endRow = Math.min(this.#rowCount, startRow + length);
+      const seeds: string[] = [];
+      for (let row = startRow; row < lane.endRow; row++) {
+        if (!this.#plan.has(this.#indexOf(column, row))) continue;
+        lane.missing++;
+        if (seeds.length < RETRY_SEEDS_MAX && !(lane.isAimed && isAimedAt(row))) seeds.push(lane.seeds.at(row));
+      }
+      lane.retries?.startGeneration(seeds);
     }
   }
 

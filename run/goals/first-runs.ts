@@ -33,11 +33,15 @@ export function firstRunsOf(scenario: GoalSources, spec: SettingsSpec): Readonly
   return runs;
 }
 
-/** Returns the values that goals choose for the run with this seed. An aimed run is none of the first runs. */
-export function chosenSettings(scenario: GoalSources, spec: SettingsSpec, seed: string): Record<string, SettingValue> {
+/** Returns the goals of the run with this seed. An aimed run has none. */
+export function firstRunOf(scenario: GoalSources, spec: SettingsSpec, seed: string): FirstRun {
   const number = /(?<!\/aimed)\/(\d+)$/.exec(seed)?.[1];
-  const run = number === undefined ? undefined : firstRunsOf(scenario, spec).get(Number(number));
-  return pickedValues(run?.settings ?? {}, seed);
+  return (number !== undefined && firstRunsOf(scenario, spec).get(Number(number))) || FREE;
+}
+
+/** Returns the values that goals choose for the run with this seed. */
+export function chosenSettings(scenario: GoalSources, spec: SettingsSpec, seed: string): Record<string, SettingValue> {
+  return pickedValues(firstRunOf(scenario, spec, seed).settings, seed);
 }
 
 export function pickedValues(settings: Combination, seed: string): Record<string, SettingValue> {
