@@ -37,6 +37,7 @@ test("a campaign that stops at a failure says what it still does", () => {
 
 test("trial runs are named", () => {
   const progress = new CampaignProgress();
+  expect(progress.text(1000)).toBe("starting the first runs");
   expect(progress.text(3000, true)).toMatch(/^making trial runs, /);
   progress.add({ type: "run", line: line("kv", "1", "held"), done: 1, total: 20 });
   expect(progress.text(4000, true)).toBe("1 of 20 runs, 0 failed, making trial runs");

@@ -52,6 +52,8 @@ export class CampaignProgress {
   text(elapsedMs: number, isInTrials = false): string {
     const { done, total } = this.#runs;
     if (isInTrials && done === 0) return "making trial runs, to learn how the programs behave without faults";
+    if (done === 0 && total === Number.POSITIVE_INFINITY && this.#search.nearRunsMax === 0)
+      return "starting the first runs";
     const { entriesToReplay = 0, nearRuns, nearRunsMax } = this.#search;
     const near = nearRuns < nearRunsMax ? [`${grouped(nearRuns)} of ${grouped(nearRunsMax)} corpus variations`] : [];
     return [
