@@ -26,11 +26,12 @@ export function findBuild(folder, root) {
   const [stampOfName, hashOfName] = [stampOf, hashOf].map((of) => memoized((name) => of(path.join(root, name))));
   const isSame = ([name, stamp, hash]) => stampOfName(name) === stamp || hashOfName(name) === hash;
   for (const build of buildsIn(folder)) {
-    const sources = JSON.parse(textOf(path.join(build, SOURCES)) ?? "null");
+    const { location, sources } = JSON.parse(textOf(path.join(build, SOURCES)) ?? "{}");
+    if (location !== locationOf(root)) continue;
     // Report the sources to `--watch` even if this bundle is outdated, because the next build may fail before it lists
     // them.
-    for (const [name] of sources ?? []) noteRead(path.join(root, name), "kept");
-    if (sources !== null && (overlayFolder() !== null || sources.every(isSame))) return hold(build);
+    for (const [name] of sources) noteRead(path.join(root, name), "kept");
+    if (overlayFolder() !== null || sources.every(isSame)) return hold(build);
   }
   return null;
 }
@@ -53,12 +54,20 @@ export async function addBuild(folder, root, write) {
   const sources = files.map((file, i) => [names[i], stampOf(file), hashOf(file)]);
   // Make the bundle reusable only if no source changed during the build. Otherwise it may contain either version.
   if (overlayFolder() !== null || files.every((file) => fs.statSync(file).ctimeMs < startMs - CLOCK_MS)) {
-    fs.writeFileSync(path.join(build, "next"), JSON.stringify(sources));
+    fs.writeFileSync(path.join(build, "next"), JSON.stringify({ location: locationOf(root), sources }));
     fs.renameSync(path.join(build, "next"), path.join(build, SOURCES));
   }
   for (const old of buildsIn(folder).slice(KEPT_COUNT))
     if (!isHeld(old)) fs.rmSync(old, { recursive: true, force: true });
   return build;
+}
+
+/**
+ * Returns the location for which a bundle is valid. A bundle has the absolute URLs of its sources and of this loader,
+ * so in a copied or moved clone it would load the files of the original.
+ */
+function locationOf(root) {
+  return `${fs.realpathSync(root)}\n${import.meta.url}`;
 }
 
 /** Returns the folders of the cached bundles, most recently used first. */

@@ -56,6 +56,16 @@ it("builds once, and again when a source has changed", async () => {
   expect(builds()).toHaveLength(2);
 });
 
+it("does not use the bundle of the clone from which it was copied", async () => {
+  await new Promise((resolve) => setTimeout(resolve, 50));
+  boot();
+  const original = folder;
+  folder = `${original}-copy`;
+  fs.cpSync(original, folder, { recursive: true, verbatimSymlinks: true });
+  fs.rmSync(original, { recursive: true });
+  expect(boot()).toContain(pathToFileURL(path.join(folder, "inner/fail.ts")).href);
+});
+
 it("uses a bundle again after a return to its sources, and removes old ones that no process holds", async () => {
   const say = async (word) => {
     write("said.ts", `console.log("${word}");\n`);
