@@ -34,8 +34,13 @@ export const FILE_FORMATS: Readonly<Record<string, Format>> = {
 };
 
 const PARSE_LINES = `for (const line of fs.readFileSync(process.argv[1], "utf8").split("\\n")) if (line) JSON.parse(line);`;
-/** Reports the peak memory of each process. The command kills its child, which therefore reports with each reply. */
-const REPORT_PEAK = `const report = () => require("fs").appendFileSync(__filename + ".peaks", process.resourceUsage().maxRSS + "\\n");
+/**
+ * Reports the peak memory of each process. The command kills its child, which therefore reports with each reply. The
+ * peak is VmHWM, because on Linux `maxRSS` begins at the size of the parent process.
+ */
+const REPORT_PEAK = `const fs = require("fs");
+const peak = () => /VmHWM:\\s*(\\d+)/.exec(fs.readFileSync("/proc/self/status", "utf8"))[1];
+const report = () => fs.appendFileSync(__filename + ".peaks", peak() + "\\n");
 const { send } = process;
 if (send) process.send = (reply) => (report(), send.call(process, reply));
 else process.on("exit", report);`;
