@@ -52,7 +52,9 @@ const SLOW: readonly string[] = [
  * animation.
  */
 function readModels(): ModelEntry[] {
-  const [, ...rows] = readFileSync(new URL("../tests/tla-examples.tsv", import.meta.url), "utf8").trim().split(/\r?\n/);
+  const [, ...rows] = readFileSync(new URL("../tests/tla-examples.tsv", import.meta.url), "utf8")
+    .trim()
+    .split(/\r?\n/);
   return rows.map((row) => {
     const [cfg, module, result, ...counts] = row.split("\t");
     const [distinct, total, depth] = counts.map((count) => (count === "-" ? null : Number(count)));
