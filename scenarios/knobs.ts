@@ -16,18 +16,23 @@ export type Lowering = {
   readonly about: string;
 };
 
+export type Lowerings = { readonly [setting: string]: Lowering };
+
 /** The production values of the knobs that the current run has changed. A process executes one run at a time. */
 const changed: Map<{ value: number }, number> = new Map();
 
 /**
  * Returns an extension with one setting for each entry. The knobs have their settings' values from before the first
  * boot until after the verdict, but not while the plan and the workload are drawn. The parts of a composition share a
- * knob, so a monitor must read its `value`, and not the setting.
+ * knob, so a monitor must read its `value`, and not the setting. With `goal`, one of a campaign's first runs lowers
+ * all of these knobs.
  */
-export function lowering(lowerings: { readonly [setting: string]: Lowering }): ScenarioExtension {
+export function lowering(lowerings: Lowerings, goal?: string): ScenarioExtension {
   const entries = Object.entries(lowerings);
+  const lowered = Object.fromEntries(entries.map(([name, { to }]) => [name, to]));
   return {
     settings: Object.fromEntries(entries.map(([name, each]) => [name, settingOf(each)])),
+    goals: goal === undefined ? [] : [{ what: goal, settings: lowered, sharesRun: true }],
     start(_control, { settings }) {
       for (const [name, { knob }] of entries) change(knob, settings[name] as number);
       return {};

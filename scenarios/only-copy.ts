@@ -1,8 +1,8 @@
 /**
  * Tests a store that has no peers, and so has the only copy of its data. Before some starts, a simulated operator flips
- * a bit in the store's files. If the store then refuses to start, the operator starts it with `skipsDamage`. The
- * monitor "only-copy" checks that no acknowledged write is lost without such a refusal, that an undamaged store never
- * refuses to start, and that the damaged file is kept.
+ * a bit in the store's files. If the store then refuses to start, the operator may try again while faults go on,
+ * and finally starts it with `skipsDamage`. The monitor "only-copy" checks that no acknowledged write is lost without
+ * that option, that an undamaged store never refuses to start, and that the damaged file is kept.
  */
 import type { Monitor, Violation } from "../checkers/monitor.ts";
 import { watchMonitors } from "../run/monitors.ts";
@@ -16,9 +16,11 @@ import { has } from "./features.ts";
 
 const KIND = "only-copy";
 const FLIP_PER_MILLION = 500_000;
+const RETRY_PER_MILLION = 600_000;
+const RETRY_US_MAX = 200_000;
 
 type Step =
-  | { readonly step: "flips" | "refused" }
+  | { readonly step: "flips" | "refused" | "skips" }
   | { readonly step: "acknowledged"; readonly value: string }
   | { readonly step: "started"; readonly values: readonly string[]; readonly erased: string | null };
 
@@ -35,14 +37,25 @@ export type OnlyCopy<Store> = {
 export async function startOnlyCopy<Store>(observer: Host, subject: OnlyCopy<Store>): Promise<Store> {
   const { host, folder } = subject;
   const flipped = host.random.chance(FLIP_PER_MILLION) ? await orExit(host, () => flipBit(observer, subject)) : null;
-  const store = await subject.start(false).catch((error: unknown) => {
-    if (!(error instanceof Error) || error.name !== "DataLossError") throw error;
-    report(observer, { step: "refused" });
-    return subject.start(true);
-  });
+  const store = await startOrSkip(observer, subject);
   const isKept = flipped === null || (await orExit(host, () => host.disk.list(folder))).includes(`${flipped}.damaged`);
   report(observer, { step: "started", values: subject.valuesOf(store), erased: isKept ? null : flipped });
   return store;
+}
+
+async function startOrSkip<Store>(observer: Host, subject: OnlyCopy<Store>): Promise<Store> {
+  const { random, timers } = subject.host;
+  do {
+    try {
+      return await subject.start(false);
+    } catch (error) {
+      if (!(error instanceof Error) || error.name !== "DataLossError") throw error;
+    }
+    report(observer, { step: "refused" });
+    await timers.sleep(random.below(RETRY_US_MAX));
+  } while (random.chance(RETRY_PER_MILLION));
+  report(observer, { step: "skips" });
+  return subject.start(true);
 }
 
 export function reportAcknowledged(observer: Host, value: string): void {
@@ -89,22 +102,21 @@ function watchCopy(control: Control, options: WatchOptions): Watch {
   const violations: Violation[] = [];
   const acknowledged = new Set<string>();
   let isFlipped = false;
+  let refusals = 0;
   const check = (record: Step, host: string): string | null => {
     const { disk } = control.host(host);
     if (record.step === "flips") isFlipped = true;
     else if (record.step === "acknowledged") acknowledged.add(record.value);
+    else if (record.step === "skips") acknowledged.clear();
     else if (record.step === "started") {
       const lost = [...acknowledged].find((value) => !record.values.includes(value));
       isFlipped = false;
       // Skip these checks after a simulated disk fault, because the store may be unable to distinguish its damage from
       // a torn write. A wipe is the exception, since the store can always detect it.
       if (disk.hasFalseClaims || disk.lastingHarm.some(({ kind }) => kind !== "wipe")) return null;
-      if (lost !== undefined) return `starts without the acknowledged value "${lost}", and was not refused`;
+      if (lost !== undefined) return `starts without the acknowledged value "${lost}", although no damage was skipped`;
       if (record.erased !== null) return `has erased the damaged file ${record.erased}`;
-    } else {
-      acknowledged.clear();
-      if (!isFlipped && !disk.hasLastingHarm && !disk.hasFalseClaims) return "refuses to start with intact files";
-    }
+    } else if (!isFlipped && !disk.hasLastingHarm && !disk.hasFalseClaims) return "refuses to start with intact files";
     return null;
   };
   const monitor: Monitor<{ readonly [KIND]: Step }> = {
@@ -112,10 +124,11 @@ function watchCopy(control: Control, options: WatchOptions): Watch {
     violations,
     listens: {
       [KIND]: (record, { host }) => {
+        if (record.step === "refused") refusals += 1;
         const problem = check(record, host);
         if (problem !== null) violations.push({ message: `The store without peers on ${host} ${problem}.` });
       },
     },
   };
-  return { monitors: watchMonitors(control, [], options, [monitor]).monitors };
+  return { monitors: watchMonitors(control, [], options, [monitor]).monitors, counts: () => ({ refusals }) };
 }

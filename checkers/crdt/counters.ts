@@ -3,12 +3,16 @@
  * the replica holds.
  */
 import type { PlainJson } from "../history.ts";
-import type { Call, CrdtSpec, DeclinedRecord, DeclinedView, UpdateRecord, View } from "./record.ts";
+import { firstMissing, holds, nameOf } from "./contents.ts";
+import type { Call, CrdtSpec, DeclinedRecord, DeclinedView, ReplicaHistory, UpdateRecord, View } from "./record.ts";
+
+/** The details of a bounded counter's update: the receiver of a transfer, or the earlier owner of inherited rights. */
+type Parties = { readonly to?: string; readonly from?: string };
 
 /** The change that a call makes to the value of a counter. */
 function amountOf({ f, value }: Call): number {
-  if (f === "increment") return Number(value);
-  // Any other call is a transfer of decrement rights in a bounded counter, which does not change the value.
+  if (f === "increment" || f === "reclaim") return Number(value);
+  // Any other call passes on decrement rights in a bounded counter, which does not change the value.
   return f === "decrement" ? -Number(value) : 0;
 }
 
@@ -30,28 +34,63 @@ export function counterSpec(name: string, options: { readonly isBounded?: boolea
       }
       return options.isBounded === true && value < 0 ? `shows ${value}, below its bound of 0` : null;
     },
-    ...(options.isBounded === true ? { judgeDeclined: checkDeclinedRights } : {}),
+    ...(options.isBounded === true ? { judgeDeclined: checkDeclinedRights, judgeReads: checkInheritances } : {}),
   };
 }
 
 /**
  * Checks a call that a bounded counter declined, and returns null if that was correct. A decrement or transfer may be
- * declined if the actor has too few rights, and a transfer also if the actor knows no recipient.
+ * declined if the actor has too few rights, and a transfer also if the actor knows no recipient. A reclaim is declined
+ * until the replica has taken over the rights of its earlier boots.
  */
 function checkDeclinedRights({ actor, call }: DeclinedRecord, { updates }: DeclinedView): string | null {
+  if (call.f === "reclaim") return null;
   if (call.f === "increment") return "could increment";
   const isAlone = !updates.some((update) => update.id.actor !== actor && update.call.f !== "decrement");
   if (call.f === "transfer" && isAlone) return null;
-  const rights = updates.reduce((sum, update) => sum + rightsOf(update, actor), 0);
+  const rights = rightsOf(updates, actor);
   return Number(call.value) > rights ? null : `held the rights to decrement or transfer ${rights}`;
 }
 
-/** Returns the change that an update of a bounded counter makes to the amount that `actor` may decrement. */
-function rightsOf({ id, call, told }: UpdateRecord, actor: string): number {
-  const receiver = call.f === "transfer" ? (told as { readonly to: string }).to : null;
-  const amount = Number(call.value);
-  if (id.actor === actor) return call.f === "increment" ? amount : -amount;
-  return receiver === actor ? amount : 0;
+/** Returns the amount that `actor`, a running boot, may decrement after these updates of a bounded counter. */
+function rightsOf(updates: readonly UpdateRecord[], actor: string): number {
+  // The value of an inheritance is a running total, so only the last one from each earlier boot counts.
+  const inherited = new Map<string | undefined, number>();
+  let rights = 0;
+  for (const { id, call, told } of updates) {
+    const { from, to } = (told ?? {}) as Parties;
+    const amount = Number(call.value);
+    if (id.actor !== actor) rights += to === bootOf(actor).name ? amount : 0;
+    else if (call.f === "inherit") inherited.set(from, amount);
+    else rights += call.f === "transfer" ? -amount : amountOf(call);
+  }
+  return [...inherited.values()].reduce((sum, amount) => sum + amount, rights);
+}
+
+/**
+ * Checks that a replica takes over only the rights of its host's earlier boots, and only when it has all their updates.
+ * An update that arrives later could spend the same rights again.
+ */
+function checkInheritances({ updates, reads }: ReplicaHistory): string | null {
+  for (const { id, call, told, saw } of updates) {
+    if (call.f !== "inherit") continue;
+    const heir = bootOf(id.actor);
+    const isEarlier = (actor: string): boolean => bootOf(actor).host === heir.host && bootOf(actor).boot < heir.boot;
+    const owner = id.actor.slice(0, -heir.name.length) + (told as Parties).from;
+    const act = `${nameOf(id)} takes over the rights of ${owner}`;
+    if (!isEarlier(owner)) return `${act}, which is no earlier boot of its host.`;
+    for (const read of reads.filter((each) => holds(each.holds, id))) {
+      const missed = firstMissing(saw, new Map([...read.holds].filter(([actor]) => isEarlier(actor))));
+      if (missed !== null) return `${act} without having seen ${nameOf(missed)}, which ${read.replica} holds.`;
+    }
+  }
+  return null;
+}
+
+/** Splits an actor, `[key|]host#boot`. `host` includes the key of a keyed store's object, and `name` does not. */
+function bootOf(actor: string): { readonly name: string; readonly host: string; readonly boot: number } {
+  const at = actor.lastIndexOf("#");
+  return { name: actor.slice(actor.lastIndexOf("|") + 1), host: actor.slice(0, at), boot: Number(actor.slice(at + 1)) };
 }
 
 /**

@@ -31,6 +31,7 @@ export function keyedSpec(name: string, object: CrdtSpec): CrdtSpec {
     },
     ...judgeDeclinedBy(object),
     ...(object.judgeUpdates === undefined ? {} : { judgeUpdates: object.judgeUpdates }),
+    ...(object.judgeReads === undefined ? {} : { judgeReads: object.judgeReads }),
   };
 }
 

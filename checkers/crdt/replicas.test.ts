@@ -1,5 +1,7 @@
 /** What replicas of each type must not show: one history for each way to be wrong, and its neighbour that is right. */
 import { describe, expect, it } from "vitest";
+import { containerSpec } from "./containers.ts";
+import { parseContents } from "./contents.ts";
 import { counterSpec, extremumSpec } from "./counters.ts";
 import { keyedSpec } from "./keyed.ts";
 import { listSpec } from "./lists.ts";
@@ -456,5 +458,63 @@ describe("places in a list that clients name by elements", () => {
     expect(judgePlaced(gone([7, 3], [3]), [1, 2])).toBe("valid");
     expect(judgePlaced(gone([2, 3], [1, 2]), [3])).toContain("deleted 1,2, expected 2 and others of 2,3");
     expect(judgePlaced(gone([2, 3], [3]), [1, 2])).toContain("expected 2 and others");
+  });
+});
+
+describe("the takeover of a bounded counter's rights", () => {
+  const spec = counterSpec("bounded-counter", { isBounded: true });
+  const made = (actor: string, counter: number, saw: object, f: string, told: object | null = null) => ({
+    ...update("a1", "", f, 5, told),
+    id: { actor, counter },
+    saw: parseContents(saw),
+  });
+  const earlier = [made("n1#1", 1, {}, "increment"), made("n1#1", 2, { "n1#1": 1 }, "increment")];
+  const all = { ...read("n2", "", 10), holds: parseContents({ "n1#1": 2, "n1#2": 1 }) };
+  const takeover = (seen: number, from: string) => made("n1#2", 1, { "n1#1": seen }, "inherit", { from });
+
+  it("needs every update of the earlier boots", () => {
+    expect(tell(judge(spec, [...earlier, takeover(2, "n1#1")], [all]))).toBe("valid");
+    expect(tell(judge(spec, [...earlier, takeover(1, "n1#1")], [all]))).toContain("without having seen n1#1/2");
+  });
+
+  it.each(["n2#1", "n1#3"])("leaves the rights of %s alone", (from) => {
+    expect(tell(judge(spec, [...earlier, takeover(2, from)], [all]))).toContain("no earlier boot of its host");
+  });
+
+  it("counts the last total from an earlier boot among the heir's rights", () => {
+    const again = { ...made("n1#2", 2, {}, "inherit", { from: "n1#1" }), call: { f: "inherit", key: null, value: 8 } };
+    const view = { updates: [...earlier, takeover(2, "n1#1"), again] };
+    const refusal = (value: number) => spec.judgeDeclined({ actor: "n1#2", call: { f: "decrement", value } }, view);
+    expect([refusal(8), refusal(9)]).toEqual(["held the rights to decrement or transfer 8", null]);
+  });
+});
+
+describe("tables and movable lists", () => {
+  const spec = containerSpec("table");
+  const edit = (name: string, saw: string, f: string) => update(name, saw, f, 0, { f, key: "x" });
+  const updates = [
+    edit("a1", "", "add"),
+    edit("a2", "a1", "remove"),
+    edit("b1", "a1", "add"),
+    edit("b2", "a1 b1", "increment"),
+  ];
+
+  it("lets a remove win over concurrent edits", () => {
+    expect(tell(judge(spec, updates, [read("a", "a2 b2", [])]))).toBe("valid");
+    expect(tell(judge(spec, updates, [read("a", "a2 b2", [["x", 1]])]))).toContain("expected []");
+  });
+
+  it("shows a restored key once, with the edits that were hidden", () => {
+    const verdict = (value) => tell(judge(spec, [...updates, edit("a3", "a2 b2", "add")], [read("a", "a3 b2", value)]));
+    expect(verdict([["x", 1]])).toBe("valid");
+    for (const wrong of [
+      [],
+      [["x", 0]],
+      [
+        ["x", 1],
+        ["x", 1],
+      ],
+    ])
+      expect(verdict(wrong)).toContain('expected [["x",1]]');
   });
 });

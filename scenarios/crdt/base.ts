@@ -42,10 +42,14 @@ import type { NoSettings, Settings, SettingsSpec } from "../../run/settings.ts";
 import { withBootCountOnDisk } from "../boot-count.ts";
 import { onlyCopyMonitor } from "../only-copy.ts";
 import { floorsOf } from "../floors.ts";
+import { lowering } from "../knobs.ts";
 import { core } from "../listed.ts";
 import { acknowledged } from "./acknowledged.ts";
 import { watchAnyOrder } from "./any-order.ts";
 import { awkwardCalls } from "./awkward.ts";
+import { REPLICA_KNOBS } from "./knobs.ts";
+import { checkLawsOf } from "./laws.ts";
+import { repeatedRestarts } from "./restarts.ts";
 import { runSecondReplica } from "./second-replica.ts";
 
 const REPLICA_PORT = 7100;
@@ -94,9 +98,9 @@ export type CrdtType<S extends SettingsSpec = NoSettings> = {
   resolve?(value: PlainJson, shown: PlainJson): PlainJson;
   /**
    * Returns a call that any replica accepts in any state. It is used for the operations that must succeed after
-   * healing.
+   * healing. `isWhole` is false if some replicas stay down.
    */
-  always(serial: number): PlannedCall;
+  always(serial: number, isWhole: boolean): PlannedCall;
   /** The relative probability that a run picks this type among those of its scenario. Default: 1. */
   readonly weight?: number;
 };
@@ -118,6 +122,9 @@ export type CrdtFamily<S extends SettingsSpec> = {
    */
   readonly appliesAnyOrder?: boolean;
   readonly covers?: Scenario["covers"];
+  readonly goals?: Scenario["goals"];
+  /** The time in which each client must be served after healing. Default: 5 s. */
+  readonly livenessUsMax?: number;
 };
 
 export function crdtScenario<const S extends SettingsSpec = NoSettings>(
@@ -132,6 +139,8 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
   };
   const extensions = [
     onlyCopyMonitor("hasSecondReplica"),
+    lowering(REPLICA_KNOBS, "states above the size limits of their indexes"),
+    repeatedRestarts,
     protocol,
     survivors(({ settings }) => Math.max(settings.copies, trimmingOf(settings)?.catchUpPeers ?? 0)),
   ];
@@ -142,6 +151,7 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
         title: family.title,
         ...core(family.name),
         covers: family.covers ?? [],
+        goals: family.goals ?? [],
         checksLeaks: { files: 2, sockets: 3, timers: 3 },
         settings: { ...crdtSettings(names), ...family.settings, storm: CORE_STORMS },
         node: (name, context) => async (real) => {
@@ -174,10 +184,13 @@ export function crdtScenario(family: CrdtFamily<SettingsSpec>): Scenario {
         faults: faultsOf(family),
         targets: STORE_TARGETS,
         watch: (control, context, options) => watchStores(typeOf(context).spec)(control, context, options),
-        checks: [{ name: "crdt-spec", check: (run) => checkClientHistory(run, typeOf(run).spec) }],
+        checks: [
+          { name: "crdt-spec", check: (run) => checkClientHistory(run, typeOf(run).spec) },
+          { name: "crdt-laws", check: (run) => checkLawsOf(run, typeOf(run).kind, family.appliesAnyOrder ?? false) },
+        ],
         sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).crdtSentences(),
         floors: floorsOf(15),
-        limits: { livenessUsMax: 5_000_000 },
+        limits: { livenessUsMax: family.livenessUsMax ?? 5_000_000 },
       },
       extensions,
     ),
@@ -225,7 +238,7 @@ function replicationOf(
   { kind }: CrdtType<SettingsSpec>,
   trimming: StoreOptions["trimming"],
 ): Replication {
-  const single = { ...settings, nodes, trimming };
+  const single = { ...settings, nodes, trimming, inherits: kind.serviceOf(() => 0, 0).type.inherit !== undefined };
   if (!kind.isKeyed) return single;
   return { ...single, mode: "keyed", roundBytesMax: Math.max(KEYED_ROUND_BYTES_MIN, settings.roundBytesMax) };
 }
@@ -248,9 +261,14 @@ function livenessOf(
   type: CrdtType<SettingsSpec>,
   round = 0,
 ): PlannedOperation[] {
-  const at = nodeOf(process, survivorsOf(context));
+  const left = survivorsOf(context);
+  const at = nodeOf(process, left);
   return [
-    plannedAt(process, at, type.always(100_000 + round * context.clients.length + process)),
+    plannedAt(
+      process,
+      at,
+      type.always(100_000 + round * context.clients.length + process, left.length === context.nodes.length),
+    ),
     plannedAt(process, at, { f: "read" }),
     agreement(process, context),
     plannedAt(process, at, { f: "read" }),

@@ -7,7 +7,16 @@ import type { Host, HostRandom } from "../../sim/host.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
 import type { NodeOptions } from "./document-base.ts";
-import { ALL_FIELDS, editNotes, erasedContentIn, type Notes, RECORDS, tallyOf, typeNotes } from "./document-records.ts";
+import {
+  ALL_FIELDS,
+  editNotes,
+  erasedContentIn,
+  type Notes,
+  RECORDS,
+  TAG_CODEC,
+  tallyOf,
+  typeNotes,
+} from "./document-records.ts";
 import { type Relay, relay } from "./document-relay.ts";
 import { reject, reportCall } from "./observation.ts";
 import { mismatch } from "./plain-copy.ts";
@@ -15,7 +24,7 @@ import { mismatch } from "./plain-copy.ts";
 const PORT = 7104;
 /** The longest time that a node stays offline. It is well below the time that the nodes are given to converge. */
 const AWAY_US_MAX = 2_500_000;
-const NEVER_WRITES = { random: { uint32: (): number => 0 } };
+const NEVER_WRITES = { random: { uint32: (): number => 0 }, codecs: [TAG_CODEC] };
 
 export class DeployedDevice {
   readonly #host: Host;
@@ -86,7 +95,11 @@ export class DeployedDevice {
   #deploy(): Notes {
     const random = this.#options.streamOf(`deploy ${++this.#deploys}`);
     const { logBytesMax } = this.#options;
-    return new crdt.CrdtDocument(random.pick(RECORDS) as typeof ALL_FIELDS, { logBytesMax, random });
+    return new crdt.CrdtDocument(random.pick(RECORDS) as typeof ALL_FIELDS, {
+      logBytesMax,
+      random,
+      codecs: [TAG_CODEC],
+    });
   }
 
   #subscribe(): void {

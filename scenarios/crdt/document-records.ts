@@ -28,7 +28,9 @@ const COMMON = {
   text: fugueText,
   typed: pnCounter,
 };
-const [tags, notes] = [crdt.orSet(textCodec), crdt.crdtTable(textCodec, fugueText)];
+/** The application's own codec. Each version lists it in the option `codecs`, because only one has its field. */
+export const TAG_CODEC: crdt.ValueCodec<string> = { ...textCodec, name: "tag", tag: 40 };
+const [tags, notes] = [crdt.orSet(TAG_CODEC), crdt.crdtTable(textCodec, fugueText)];
 const CARD = { text: fugueText, votes: pnCounter, labels: crdt.crdtMap(textCodec, crdt.counter.store) };
 
 /** A record type with the fields of all versions. Only the checks use it: no node is deployed with it. */

@@ -104,11 +104,12 @@ export class EditorCalls {
     if ("insert" in editor) return this.#editList(editor, before, path);
     const choose = (choices: Choice[], refusal: Refusal): unknown =>
       this.#choose(editor, before, path, choices, [refusal]);
-    const number = random.below(4);
+    // Edits of a large set also go to members in its middle and at its end.
+    const number = random.below("has" in editor && before.length > 4 && random.chance(600_000) ? 2 * before.length : 4);
     if ("has" in editor) {
       const others = before.filter((member: number) => member !== number);
       this.expect(editor, path, "has", [number], others.length < before.length);
-      const add: Choice = ["add", [number], [...others, number].sort()];
+      const add: Choice = ["add", [number], [...others, number].sort((a, b) => a - b)];
       return choose([add, ["delete", [number], others]], ["add", [0.5], "out-of-range"]);
     }
     if ("set" in editor) {
@@ -185,7 +186,9 @@ export class EditorCalls {
       const id = this.#call(editor, path, "insert", position);
       return before.toSpliced(position, 0, { id, value: emptied(viewOf(editor.get(id))) });
     }
-    const name = isList ? this.#pickPart(before).id! : this.#pickPart(KEYS);
+    const name = isList
+      ? this.#pickPart(before).id!
+      : this.#pickPart([...KEYS, ...before.flatMap(({ key }) => (key!.startsWith("k") ? key! : []))]);
     const entry = before.find(({ id, key }) => (id ?? key) === name);
     const others = before.filter((each) => each !== entry);
     const withValue = (value: unknown): Entry[] =>

@@ -4,7 +4,8 @@
 import { UndoHistory } from "../../systems/crdt/index.ts";
 import { bytesOfArray } from "../../systems/kit/byte-string.ts";
 import type { CheckedDocument, Target } from "./checked-document.ts";
-import type { Untyped } from "./editor-calls.ts";
+import { outcomeOf, type Untyped } from "./editor-calls.ts";
+import { dropsWaiting } from "./knobs.ts";
 import { applyPatch, pathText } from "./plain-copy.ts";
 import { call, type Pair } from "./undo-model.ts";
 
@@ -13,9 +14,56 @@ const SMALL_BYTES = 600;
 /** A message that names this many earlier deletions grows by twice as many bytes. Half of that growth is tolerated. */
 const DELETIONS = 80;
 
-/** Both users make several concurrent edits of one field. The next exchange must give them the same value. */
-export function diverge({ own, peer }: Pair, target: Target): void {
+/**
+ * Both users make several concurrent edits of one field. Afterwards they must have the same value, and the same
+ * position for a cursor, which no other field may accept.
+ */
+export function diverge({ own, peer, exchange }: Pair, target: Target): void {
+  const [mine, theirs] = [own, peer].map(({ document }): Untyped => document.fields);
+  const cursor = mine.title.cursorAt(
+    target.random.between(0, mine.title.length),
+    target.random.pick(["before", "after"]),
+  );
   for (const user of [own, peer, own, peer]) user.update(target, undefined, 4);
+  exchange();
+  const found = [theirs.title, theirs.lines].map((editor) => outcomeOf(() => editor.positionOf(cursor)));
+  const expected = [mine.title.positionOf(cursor), "throws foreign-context"];
+  peer.expect("document-cursors", "the position of the title's cursor in [title, lines]", found, expected);
+}
+
+/** Checks that a register keeps concurrent values until a write has seen them, and that `read` returns the last one. */
+export function writeTogether({ own, peer, exchange }: Pair, { random }: Target): void {
+  const { colour } = own.document.fields as Untyped;
+  const values = random.chance(500_000) ? [5, 7, 6] : [7, 6, 5];
+  const write = (user: CheckedDocument, value: number): unknown =>
+    update(user, `colour.set(${value})`, null, (all) => all.colour.set(value));
+  write(own, values[0]!);
+  write(peer, values[1]!);
+  exchange();
+  const both = values.slice(0, 2).sort();
+  own.expect("document-sync", "colour's [readAll, read]", [colour.readAll().sort(), colour.read()], [both, both[1]]);
+  write(peer, values[2]!);
+  exchange();
+  own.expect("document-sync", "after a later write, colour's readAll", colour.readAll(), values.slice(2));
+}
+
+/** Checks that of two users who move a new card concurrently, the one who has moved it more often wins. */
+export function moveTogether({ own, peer, exchange }: Pair): void {
+  const ids = update(own, "push three cards", null, ({ cards }) => [
+    cards.push(),
+    cards.push(),
+    cards.push(),
+  ]) as string[];
+  exchange();
+  const last = own.value.cards.length - 1;
+  const move = (user: CheckedDocument, position: number): unknown =>
+    update(user, `move the last new card to ${position}`, null, ({ cards }) => cards.move(ids[2], position));
+  move(peer, 0);
+  for (const position of [last - 2, last - 1]) move(own, position);
+  const expected = own.value.cards;
+  exchange();
+  own.expect("document-sync", "after concurrent moves, the list of cards", own.value.cards, expected);
+  update(peer, "erase the new cards", null, ({ cards }) => ids.map((id) => cards.erase(id)));
 }
 
 /**
@@ -193,7 +241,8 @@ export function removeSecret({ own, peer }: Pair, { random }: Target): void {
   if (way === "undo") call(own, history, "undo");
   history.stop();
   const sent = own.unsent.slice(sentCount);
-  for (const bytes of random.chance(500_000) ? sent : sent.toReversed()) peer.receive("an event", bytes);
+  for (const bytes of random.chance(500_000) || dropsWaiting() ? sent : sent.toReversed())
+    peer.receive("an event", bytes);
   expectGone(own, secret, version, own.unsent.slice(-1));
   expectGone(peer, secret, version, peer.unsent.slice(seenCount).slice(-1));
 }

@@ -7,6 +7,7 @@ import type { Host } from "../../sim/host.ts";
 import type { Random } from "../../sim/random.ts";
 import * as crdt from "../../systems/crdt/index.ts";
 import { Journal } from "../../systems/kit/journal.ts";
+import { feature } from "../features.ts";
 import { CheckedDocument, type Document } from "./checked-document.ts";
 import { type DocumentNode, documentScenario, type NodeOptions } from "./document-base.ts";
 import { relay } from "./document-relay.ts";
@@ -16,10 +17,14 @@ import {
   diverge,
   editInListener,
   eraseSecret,
+  moveTogether,
   refillErased,
   removeSecret,
   repeatChange,
+  writeTogether,
 } from "./editor-scripts.ts";
+import { dropsWaiting, EDITOR_KNOBS } from "./knobs.ts";
+import { largeSave } from "./large-document.ts";
 import { call, USER, undoAlone, undoCreation, undoInDeleted, undoOwn, undoTogether } from "./undo-model.ts";
 
 const PORT = 7106;
@@ -35,15 +40,38 @@ const INCOMPATIBLE: readonly crdt.RecordFields[] = [
  * are drawn more often.
  */
 const FIELDS = [...Object.keys(recordOf(() => 0).fields), ..."title labels notes notes cards cards cards".split(" ")];
-/** Each operation runs one of these scripts, after those that it always runs. */
+/** Each operation runs two of these scripts, after those that it always runs. */
 const RARE_SCRIPTS = [
   ...[catchUp, editInListener, eraseSecret, refillErased, removeSecret, removeSecret, repeatChange],
-  ...[undoCreation, undoInDeleted],
+  ...[moveTogether, undoCreation, undoInDeleted, writeTogether],
 ];
 
-export const crdtEditors: Scenario = documentScenario("crdt-editors", { start });
+export const crdtEditors: Scenario = documentScenario("crdt-editors", {
+  start,
+  knobs: EDITOR_KNOBS,
+  settings: {
+    // An operation makes about a hundred checked calls, so a run needs only a few.
+    editsPerNode: {
+      kind: "choice",
+      of: [1, 1, 1, 2, 2, 4],
+      others: [6, 8, 16],
+      inOlderRepros: 16,
+      about: "operations of each node",
+    },
+    startsLarge: feature(250_000, "every collection of the document starts with dozens of entries"),
+  },
+  goals: [
+    {
+      what: "a document that starts large",
+      settings: { startsLarge: [true] },
+      prefers: { editsPerNode: [1, 2], nodes: [3] },
+      fromRuns: [1],
+    },
+  ],
+});
 
-async function start(host: Host, { nodes, logBytesMax, streamOf }: NodeOptions): Promise<DocumentNode> {
+async function start(host: Host, options: NodeOptions): Promise<DocumentNode> {
+  const { nodes, logBytesMax, streamOf } = options;
   const create = (random: Random): Document => {
     // Give the last-writer-wins fields a clock that returns random times, to test a clock that jumps back and forth.
     return new crdt.CrdtDocument(
@@ -52,6 +80,7 @@ async function start(host: Host, { nodes, logBytesMax, streamOf }: NodeOptions):
     );
   };
   const document = create(streamOf("main"));
+  if (options.startsLarge) document.receive(largeSave(options.choiceSeed));
   const files = { folder: "/editors", name: "editors", bytesMax: 6000, snapshot: () => [document.save()] };
   const journal = await Journal.open(host, { ...files, absorb: (bytes) => document.receive(bytes) });
   const main = new CheckedDocument(host, "main", document);
@@ -78,8 +107,8 @@ async function start(host: Host, { nodes, logBytesMax, streamOf }: NodeOptions):
       second.expect(PROPERTY, "after an exchange, the value", second.value, main.value);
     };
     exchange();
-    const rare = random.pick(RARE_SCRIPTS);
-    for (const script of [diverge, undoAlone, undoTogether, undoTogether, rare]) {
+    const rare = random.shuffle(RARE_SCRIPTS).slice(0, 2);
+    for (const script of [diverge, undoAlone, undoTogether, undoTogether, ...rare]) {
       const [own, peer] = random.shuffle([main, second]);
       script({ own: own!, peer: peer!, exchange }, { field: random.pick(FIELDS), focus: random.below(6), random });
       history.endStep();
@@ -130,4 +159,5 @@ function transfer(from: CheckedDocument, to: CheckedDocument, random: Random): v
     const server = crdt.CrdtDocument.open(source.save(), { random });
     receive("a server's changesSince", server.changesSince(to.document.version()), true);
   }
+  if (dropsWaiting()) receive("changesSince, after dropped changes", source.changesSince(to.document.version()), true);
 }

@@ -3,7 +3,13 @@ import { type Contents, parseContents } from "../../checkers/crdt/contents.ts";
 import type { Call, DeclinedRecord, ReadRecord, ReplicaHistory, UpdateRecord } from "../../checkers/crdt/record.ts";
 import type { HistoryEvent, PlainJson } from "../../checkers/history.ts";
 import type { Clock } from "../../systems/crdt/index.ts";
-import type { UpdateCounts } from "../../systems/crdt/replication/observation.ts";
+import {
+  countsOf,
+  type UpdateCounts,
+  type UpdateRecord as UpdateStage,
+} from "../../systems/crdt/replication/observation.ts";
+import type { Backend } from "../../systems/crdt-store/backend.ts";
+import type { OwnUpdate } from "../../systems/crdt-store/kind.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 
 /** The value of a planned operation: the store to call (`at`), and the call's argument. */
@@ -78,6 +84,23 @@ export function historyOfClients(events: readonly HistoryEvent[]): ReplicaHistor
 export function updateOf(replica: string, record: StoreRecord & { readonly kind: "update" }): UpdateRecord {
   const id = { actor: record.id.actor, counter: record.id.sequence };
   return { id, told: (record.told ?? null) as PlainJson, ...askedOf(replica, record) };
+}
+
+/**
+ * Returns the record of an update that a replica has just made by itself, such as the inheritance of rights after a
+ * restart. Returns null for any other observation.
+ */
+export function ownUpdateOf(
+  { host, key, actor, sequence, operation }: UpdateStage,
+  store: Backend,
+): UpdateRecord | null {
+  if (operation === null) return null;
+  const { f, value, told } = operation as OwnUpdate & { readonly value: PlainJson; readonly told: PlainJson };
+  // The replica already counts the update, which is not part of its own past.
+  const before = { ...countsOf(store.status().objects.get(key)!), [actor]: sequence - 1 };
+  const saw = contentsOfCounts(key, Object.fromEntries(Object.entries(before).filter(([, count]) => count > 0)));
+  const id = { actor: nameWithin(key, actor), counter: sequence };
+  return { id, replica: host, call: { f, key: store.isKeyed ? key : null, value }, told, saw };
 }
 
 export function declinedOf(replica: string, record: StoreRecord & { readonly kind: "declined" }): DeclinedRecord {

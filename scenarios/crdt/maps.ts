@@ -1,4 +1,5 @@
 /** The scenario `crdt-maps`, which tests replicated maps of CRDTs, and stores with one object per key, under faults. */
+import { containerSpec } from "../../checkers/crdt/containers.ts";
 import { counterSpec } from "../../checkers/crdt/counters.ts";
 import { keyedSpec } from "../../checkers/crdt/keyed.ts";
 import {
@@ -10,6 +11,7 @@ import {
 } from "../../checkers/crdt/maps.ts";
 import type { Random } from "../../sim/random.ts";
 import { lwwSpec, orSetSpec } from "../../checkers/crdt/sets.ts";
+import { CONTAINER_KINDS } from "../../systems/crdt-store/containers.ts";
 import { KEYED_COUNTER_KINDS } from "../../systems/crdt-store/counters.ts";
 import { MAP_KINDS } from "../../systems/crdt-store/maps.ts";
 import { KEYED_SET_KINDS } from "../../systems/crdt-store/sets.ts";
@@ -18,6 +20,7 @@ import { KINDS_WITH_WALL_CLOCK } from "./faults.ts";
 import { CROWDED_KEYS } from "./crowded-keys.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
+import { restartGoal } from "./restarts.ts";
 import { LOSSES } from "../../nemesis/draw/last-loss.ts";
 import { lossesInModes } from "../last-losses.ts";
 
@@ -55,12 +58,33 @@ function onObjects(
 
 const member = (random: Random): string => `m${random.below(MEMBERS)}`;
 
+function container(name: string, calls: string): CrdtType<typeof SETTINGS> {
+  return {
+    kind: CONTAINER_KINDS[name]!,
+    spec: containerSpec(name),
+    call: (random) => ({ f: random.pick(calls.split(" ")), value: random.below(1000) }),
+    always: () => ({ f: "increment", value: 0 }),
+  };
+}
+
 export const crdtMaps: Scenario = crdtScenario({
   ...listed("crdt-maps"),
   settings: SETTINGS,
   // The keyed types use a third replication mode regardless of the setting `mode`, so each kind of data loss must also
   // be covered with one of them.
   covers: lossesInModes(LOSSES, [{ type: ["keyed-lww", "keyed-sets", "keyed-counters"] }]),
+  goals: [
+    restartGoal(
+      "a keyed replica without peers that refuses its files",
+      { hasSecondReplica: [true], type: ["keyed-sets"] },
+      "refusals",
+    ),
+    {
+      what: "keys that share a bucket of the Merkle tree",
+      settings: { isCrowded: [true], type: ["keyed-lww"] },
+      sharesRun: true,
+    },
+  ],
   kinds: KINDS_WITH_WALL_CLOCK,
   types: {
     "keyed-lww": {
@@ -123,5 +147,7 @@ export const crdtMaps: Scenario = crdtScenario({
       }),
       always: () => ({ f: "add", key: "last", value: ["j0", "m0"] }),
     },
+    table: container("table", "add add remove increment increment"),
+    "movable-list": container("movable-list", "insert move move move add remove increment increment"),
   },
 });

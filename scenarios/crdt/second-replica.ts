@@ -36,7 +36,8 @@ export async function runSecondReplica(host: Host, { isKeyed, host: storeHost }:
     ...own,
     start: (skipsDamage) => {
       const all = { ...options, folder: own.folder, skipsDamage };
-      return isKeyed ? KeyedReplica.start(own.host, all) : Replica.start(own.host, all);
+      // After a restart, a `KeyedReplica` takes over the folder of the first boot's `Replica`.
+      return isKeyed && host.boot.incarnation > 1 ? KeyedReplica.start(own.host, all) : Replica.start(own.host, all);
     },
     valuesOf: (it) =>
       (it instanceof Replica ? [it.state] : it.keys().map((key) => it.get(key)!)).flatMap(({ store }) =>

@@ -12,7 +12,7 @@ import type { ReplicaRecord } from "../../systems/crdt/replication/observation.t
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { Audit } from "./audit.ts";
 import { Exchanges } from "./exchanges.ts";
-import { contentsOf, contentsOfCounts, declinedOf, updateOf } from "./history.ts";
+import { contentsOf, contentsOfCounts, declinedOf, ownUpdateOf, updateOf } from "./history.ts";
 import type { CrdtRecords } from "./records.ts";
 import { abridged, differences, plainDecoded, plainState, shown } from "./states.ts";
 import type { Message, Started, TapRecord } from "./tap.ts";
@@ -33,7 +33,10 @@ export function crdtSentences(): Sentences<CrdtRecords> & Sentences {
     "crdt-tap": (record, host) => replicas.tapped(record, host),
     "crdt-store": (record, host) => replicas.served(record, host),
     "crdt.replica": (record) => replicas.changed(record),
-    "crdt.update": ({ host, key, actor, sequence, stage, copies }) => {
+    "crdt.update": (record) => {
+      const { host, key, actor, sequence, stage, copies } = record;
+      const own = ownUpdateOf(record, replicas.storeOf(host));
+      if (own !== null) return updates.add(own, " (no client has asked for it)");
       const name = nameOf({ actor: key === "" ? actor : `${key}|${actor}`, counter: sequence });
       return stage === "copies"
         ? updates.step(host, `counts ${name} as synced at ${copies} of its peers`, [name])
@@ -67,9 +70,12 @@ class Replicas {
     this.exchanges = new Exchanges(updates, this.#audit);
   }
 
+  storeOf(host: string): Started["probe"] {
+    return this.#stores.get(host)!.probe;
+  }
+
   tapped(record: TapRecord, host: string): Wording {
-    if ("step" in record)
-      return this.exchanges.sentences(record.step as Step<Message>, host, this.#stores.get(host)!.probe);
+    if ("step" in record) return this.exchanges.sentences(record.step as Step<Message>, host, this.storeOf(host));
     this.#stores.set(host, record);
     this.#updates.type = record.subject().type;
     return null;

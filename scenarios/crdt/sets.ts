@@ -13,6 +13,7 @@ import { type CrdtType, crdtScenario, type PlannedCall } from "./base.ts";
 import { KINDS_WITH_WALL_CLOCK } from "./faults.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
+import { restartGoal } from "./restarts.ts";
 import { LOSSES } from "../../nemesis/draw/last-loss.ts";
 import { lossesInModes } from "../last-losses.ts";
 
@@ -48,6 +49,7 @@ export const crdtSets: Scenario = crdtScenario({
   // Cover each kind of data loss in both replication modes. This scenario does it for all store scenarios, because they
   // share the replication code.
   covers: lossesInModes(LOSSES, [{ mode: ["deltas"] }, { mode: ["operations"] }]),
+  goals: [restartGoal("a replica without peers that refuses its files", { hasSecondReplica: [true] }, "refusals")],
   types: {
     "or-set": { kind: SET_KINDS["or-set"]!, spec: orSetSpec, ...members, readBasedCalls: ["remove"], weight: 4 },
     "2p-set": {

@@ -4,6 +4,7 @@ import { TREE_KINDS } from "../../systems/crdt-store/tree.ts";
 import { crdtScenario } from "./base.ts";
 import type { Scenario } from "../../run/scenario.ts";
 import { listed } from "./index.ts";
+import { restartGoal } from "./restarts.ts";
 
 export const crdtTree: Scenario = crdtScenario({
   ...listed("crdt-tree"),
@@ -22,6 +23,7 @@ export const crdtTree: Scenario = crdtScenario({
     },
     removePerMille: { kind: "integer", min: 0, max: 200, about: "share of deletions among updates" },
   },
+  goals: [restartGoal("restarts of a replica that trims", { trimEveryRounds: [1, 2] }, "reboots")],
   trimming: ({ trimEveryRounds, catchUpPeers, nodes }) =>
     trimEveryRounds === 0 ? null : { everyRounds: trimEveryRounds, catchUpPeers: Math.min(catchUpPeers, nodes - 1) },
   types: {

@@ -204,7 +204,10 @@ export function undoInDeleted({ own, peer, exchange }: Pair, { random }: Target)
   editCards(peer, "delete the new card", (cards) => cards.delete(id));
   exchange();
   own.expect(PROPERTY, "the outcome of an undo in a deleted card", call(own, mine, "undo"), false);
+  const canRestore = (): boolean[] => [mine, theirs].map((history) => history.canRestore(["cards", id as string]));
+  own.expect(PROPERTY, "after the other user's delete, both users' canRestore", canRestore(), [false, true]);
   call(peer, theirs, "undo");
+  own.expect(PROPERTY, "after the undo of the delete, both users' canRestore", canRestore(), [false, false]);
   exchange();
   own.expect(PROPERTY, "the text of the restored card", own.value.cards.at(-1)?.value.text, "onetwo");
   for (const user of random.chance(500_000) ? [own, peer] : [peer, own]) {

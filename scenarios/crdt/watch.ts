@@ -19,18 +19,20 @@ import type { PlainJson } from "../../checkers/history.ts";
 import type { Monitor } from "../../checkers/monitor.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import type { Control } from "../../sim/control.ts";
-import { REPLICA_KIND, type ReplicaRecord } from "../../systems/crdt/replication/observation.ts";
+import { REPLICA_KIND, type ReplicaRecord, UPDATE_KIND } from "../../systems/crdt/replication/observation.ts";
+import type { Backend } from "../../systems/crdt-store/backend.ts";
 import type { StoreRecord } from "../../systems/crdt-store/server.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type MonitorWatch, watchMonitors } from "../../run/monitors.ts";
 import { mergeWatches } from "../../run/merge-watches.ts";
 import { watchDisks } from "./disk-watch.ts";
-import { contentsOf, contentsOfCounts, declinedOf, updateOf } from "./history.ts";
+import { contentsOf, contentsOfCounts, declinedOf, ownUpdateOf, updateOf } from "./history.ts";
 import { watchNames } from "./name-watch.ts";
 import type { CrdtRecords } from "./records.ts";
 import type { CrdtContext } from "./settings.ts";
 import { plainDecoded, shown } from "./states.ts";
 import { survivorsOf } from "./survivors.ts";
+import { TAP_KIND } from "./tap.ts";
 import { markWaste } from "./waste.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 
@@ -111,7 +113,11 @@ class StoreWatch {
           ...(record.kind === "acknowledged" ? {} : { held: sizeOfContents(contentsOf(record.held)) }),
         }),
       },
-      counts: () => ({ updates: this.#updates.length, reboots: this.#reboots }),
+      counts: () => ({
+        updates: this.#updates.length,
+        reboots: this.#reboots,
+        inheritances: this.#updates.filter(({ call }) => call.f === "inherit").length,
+      }),
     };
   }
 
@@ -120,10 +126,18 @@ class StoreWatch {
    * checks at the end of the run.
    */
   #durabilityMonitor(): Monitor<CrdtRecords> {
+    const stores = new Map<string, Backend>();
     return {
       name: "crdt-durability",
       violations: this.#durability.violations,
-      listens: { "crdt-store": (record, { host }) => this.#observe(host, record) },
+      listens: {
+        "crdt-store": (record, { host }) => this.#observe(host, record),
+        [TAP_KIND]: (record, { host }) => void ("probe" in record && stores.set(host, record.probe)),
+        [UPDATE_KIND]: (record, { host }) => {
+          const update = ownUpdateOf(record, stores.get(host)!);
+          if (update !== null) this.#updates.push(update);
+        },
+      },
       judged: () => this.#updates.length,
       finish: () => this.#checkEnd(),
     };

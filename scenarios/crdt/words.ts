@@ -18,6 +18,8 @@ const HASH_DIGITS = 6;
 type ListFields = Partial<Record<"left" | "right" | "count" | "place", number | null>> &
   Partial<Record<"elements" | "gone", readonly number[]>>;
 
+type Details = Partial<Record<"hash" | "to" | "from" | "f" | "key", string>> & { readonly children?: string[] };
+
 /**
  * Describes a call in words, as in "insert 6 7 between 9 and 0". `told` has the details that the replica chose for the
  * update, or is null if there are none.
@@ -25,7 +27,10 @@ type ListFields = Partial<Record<"left" | "right" | "count" | "place", number | 
 export function callText({ f, key, value }: Call, told: PlainJson): string {
   const [first, second] = [value].flat();
   const stamp = Array.isArray(told) ? ` at time ${told[0]}` : "";
-  const { hash, children, to } = Object(told) as { hash?: string; children?: string[]; to?: string };
+  const { hash, children, to, from, ...edit } = Object(told) as Details;
+  if (edit.f !== undefined) return `${edit.f} the entry ${edit.key}`;
+  if (f === "inherit") return `take over the rights of ${from}, ${value} in all`;
+  if (f === "reclaim") return "increment, provided that no earlier boot has rights";
   if (typeof value === "object" && value !== null && !Array.isArray(value))
     return listText(f, { ...value, ...Object(told) });
   if (hash !== undefined) return `write ${first} as node ${hash}, replacing ${children!.join(" and ") || "no node"}`;

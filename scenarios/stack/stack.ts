@@ -82,6 +82,7 @@ const membership: Scenario = {
 const crdt: Scenario = {
   ...crdtSets,
   settings: withoutCovering(crdtSets.settings),
+  goals: [],
   faults: { ...crdtSets.faults, kinds: [...crdtSets.faults.kinds, "reader-stall", ...CONNECTION_KINDS] },
 };
 

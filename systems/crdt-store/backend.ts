@@ -112,10 +112,16 @@ export type Backend = {
 export const KEYED_ROUND_BYTES_MIN = 1000;
 
 /**
- * A constant description of an update for the replica's observations. Details are unnecessary, because the store's own
- * observation includes the call.
+ * Distinguishes the operations that clients have requested from those that a replica makes by itself. Only the latter
+ * get a description in the observation "crdt.update", because the store's own observation describes the former.
  */
-const describe = (): PlainData => "update";
+function describerOf<S, O>(service: Service<S, O>): { note(op: O | null): O | null; describe(op: O): PlainData } {
+  let requested: O | null = null;
+  return {
+    note: (op) => (requested = op),
+    describe: (op) => (op === requested ? null : (service.describeOwn?.(op) ?? null)),
+  };
+}
 
 /** Starts a backend that replicates a single object, by deltas or by operations. */
 export async function singleBackend<S, O>(
@@ -126,6 +132,7 @@ export async function singleBackend<S, O>(
   const { type } = service;
   const { peers, replicaPort: port, roundUs, roundBytesMax, journalBytesMax, logCountMax, holdBackCountMax } = options;
   const trimming = options.trimming === null ? {} : { trimming: options.trimming };
+  const { note, describe } = describerOf(service);
   const common = { type, peers, port, roundUs, roundBytesMax, journalBytesMax, describe, ...trimming };
   const replica: Replica<S, O> | OpReplica<S, O> =
     options.mode === "deltas"
@@ -156,7 +163,7 @@ export async function singleBackend<S, O>(
           return prepared;
         });
       };
-      return replica.update(prepare, copies);
+      return replica.update((state, actor) => note(prepare(state, actor)), copies);
     },
     show: () => service.show(replica.state),
     context: () => plainContext(service, replica.state),
@@ -179,6 +186,7 @@ export async function keyedBackend<S, O>(
   const { type } = service;
   const { peers, replicaPort: port, roundUs, journalBytesMax } = options;
   const roundBytesMax = Math.max(KEYED_ROUND_BYTES_MIN, options.roundBytesMax);
+  const { note, describe } = describerOf(service);
   const replica = await KeyedReplica.start(host, {
     type,
     peers,
@@ -228,7 +236,7 @@ export async function keyedBackend<S, O>(
           return prepared;
         });
       };
-      const id = await replica.update(key, prepare, copies);
+      const id = await replica.update(key, (state, actor) => note(prepare(state, actor)), copies);
       return id === null ? null : { ...id, actor: names.within(key, id.actor) };
     },
     show: () => replica.keys().map((key) => [key, service.show(stateOf(key))]),

@@ -1,4 +1,4 @@
-/** The stores of counters (calls: increment, decrement, transfer) and of max and min registers (call: put). */
+/** The stores of counters (calls: increment, decrement, transfer, reclaim) and of max and min registers (call: put). */
 import {
   type Actor,
   type BoundedCounter,
@@ -9,6 +9,9 @@ import {
   boundedCounterTransfer,
   boundedCounterValue,
   counter,
+  CrdtError,
+  crdtRecord,
+  crdtTable,
   type ExtremumOp,
   type ExtremumRegister,
   gCounter,
@@ -23,9 +26,19 @@ import {
   pnCounterAdd,
   pnCounterValue,
   rightsOf,
+  textCodec,
 } from "../crdt/index.ts";
+import { violation } from "../crdt/violation.ts";
 import { compareText } from "../kit/text.ts";
-import { keyedKind, type PreparedOperation, type Service, type StoreCall, type StoreKind, storeKind } from "./kind.ts";
+import {
+  keyedKind,
+  type OwnUpdate,
+  type PreparedOperation,
+  type Service,
+  type StoreCall,
+  type StoreKind,
+  storeKind,
+} from "./kind.ts";
 
 const signed = ({ f, value }: StoreCall): number => (f === "decrement" ? -Number(value) : Number(value));
 
@@ -36,11 +49,12 @@ const extremum = (type: Service<ExtremumRegister<number>, ExtremumOp<number>>["t
     show: (state) => state.value ?? null,
   }));
 
-/**
- * The bounded counter without `inherit`, which transfers an earlier boot's rights after a restart. That transfer is an
- * update which no client has requested, so the checker would reject it.
- */
-const { inherit: _inherit, ...withoutHeirs } = boundedCounter;
+const BOUNDED: Service<BoundedCounter, BoundedCounterOp> = {
+  type: boundedCounter,
+  prepare: prepareBounded,
+  show: boundedCounterValue,
+  describeOwn: describeInheritance,
+};
 
 export const COUNTER_KINDS: { readonly [type: string]: StoreKind } = {
   "g-counter": storeKind(() => ({
@@ -49,7 +63,7 @@ export const COUNTER_KINDS: { readonly [type: string]: StoreKind } = {
     show: gCounterValue,
   })),
   "pn-counter": storeKind(pnCounterService),
-  "bounded-counter": storeKind(() => ({ type: withoutHeirs, prepare: prepareBounded, show: boundedCounterValue })),
+  "bounded-counter": storeKind(() => BOUNDED),
   counter: storeKind(() => ({
     type: counter,
     prepare: (state, actor, call) => ({ op: counter.add(state.seen, actor, signed(call)) }),
@@ -67,10 +81,33 @@ function pnCounterService(): Service<PnCounter, PnCounterOp> {
   };
 }
 
-/** The store that holds one PN counter per key. */
+/** A bounded counter inside a table inside a record. Both containers must pass on the rights of earlier boots. */
+function nestedBoundedService(): Service<unknown, unknown> {
+  const stock = crdtTable(textCodec, boundedCounter);
+  const type = crdtRecord({ stock });
+  type State = ReturnType<typeof type.create>;
+  const counterOf = (state: State): BoundedCounter => state.stock.get("row")?.value ?? boundedCounter.create();
+  return {
+    type,
+    prepare: (state: State, actor, call) => {
+      const made = prepareBounded(counterOf(state), actor, call);
+      return made && { ...made, op: { field: "stock", op: stock.update(state.stock, "row", () => made.op) } };
+    },
+    show: (state: State) => boundedCounterValue(counterOf(state)),
+    describeOwn: (edit: { op: { op: BoundedCounterOp } }) => describeInheritance(edit.op.op),
+  };
+}
+
+/** The stores that hold one counter per key. */
 export const KEYED_COUNTER_KINDS: { readonly [type: string]: StoreKind } = {
   "keyed-counters": keyedKind(pnCounterService),
+  "keyed-bounded-counters": keyedKind(nestedBoundedService),
 };
+
+/** The value is the total of the rights that the update's actor has taken over from the earlier boot `from`. */
+function describeInheritance({ actor, total }: BoundedCounterOp): OwnUpdate {
+  return { f: "inherit", value: total, told: { from: actor } };
+}
 
 function prepareBounded(
   state: BoundedCounter,
@@ -78,7 +115,8 @@ function prepareBounded(
   { f, value }: StoreCall,
 ): PreparedOperation<BoundedCounterOp> | null {
   const amount = Number(value);
-  if (f === "increment") return { op: boundedCounterIncrement(state, actor, amount) };
+  if (f === "reclaim") demandInherited(state, actor);
+  if (f === "increment" || f === "reclaim") return { op: boundedCounterIncrement(state, actor, amount) };
   if (f === "decrement") return { op: boundedCounterDecrement(state, actor, amount) };
   // Transfer to the known actor with the fewest rights. Actors of ended boots cannot use rights, but the store does not
   // know which boots have ended.
@@ -87,4 +125,12 @@ function prepareBounded(
     .sort((a, b) => rightsOf(state, a) - rightsOf(state, b) || compareText(a, b))[0];
   if (poorest === undefined) return null;
   return { op: boundedCounterTransfer(state, { from: actor, to: poorest }, amount), told: { to: poorest } };
+}
+
+/** Refuses the call "reclaim", which is otherwise an increment, while an earlier boot of the actor's host has rights. */
+function demandInherited(state: BoundedCounter, actor: Actor): void {
+  const host = actor.slice(0, actor.lastIndexOf("#") + 1);
+  const owners = [...state.granted.values()].flatMap((grants) => grants.entries.map((dot) => dot.actor));
+  const earlier = owners.find((owner) => owner !== actor && owner.startsWith(host) && rightsOf(state, owner) > 0);
+  if (earlier !== undefined) throw new CrdtError(violation("insufficient-rights", `"${earlier}" still holds rights.`));
 }

@@ -14,8 +14,9 @@ type Holder<S> = { state: S; changeCount: number };
 
 /** Returns a service that replaces a state by the result of encoding and decoding it, after every `period` changes. */
 export function decodingService<S, O>(service: Service<S, O>, period: number): Service<Holder<S>, O> {
-  const { read } = service;
+  const { read, ...rest } = service;
   return {
+    ...rest,
     type: decodingType(service.type, period),
     prepare: ({ state }, actor, call, context) => service.prepare(state, actor, call, context),
     show: ({ state }) => service.show(state),
@@ -24,7 +25,7 @@ export function decodingService<S, O>(service: Service<S, O>, period: number): S
 }
 
 function decodingType<S, O>(type: CrdtType<S, O>, period: number): CrdtType<Holder<S>, O> {
-  const { trimming, inherit: _inherit, ...rest } = type;
+  const { trimming, inherit, ...rest } = type;
   const hold = (state: S): Holder<S> => ({ state, changeCount: 0 });
   const change = (holder: Holder<S>, act: (state: S) => void): void => {
     act(holder.state);
@@ -41,6 +42,7 @@ function decodingType<S, O>(type: CrdtType<S, O>, period: number): CrdtType<Hold
     deltaOf: ({ state }, op) => hold(type.deltaOf(state, op)),
     writeState: (writer, { state }) => type.writeState(writer, state),
     readState: (reader) => hold(type.readState(reader)),
+    ...(inherit && { inherit: ({ state }, heir, hasEnded) => inherit(state, heir, hasEnded) }),
   };
   if (trimming === undefined) return held;
   return {

@@ -37,6 +37,9 @@ export type PreparedOperation<O> = {
   readonly told?: PlainData;
 };
 
+/** An update that no client has requested, in the form of a client's call and the store's details. */
+export type OwnUpdate = { readonly f: string; readonly value: PlainData; readonly told: PlainData };
+
 export type Service<S, O> = {
   readonly type: CrdtType<S, O>;
   /**
@@ -51,31 +54,44 @@ export type Service<S, O> = {
   read?(state: S): ReadContext<unknown>;
   /** Returns the value that a read of the state returns. Equal states give equal values. */
   show(state: S): PlainData;
+  /** Describes an operation that the replica has made by itself. A type with `inherit` needs this. */
+  describeOwn?(op: O): OwnUpdate;
 };
 
 /** A kind of CRDT store. `start` runs a store of this kind on a host. */
-export type StoreKind = { readonly isKeyed: boolean; start(host: Host, options: StoreOptions): Promise<void> };
+export type StoreKind = {
+  readonly isKeyed: boolean;
+  readonly serviceOf: Make<unknown, unknown>;
+  start(host: Host, options: StoreOptions): Promise<void>;
+};
+
+/** Creates a service. `wallUs` reads its host's clock, and `clockStart` is the first value of logical clocks. */
+type Make<S, O> = (wallUs: () => number, clockStart: number) => Service<S, O>;
 
 /**
  * Defines a kind of store that holds a single object. `make` is called at each boot, because a CRDT type may need its
  * host's clock.
  */
-export function storeKind<S, O>(make: (host: Host, clockStart: number) => Service<S, O>): StoreKind {
+export function storeKind<S, O>(make: Make<S, O>): StoreKind {
   return kindOf(make, false);
 }
 
 /** Defines a kind of store that holds one object per key. */
-export function keyedKind<S, O>(make: (host: Host, clockStart: number) => Service<S, O>): StoreKind {
+export function keyedKind<S, O>(make: Make<S, O>): StoreKind {
   return kindOf(make, true);
 }
 
-function kindOf<S, O>(make: (host: Host, clockStart: number) => Service<S, O>, isKeyed: boolean): StoreKind {
+function kindOf<S, O>(make: Make<S, O>, isKeyed: boolean): StoreKind {
   const open = isKeyed ? keyedBackend : singleBackend;
   return {
     isKeyed,
+    serviceOf: make as Make<unknown, unknown>,
     start: async (host, options) => {
       const { decodePeriod, clockStart = 0 } = options;
-      const service = highCounterService(make(host, clockStart), clockStart);
+      const service = highCounterService(
+        make(() => host.clock.wallUs(), clockStart),
+        clockStart,
+      );
       const backend =
         decodePeriod === undefined
           ? open(host, service, options)

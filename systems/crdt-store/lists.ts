@@ -57,7 +57,7 @@ type Editable<S, O, C> = Pick<ListType<S, O, C>, Exclude<keyof ListType<S, O, C>
 };
 
 function listKind<S, O, C>(make: () => Editable<S, O, C>, coding: Coding<C>): StoreKind {
-  return storeKind<S, O>((_host, clockStart) => {
+  return storeKind<S, O>((_wallUs, clockStart) => {
     const list = make();
     return {
       type: list,

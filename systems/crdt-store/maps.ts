@@ -54,8 +54,12 @@ function service<T, O>({ map, prepare, show }: NestedKind<T, O>): Service<CrdtMa
       const key = keyOf(call);
       if (call.f === "touch") return done(map.touch(state.seen, actor, key));
       if (context?.removes.isEmpty === true && REMOVING_CALLS.includes(call.f)) return null;
-      if (call.f === "delete")
-        return done(context === null ? map.remove(state.store, key) : map.removeAfter(context, key));
+      if (call.f === "delete") {
+        // A remove with the context of the key's own read must have the same effect as a plain one, so use both ways.
+        const own = map.readKey(state, key);
+        const read = context ?? (own.value !== undefined && state.seen.count() % 2 === 1 ? own : null);
+        return done(read === null ? map.remove(state.store, key) : map.removeAfter(read, key));
+      }
       return done(prepare({ state, actor, call, value: map.get(state.store, key), context }));
     },
     read: map.read,

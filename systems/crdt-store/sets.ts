@@ -20,7 +20,6 @@ import {
   WHOLE,
 } from "../crdt/index.ts";
 import { compareText } from "../kit/text.ts";
-import type { Host } from "../../sim/host.ts";
 import { keyedKind, type Service, type StoreCall, type StoreKind, storeKind } from "./kind.ts";
 
 /**
@@ -98,15 +97,18 @@ function orSetService(): Service<OrSet<string>, OrSetOp<string>> {
       if (call.f === "add") return { op: set.add(state.seen, actor, memberOf(call)) };
       if (context !== null) return context.removes.isEmpty ? null : { op: set.removeAfter(context, memberOf(call)) };
       const op = set.remove(state.store, memberOf(call));
-      return op === null ? null : { op };
+      if (op === null) return null;
+      // A remove with the context of the member's own read must have the same effect, so use both ways.
+      const own = set.readMember(state, memberOf(call));
+      return { op: state.seen.count() % 2 === 0 ? op : set.removeAfter(own, memberOf(call)) };
     },
     show: (state) => set.values(state.store),
     read: set.read,
   };
 }
 
-function lwwService(host: Host): Service<LwwRegister<string>, LwwOp<string>> {
-  const register = lwwRegister({ codec: textCodec, nowUs: () => host.clock.wallUs(), aheadUsMax: AHEAD_US_MAX });
+function lwwService(nowUs: () => number): Service<LwwRegister<string>, LwwOp<string>> {
+  const register = lwwRegister({ codec: textCodec, nowUs, aheadUsMax: AHEAD_US_MAX });
   return {
     type: register,
     prepare: (state, actor, { value }) => {

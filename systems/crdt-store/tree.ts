@@ -6,7 +6,7 @@ import { type StoreKind, storeKind } from "./kind.ts";
 const PER_MILLE = 1000;
 
 export const TREE_KINDS: { readonly [type: string]: StoreKind } = {
-  "move-tree": storeKind((_host: unknown, clockStart: number) => {
+  "move-tree": storeKind((_wallUs: unknown, clockStart: number) => {
     const tree = moveTree(textCodec);
     return {
       type: tree,

@@ -41,7 +41,7 @@ it("finds a limit by its name or by a comparison, and leaves times out", () => {
 });
 
 describe.each(globSync("tests/lint/size-constants/*.tsv", { cwd: repository }).sort())("%s", (table) => {
-  const constants = constantsOf(/(\w+)\.tsv$/.exec(table)![1]!);
+  const constants = constantsOf(/([\w-]+)\.tsv$/.exec(table)![1]!);
   const rows = readPage(table)
     .split("\n")
     .filter((line) => line !== "")

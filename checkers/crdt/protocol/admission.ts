@@ -39,9 +39,10 @@ export class AdmissionCheck {
   #reasonToIgnore({ from, isSpoiled }: Arrival, isTaken: boolean): string | null {
     if (!this.#boot.peers.includes(from)) return "which is not its peer";
     if (isSpoiled) return "which a fault had made undecodable";
-    // A message from or for an earlier boot must be ignored only if history trimming is on, because nothing else relies
-    // on that rule.
-    return isTaken || this.#boot.options.trimming === null ? null : "which was from or for an ended boot";
+    // A message from or for an earlier boot must be ignored only if replicas trim their history or inherit rights,
+    // because nothing else relies on that rule.
+    const { trimming, inherits = false } = this.#boot.options;
+    return isTaken || (trimming === null && !inherits) ? null : "which was from or for an ended boot";
   }
 
   #checkCauses({ before, after }: Effects): void {

@@ -39,6 +39,8 @@ export type ProtocolOptions = {
   /** The longest deliberate wait of a replica, in rounds, before it retries, relays or abandons a transfer. */
   readonly waitRoundsMax: number;
   readonly trimming: { readonly catchUpPeers: number } | null;
+  /** True if a restarted replica takes over the rights of its earlier boots. */
+  readonly inherits?: boolean;
 };
 
 /** The monitor's state that is shared across all replicas and boots of a run. */

@@ -3,6 +3,7 @@ import type { Bug } from "../../bug.ts";
 /** The checks that may detect a catalogued bug in the CRDT store scenarios. */
 export const CHECKS: Bug["checks"] = [
   "crdt-spec",
+  "crdt-laws",
   "crdt-replicas",
   "crdt-declined",
   "crdt-durability",

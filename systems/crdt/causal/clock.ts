@@ -6,6 +6,7 @@
  * number, so an actor that may have lost its state must take a new name. See Parker et al. 1983, "Detection of mutual
  * inconsistency in distributed systems".
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import type { DotContext } from "./dot-context.ts";
@@ -23,7 +24,7 @@ export type ClockOrder = "equal" | "before" | "after" | "concurrent";
  * Up to this many actors, a lookup scans linearly instead of using binary search, because testing strings for equality
  * is cheaper than ordering them.
  */
-export const SCANNED_MAX = 8;
+export const SCANNED_MAX: Knob = { value: 8 };
 
 /**
  * A frozen empty array that all new clocks share, because most clocks of deferred removes stay empty. Adding the first
@@ -59,7 +60,7 @@ export class Clock {
   /** Returns the actor's counter, or 0 for an unknown actor. */
   get(actor: Actor): number {
     const dots = this.#dots;
-    if (dots.length <= SCANNED_MAX) {
+    if (dots.length <= SCANNED_MAX.value) {
       for (let i = 0; i < dots.length; i++) if (dots[i]!.actor === actor) return dots[i]!.counter;
       return 0;
     }
@@ -249,7 +250,7 @@ export class Clock {
     const dots = this.#dots;
     let low = 0;
     let high = dots.length;
-    if (high > SCANNED_MAX) {
+    if (high > SCANNED_MAX.value) {
       if (dots[this.#cursor]?.actor === actor) return this.#cursor;
       if (dots[this.#cursor + 1]?.actor === actor) return ++this.#cursor;
       if (compareText(dots[high - 1]!.actor, actor) < 0) return high;

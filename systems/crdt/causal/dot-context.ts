@@ -294,7 +294,7 @@ export class DotContext {
 
   #rangesOf(actor: Actor): number[] | null {
     const actors = this.#actors;
-    if (actors.length <= SCANNED_MAX) {
+    if (actors.length <= SCANNED_MAX.value) {
       for (let i = 0; i < actors.length; i++) if (actors[i] === actor) return this.#ranges[i]!;
       return null;
     }

@@ -5,6 +5,7 @@
  * The index learns of new dots, but not of removed ones, so callers must check the entries that it finds. In return, a
  * change inside a large value costs no walk over that value.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { ValueKey } from "../value-codec.ts";
 import type { Violation } from "../violation.ts";
 import type { Actor, Clock } from "./clock.ts";
@@ -26,7 +27,7 @@ type Index = {
 };
 
 /** A collection with at most this many entries is scanned. */
-const SCANNED_MAX = 16;
+export const SCANNED_MAX: Knob = { value: 16 };
 const INDEXES = new WeakMap<Entries, Index>();
 
 /** Tells the collection's index, if it has one, of a new dot. Call it before the dot is added to the entry `id`. */
@@ -47,7 +48,7 @@ export function noteMerge(entries: Entries, id: ValueKey, theirs: Entry, seen: D
 
 /** Builds the index of a large collection now, instead of on its first use. */
 export function keepIndexed(entries: Entries, nested: Nested): void {
-  if (entries.size > SCANNED_MAX) indexOf(entries, nested);
+  if (entries.size > SCANNED_MAX.value) indexOf(entries, nested);
 }
 
 /** Lets `copy` use the index of `original`. Both must have the same live dots, and a later dot must have one key. */
@@ -65,7 +66,7 @@ export function holdersOf<E extends Entry>(
   nested: Nested,
   dots: DotContext,
 ): ReadonlyMap<ValueKey, E> {
-  if (entries.size <= SCANNED_MAX || dots.hasMoreThan(entries.size / 2)) return entries;
+  if (entries.size <= SCANNED_MAX.value || dots.hasMoreThan(entries.size / 2)) return entries;
   const { owners } = indexOf(entries, nested);
   const holders = new Map<ValueKey, E>();
   dots.forEachRange((actor, low, high) => {
@@ -84,7 +85,7 @@ export function holdersOf<E extends Entry>(
  */
 export function findConflict(entries: Entries, nested: Nested, id: ValueKey, dots: Clock): Violation | null {
   if (dots.isEmpty) return null;
-  if (entries.size <= SCANNED_MAX) {
+  if (entries.size <= SCANNED_MAX.value) {
     const owners = new DotOwners<ValueKey>();
     for (const [key, entry] of entries) owners.add(clockOf(entry), key);
     return owners.conflict(dots, id);
@@ -115,7 +116,7 @@ function openIndex(entries: Entries): Index | undefined {
 function build(entries: Entries, nested: Nested): Index {
   const owners = new DotOwners<ValueKey>();
   for (const [id, entry] of entries) forEachDot(entry, nested, (actor, counter) => owners.set(actor, counter, id));
-  const index = { nested, owners, sizeMax: 2 * owners.size + SCANNED_MAX };
+  const index = { nested, owners, sizeMax: 2 * owners.size + SCANNED_MAX.value };
   INDEXES.set(entries, index);
   return index;
 }

@@ -6,7 +6,7 @@
  * updates, which is a documented pitfall of rust-crdt. So a context names its subject, and the mutators reject a
  * context with another subject.
  */
-import type { Actor, Clock, Dot } from "./clock.ts";
+import type { Clock } from "./clock.ts";
 import { CrdtError, violation } from "../violation.ts";
 
 /** The `subject` of a read context that covers a whole set, map or register, instead of one key or member. */
@@ -27,11 +27,6 @@ export type ReadContext<V> = {
   /** The key or member that was read, or `WHOLE`. */
   readonly subject: Subject;
 };
-
-/** Returns the dot for this actor's next update after the read. Valid only on the actor's own, up-to-date replica. */
-export function deriveDot(context: ReadContext<unknown>, actor: Actor): Dot {
-  return context.seen.next(actor);
-}
 
 /**
  * Returns the clock for a remove of `subject`. Throws CrdtError "foreign-context" if the context belongs to another

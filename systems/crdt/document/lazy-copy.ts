@@ -1,11 +1,12 @@
 /** A copy of a large collection's table of keys for a document's draft (unshare.ts), which costs nothing up front. */
+import type { Knob } from "../../kit/knob.ts";
 
 /** A table of up to this many keys is copied at once. */
-const EAGER_MAX = 64;
+export const EAGER_MAX: Knob = { value: 64 };
 
 /** Returns a copy of `original`. Afterwards, `original` may set or delete a key only once the copy has done either. */
 export function lazyCopyOf<K, V extends object>(original: Map<K, V>): Map<K, V> {
-  return original.size <= EAGER_MAX ? new Map(original) : new LazyCopy(original);
+  return original.size <= EAGER_MAX.value ? new Map(original) : new LazyCopy(original);
 }
 
 /** Holds only the entries that were set, and reads the others from the original. An iteration completes the copy. */

@@ -5,6 +5,7 @@
  * The index is a tree that follows the state: a node has a child for each field, key, member or item that was changed.
  * Its size depends on the state and the number of actors, and only logarithmically on the number of updates.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { type Actor, Clock, type Dot } from "../causal/clock.ts";
 import type { Causal } from "../causal/dot-store.ts";
@@ -54,7 +55,7 @@ const BYTES_MAX = 1e12;
  * Maximum number of changed keys for which a collection without nested collections is searched by a linear scan. With
  * more keys, it gets a `RecentKeys` index.
  */
-const SCANNED_MAX = 16;
+export const SCANNED_MAX: Knob = { value: 16 };
 /** A value with at most this many dots gets no `Removals`, because it costs little to send all that were removed. */
 const FEW_DOTS = 4;
 const NO_IDS: readonly ValueKey[] = [];
@@ -211,7 +212,9 @@ export class Marks {
   #isLarge(shape: Shape): boolean {
     const size = this.children?.size ?? 0;
     if (shape.kind === "causal") return this.#isLarge(shape.inner);
-    return shape.kind !== "record" && (size > SCANNED_MAX || (size > 1 && "inner" in shape && hasKeys(shape.inner)));
+    return (
+      shape.kind !== "record" && (size > SCANNED_MAX.value || (size > 1 && "inner" in shape && hasKeys(shape.inner)))
+    );
   }
 
   /** Builds `#recent` from all children. */

@@ -2,6 +2,7 @@
  * The keys of a large collection in the order in which each actor changed them. With it, finding what a peer lacks
  * visits only the keys that changed after the peer's version. It is derived from the change index, and is not saved.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { Actor, Clock, Dot } from "../causal/clock.ts";
 import type { ValueKey } from "../value-codec.ts";
 
@@ -10,7 +11,7 @@ type Log = { sequences: number[]; ids: ValueKey[]; lengthMax: number };
 type Keys = { has(id: ValueKey): boolean };
 
 /** A log is compacted when it has twice as many entries as after its last compaction, plus this many. */
-const SLACK = 32;
+export const SLACK: Knob = { value: 32 };
 
 export class RecentKeys {
   /** The version at which recording began, or null if all changes are recorded. */
@@ -30,7 +31,7 @@ export class RecentKeys {
   add({ actor, counter }: Dot, id: ValueKey, present: Keys): void {
     const log = this.#logs.get(actor);
     if (log === undefined) {
-      this.#logs.set(actor, { sequences: [counter], ids: [id], lengthMax: SLACK });
+      this.#logs.set(actor, { sequences: [counter], ids: [id], lengthMax: SLACK.value });
       return;
     }
     const last = log.ids.length - 1;
@@ -66,5 +67,5 @@ function compact(log: Log, present: Keys): void {
   }
   log.sequences.reverse();
   log.ids = [...kept].reverse();
-  log.lengthMax = 2 * kept.size + SLACK;
+  log.lengthMax = 2 * kept.size + SLACK.value;
 }

@@ -5,6 +5,7 @@
  * The records may name too many dots, also live ones and those of an erased value. A partial state takes from them only
  * the dots that its own state has removed. They are not saved, because Seedbed 0.12.0 could not read such a save.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
 import { DotContext } from "../causal/dot-context.ts";
 import { type DotRange, rangesOf } from "../lists/origin-run.ts";
@@ -25,9 +26,9 @@ type Batch = {
  */
 const BATCH_SHARE = 0.25;
 /** An actor's batches are joined whenever their number reaches a multiple of this. */
-const JOINED_EVERY = 256;
+export const JOINED_EVERY: Knob = { value: 256 };
 /** Combining ranges is slow, so a batch may first grow to twice its compact size, plus this many ranges. */
-const LOOSE_RANGES = 64;
+export const LOOSE_RANGES: Knob = { value: 64 };
 
 export class Removals {
   /** The updates that have changed the value before the records began. */
@@ -47,7 +48,7 @@ export class Removals {
     const batch = { sequence, weight: ranges.length, ranges, compact: 0 };
     const batches = this.#batches.get(actor);
     if (batches === undefined) this.#batches.set(actor, [batch]);
-    else if (batches.push(batch) % JOINED_EVERY === 0) this.#batches.set(actor, thinned(batches));
+    else if (batches.push(batch) % JOINED_EVERY.value === 0) this.#batches.set(actor, thinned(batches));
   }
 
   /** Returns the records of the updates that `version` lacks, or null if some of those updates were not recorded. */
@@ -100,7 +101,7 @@ function joined(batches: readonly Batch[], weight: number): Batch {
   const { sequence } = batches.at(-1)!;
   const all = ([] as DotRange[]).concat(...batches.map((batch) => batch.ranges));
   const compact = Math.max(...batches.map((batch) => batch.compact));
-  if (all.length <= 2 * compact + LOOSE_RANGES) return { sequence, weight, ranges: all, compact };
+  if (all.length <= 2 * compact + LOOSE_RANGES.value) return { sequence, weight, ranges: all, compact };
   const ranges = rangesOf(unionOf([all]));
   return { sequence, weight, ranges, compact: ranges.length };
 }

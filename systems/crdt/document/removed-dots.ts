@@ -3,6 +3,7 @@
  * sets and maps also have the new dots, because a peer must learn of a dot that is added and removed before it catches
  * up.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { Actor } from "../causal/clock.ts";
 import type { DotContext } from "../causal/dot-context.ts";
 import type { Causal } from "../causal/dot-store.ts";
@@ -27,7 +28,7 @@ type Keyed = OrSetStore<unknown> | AnyMap;
 /** If an incoming set or map has at most this many dots, all are recorded, without a search for those already gone. */
 const FEW_INCOMING = 4;
 /** Up to this many dots, a set or map is scanned for its removed dots whenever a peer needs all of them. */
-const SCANNED_DOTS_MAX = 256;
+export const SCANNED_DOTS_MAX: Knob = { value: 256 };
 
 /**
  * Returns the dots that a value keeps track of, among which a partial state names the removed ones. Returns null for a
@@ -127,7 +128,7 @@ export function liveDotsIn(shape: Shape, store: unknown, among?: DotContext): Do
 
 /** Returns all dots that a set or a map with very many dots has removed, and null for any other value. */
 export function removedFromLarge(shape: Shape, state: unknown): DotRange[] | null {
-  if (shape.kind !== "causal" || !trackedDotsOf(shape, state)?.hasMoreThan(SCANNED_DOTS_MAX)) return null;
+  if (shape.kind !== "causal" || !trackedDotsOf(shape, state)?.hasMoreThan(SCANNED_DOTS_MAX.value)) return null;
   const { seen, store } = state as Causal<unknown>;
   return rangesOf(seen.without(liveDotsIn(shape.inner, store)));
 }

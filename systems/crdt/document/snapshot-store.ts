@@ -1,4 +1,5 @@
 /** A store that gives a user interface immutable snapshots of a document, and the types of those snapshots. */
+import type { Knob } from "../../kit/knob.ts";
 import type { RecordFields, RecordType } from "../types/record.ts";
 import type { CrdtDocument } from "./document.ts";
 import type { Editors, MapEditor, MovableListEditor, TableEditor } from "./editors.ts";
@@ -11,7 +12,7 @@ import { addPatch, type Changes, nextSnapshot, noChanges, snapshotOf } from "./u
  * Once more than this many patches are pending, they are applied to the snapshot even if no caller has asked for it.
  * This bounds their memory.
  */
-const PATCHES_MAX = 10_000;
+export const PATCHES_MAX: Knob = { value: 10_000 };
 
 /** An item in the snapshot of a movable list. */
 export type ItemSnapshot<V> = {
@@ -92,7 +93,7 @@ export class SnapshotStore<F extends RecordFields> {
       internals.follow((patches) => {
         for (const patch of patches) addPatch(shape, this.#changes, patch);
         this.#patchCount += patches.length;
-        if (this.#patchCount > PATCHES_MAX) this.#refresh();
+        if (this.#patchCount > PATCHES_MAX.value) this.#refresh();
       }),
       document.observe(() => this.#notify()),
     ];

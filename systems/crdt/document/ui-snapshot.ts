@@ -2,6 +2,7 @@
  * Builds the immutable snapshot of a document's value, and derives the next snapshot from the patches since then. A
  * new snapshot copies only the records and arrays on the paths of those patches, and shares everything else.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { Causal } from "../causal/dot-store.ts";
 import type { MovableList } from "../lists/movable-state.ts";
 import type { RecordState } from "../types/record.ts";
@@ -30,7 +31,7 @@ export type Changes = {
  * Maximum number of splices that are applied to the snapshot of a text or list. Each splice shifts the
  * remaining elements, so beyond this number the snapshot is rebuilt from the state.
  */
-const SPLICES_MAX = 64;
+export const SPLICES_MAX: Knob = { value: 64 };
 
 /** Returns the snapshot of a state. */
 export function snapshotOf(shape: Shape, state: unknown): unknown {
@@ -105,7 +106,7 @@ export function nextSnapshot(shape: Shape, state: unknown, before: unknown, chan
       return updateEntries(shape, state, before as readonly Entry[], changes);
     default: {
       const splices = changes.own as Splice[];
-      if (splices.length > SPLICES_MAX) return snapshotOf(shape, state);
+      if (splices.length > SPLICES_MAX.value) return snapshotOf(shape, state);
       if (typeof before === "string") return updateText(before, splices);
       return updateArray(before as readonly unknown[], splices);
     }
@@ -166,7 +167,7 @@ function updateItems(
 
 /** Returns the old items in the list's new order. The position of a new item holds a placeholder. */
 function reorder(list: MovableList<unknown>, before: readonly Item[], patches: Changes["own"]): unknown[] {
-  if (patches.length > SPLICES_MAX) {
+  if (patches.length > SPLICES_MAX.value) {
     const byId = new Map(before.map((item) => [item.id, item]));
     return list.ids().map((id) => byId.get(id));
   }

@@ -1,4 +1,5 @@
 /** The received updates and partial states that wait for their causal dependencies. */
+import type { Knob } from "../../kit/knob.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
 import { equalBytes } from "../../kit/bytes.ts";
 import { HoldBack } from "../replication/hold-back.ts";
@@ -9,13 +10,13 @@ import type { Schema } from "./schema.ts";
  * Maximum number of waiting updates, and of waiting partial states. Further ones are dropped. The document's version
  * does not include those, so a peer's `changesSince` sends them again.
  */
-const COUNT_MAX = 100_000;
+export const COUNT_MAX: Knob = { value: 100_000 };
 
 /** A partial state that waits for an update which the document lacks. `counter` is that update's sequence number. */
 type Filed = { readonly counter: number; readonly delta: EarlyDelta };
 
 export class Waiting {
-  readonly updates: HoldBack<Received> = new HoldBack(COUNT_MAX);
+  readonly updates: HoldBack<Received> = new HoldBack(COUNT_MAX.value);
   // The waiting partial states, by the actor of an update that they wait for.
   // Invariant: each array is in descending order of `counter`, and is not empty.
   readonly #states: Map<Actor, Filed[]> = new Map();
@@ -35,7 +36,7 @@ export class Waiting {
     const filed = this.#states.get(actor) ?? [];
     const at = filed.findLastIndex((other) => other.counter > counter) + 1;
     for (let i = at; filed[i]?.counter === counter; i++) if (equalBytes(filed[i]!.delta.bytes, delta.bytes)) return;
-    if (this.#stateCount >= COUNT_MAX) return;
+    if (this.#stateCount >= COUNT_MAX.value) return;
     filed.splice(at, 0, { counter, delta });
     this.#states.set(actor, filed);
     this.#stateCount += 1;

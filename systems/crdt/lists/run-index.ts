@@ -4,6 +4,7 @@
  *
  * Chunks keep it cheap to insert a run in the middle, as a split does, in documents with a hundred thousand runs.
  */
+import type { Knob } from "../../kit/knob.ts";
 
 export type IndexedRun = { readonly actor: number; readonly counter: number; length: number };
 
@@ -13,7 +14,7 @@ export type IndexedRun = { readonly actor: number; readonly counter: number; len
  */
 type Sorted<T> = { readonly counters: number[]; readonly items: T[] };
 
-const CHUNK_MAX = 256;
+export const CHUNK_MAX: Knob = { value: 256 };
 
 export class RunIndex<R extends IndexedRun> {
   // Invariants: each actor's chunks hold disjoint runs in ascending order of counter, and no chunk is empty.
@@ -40,9 +41,9 @@ export class RunIndex<R extends IndexedRun> {
     const chunk = chunks.items[at]!;
     insertInto(chunk, run.counter, run);
     chunks.counters[at] = chunk.counters[0]!;
-    if (chunk.items.length <= CHUNK_MAX) return;
+    if (chunk.items.length <= CHUNK_MAX.value) return;
     const isAppend = at === chunks.items.length - 1 && chunk.items.at(-1) === run;
-    const cut = isAppend ? CHUNK_MAX : CHUNK_MAX >>> 1;
+    const cut = isAppend ? CHUNK_MAX.value : CHUNK_MAX.value >>> 1;
     const rest = { counters: chunk.counters.splice(cut), items: chunk.items.splice(cut) };
     insertInto(chunks, rest.counters[0]!, rest);
   }

@@ -6,6 +6,7 @@
  * finding the position of a run, and comparing two runs all take O(log n). Each run points to its leaf, and the leaves
  * form a linked list.
  */
+import type { Knob } from "../../kit/knob.ts";
 
 export type TreeNode<R> = {
   parent: TreeNode<R> | null;
@@ -28,7 +29,7 @@ export type TreeRun<R> = {
 
 export type RunPosition<R> = { readonly run: R; readonly offset: number };
 
-const FANOUT_MAX = 32;
+export const FANOUT_MAX: Knob = { value: 32 };
 
 export class RunTree<R extends TreeRun<R>> {
   // Invariants: all leaves have the same depth, a node's `live` is the total of its subtree, and a leaf may be empty
@@ -72,7 +73,7 @@ export class RunTree<R extends TreeRun<R>> {
     else leaf.runs.splice(at, 0, run);
     run.leaf = leaf;
     if (run.isLive) addLive(leaf, run.length);
-    if (leaf.runs.length > FANOUT_MAX) this.#splitLeaf(leaf, at === leaf.runs.length - 1);
+    if (leaf.runs.length > FANOUT_MAX.value) this.#splitLeaf(leaf, at === leaf.runs.length - 1);
   }
 
   remove(run: R): void {
@@ -177,7 +178,7 @@ export class RunTree<R extends TreeRun<R>> {
    * half as many nodes.
    */
   #splitLeaf(leaf: TreeNode<R>, isAppend: boolean): void {
-    const cut = isAppend ? FANOUT_MAX - 2 : leaf.runs.length >>> 1;
+    const cut = isAppend ? FANOUT_MAX.value - 2 : leaf.runs.length >>> 1;
     const right = makeNode<R>(null);
     right.runs.push(...leaf.runs.splice(cut));
     for (const run of right.runs) {
@@ -208,7 +209,7 @@ export class RunTree<R extends TreeRun<R>> {
     const children = parent.children!; // A parent is always an inner node.
     right.parent = parent;
     children.splice(children.indexOf(left) + 1, 0, right);
-    if (children.length <= FANOUT_MAX) return;
+    if (children.length <= FANOUT_MAX.value) return;
     const upper = makeNode<R>(children.splice(children.length >>> 1));
     for (const child of upper.children!) {
       child.parent = upper;

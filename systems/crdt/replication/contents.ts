@@ -6,6 +6,7 @@
  * behaviour on a full or failing disk. An update that fails validation is refused and counted, because it comes from an
  * actor that broke the type's contract.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { Host } from "../../../sim/host.ts";
 import { DecodeError } from "../../kit/decode-error.ts";
 import { Journal } from "../../kit/journal.ts";
@@ -44,8 +45,8 @@ export type LoadedContents<S> = {
  * Size in bytes above which hashing the whole state for every summary is too expensive. A larger state is hashed only
  * after it has been unchanged for `QUIET_SUMMARIES` summaries.
  */
-const HASHED_BYTES_MAX = 16_384;
-const QUIET_SUMMARIES = 100;
+export const HASHED_BYTES_MAX: Knob = { value: 16_384 };
+export const QUIET_SUMMARIES: Knob = { value: 100 };
 /**
  * Length in bytes of the short digest, which covers only the version vector and trim time. The length distinguishes it
  * from the 32-byte digest of the whole state.
@@ -98,8 +99,8 @@ export class Contents<S, O> {
    * covers its version vector but not its data.
    */
   nextDigest(): Uint8Array {
-    const isBusy = this.#quietSummaries++ < QUIET_SUMMARIES;
-    return isBusy && this.#hashedBytes > HASHED_BYTES_MAX ? this.#briefDigest() : this.digest;
+    const isBusy = this.#quietSummaries++ < QUIET_SUMMARIES.value;
+    return isBusy && this.#hashedBytes > HASHED_BYTES_MAX.value ? this.#briefDigest() : this.digest;
   }
 
   /** Returns the local digest of the same kind (short or full) as a peer's digest, so that the two can be compared. */

@@ -3,6 +3,7 @@
  * large set is cached on first use. Later additions and removals go into two short lists, because inserting into the
  * long sorted array would shift its elements.
  */
+import type { Knob } from "../../kit/knob.ts";
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 import { sortedKeys } from "./sorted-keys.ts";
 
@@ -20,7 +21,7 @@ type Order = {
 };
 
 /** A set of up to this many members is sorted on each use, instead of being cached. */
-const UNCACHED_MAX = 16;
+export const UNCACHED_MAX: Knob = { value: 16 };
 /** The cached order is discarded, and sorted again on its next use, once about this fraction of the members changed. */
 const CHANGED_SHARE_MAX = 0.125;
 const ORDERS = new WeakMap<Members, Order>();
@@ -30,17 +31,17 @@ export function noteMember(members: Members, id: ValueKey): void {
   const order = ORDERS.get(members);
   if (order === undefined) return;
   const count = order.changed.add(id).size + order.added.length + order.removed.length;
-  if (count > UNCACHED_MAX + CHANGED_SHARE_MAX * members.size) ORDERS.delete(members);
+  if (count > UNCACHED_MAX.value + CHANGED_SHARE_MAX * members.size) ORDERS.delete(members);
 }
 
 /** Caches the order of a large set now, instead of on its first use. `sorted` must have all of its members. */
 export function noteOrder(members: Members, sorted: readonly ValueKey[]): void {
-  if (sorted.length > UNCACHED_MAX) ORDERS.set(members, { sorted, added: [], removed: [], changed: new Set() });
+  if (sorted.length > UNCACHED_MAX.value) ORDERS.set(members, { sorted, added: [], removed: [], changed: new Set() });
 }
 
 /** Returns the number of members that sort before `id`, which need not be a member. */
 export function rankOf(members: Members, id: ValueKey): number {
-  if (members.size <= UNCACHED_MAX) return countBelow(sortedKeys(members), id);
+  if (members.size <= UNCACHED_MAX.value) return countBelow(sortedKeys(members), id);
   const { sorted, added, removed } = orderOf(members);
   return countBelow(sorted, id) + countBelow(added, id) - countBelow(removed, id);
 }

@@ -9,6 +9,7 @@
  * A document's undo makes fallback writes, which count only while no ordinary write is live. An undo therefore never
  * beats a concurrent edit, and the earlier value returns once every concurrent edit has been undone.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { ByteReader, ByteWriter } from "../../kit/bytes.ts";
 import { compareText } from "../../kit/text.ts";
 import { Clock, type Dot, readDot, truncate, writeDot } from "../causal/clock.ts";
@@ -49,7 +50,7 @@ export type MvOp<T> = {
  * Up to this many entries, a merge simply scans them all, which is cheaper than first testing whether the two contexts
  * intersect.
  */
-const FEW = 8;
+export const FEW: Knob = { value: 8 };
 /**
  * The marker numbers that flag an encoded write as made by an undo: `FALLBACK` if the write has a value, and `UNSET` if
  * it has none.
@@ -166,7 +167,7 @@ function join<T>(store: MvStore<T>, seen: DotContext, other: MvStore<T>, otherSe
   if (store.deferred.isEmpty && other.deferred.isEmpty && haveSameDots(store.entries, theirs)) return;
   // If the contexts are disjoint, as for a new delta, the other side cannot have removed any entry, so a long list need
   // not be scanned.
-  if (store.entries.length <= FEW || seen.intersects(otherSeen)) keepLive(store.entries, theirs, otherSeen);
+  if (store.entries.length <= FEW.value || seen.intersects(otherSeen)) keepLive(store.entries, theirs, otherSeen);
   for (const entry of theirs) if (!seen.has(entry.dot.actor, entry.dot.counter)) insert(store, entry);
   defer(store.deferred, other.deferred, seen, otherSeen);
   reset(store, store.deferred);

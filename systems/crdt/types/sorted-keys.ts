@@ -2,10 +2,11 @@
  * Lists the keys of a table, map or set in sorted order. Every read and save needs them, so the order of a large
  * collection is cached.
  */
+import type { Knob } from "../../kit/knob.ts";
 import { compareKeys, type ValueKey } from "../value-codec.ts";
 
 /** A collection of up to this many keys is sorted on each use, instead of being cached. */
-const UNCACHED_MAX = 64;
+export const UNCACHED_MAX: Knob = { value: 64 };
 const SURROGATE = /[\ud800-\udfff]/;
 /** A collection's keys in insertion order, and their indexes in the order of `compareKeys`. */
 type Order = { readonly inserted: readonly ValueKey[]; readonly indexes: number[] };
@@ -14,7 +15,7 @@ const ORDERS = new WeakMap<object, Order>();
 
 /** Returns the keys in the order of `compareKeys`. */
 export function sortedKeys(entries: ReadonlyMap<ValueKey, unknown>): readonly ValueKey[] {
-  if (entries.size <= UNCACHED_MAX) return [...entries.keys()].sort(compareKeys);
+  if (entries.size <= UNCACHED_MAX.value) return [...entries.keys()].sort(compareKeys);
   const { inserted, indexes } = orderOf(entries);
   return indexes.map((i) => inserted[i]!);
 }
@@ -24,7 +25,7 @@ export function sortedValues<V>(
   source: ReadonlyMap<ValueKey, V>,
   entries: ReadonlyMap<ValueKey, unknown> = source,
 ): V[] {
-  if (entries.size <= UNCACHED_MAX) return sortedKeys(entries).map((id) => source.get(id)!);
+  if (entries.size <= UNCACHED_MAX.value) return sortedKeys(entries).map((id) => source.get(id)!);
   const { inserted, indexes } = orderOf(entries);
   // A lookup in a large map misses the CPU's cache, so take a value by its index if the key has the same one.
   const [keys, values] = [source === entries ? inserted : [...source.keys()], [...source.values()]];

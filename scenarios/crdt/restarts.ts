@@ -1,0 +1,43 @@
+/**
+ * Restarts the first replica several times in a row, and one of its peers in between. After a start, a replica may
+ * refuse its files, or wait for its peers before it makes updates, so the later faults meet it in those phases.
+ */
+import type { Goal } from "../../run/goals/goal.ts";
+import type { Combination } from "../../run/settings.ts";
+import { feature, has } from "../features.ts";
+import type { CrdtExtension } from "./settings.ts";
+
+const RESTARTS = 4;
+
+export const repeatedRestarts: CrdtExtension = {
+  settings: { restartsRepeatedly: feature(150_000, "n1 restarts four times, and a peer once", { hasFaults: [true] }) },
+  isOn: has("restartsRepeatedly"),
+  patterns: [
+    {
+      name: "repeated-restarts",
+      draw: (random, { nodes, startUs, endUs }) => {
+        // The first part of the chaos phase is left for the updates that the restarted replica must recover.
+        const partUs = Math.floor((endUs - startUs) / (RESTARTS + 1));
+        const restart = (host: string, part: number) => ({
+          kind: random.pick(["kill", "power-loss"] as const),
+          hosts: [host],
+          atUs: startUs + part * partUs + random.below(partUs >> 1),
+          forUs: random.between(1_000, partUs >> 2),
+        });
+        const own = Array.from({ length: RESTARTS }, (_, i) => restart(nodes[0]!, i + 1));
+        return [...own, restart(nodes.at(-1)!, random.between(1, RESTARTS))];
+      },
+    },
+  ],
+};
+
+/** Returns the goal that a replica with these settings is in one of those phases, which `reachedBy` shows. */
+export function restartGoal(what: string, settings: Combination, reachedBy: string): Goal {
+  return {
+    what,
+    settings: { ...settings, restartsRepeatedly: [true] },
+    prefers: { nodes: [3] },
+    reachedBy,
+    sharesRun: true,
+  };
+}
