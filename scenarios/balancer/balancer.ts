@@ -13,10 +13,14 @@ import { BALANCER_STATES, BALANCER_TARGETS, DEAD_US_MAX, watchBalancer } from ".
 import { balancerFinal, balancerLiveness, balancerOperations, slowNode } from "./workload.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import { type RunData, type Scenario, scenario } from "../../run/scenario.ts";
+import { extended } from "../../run/scenario-extension.ts";
+import type { Goal } from "../../run/goals/goal.ts";
+import { TURNS_MAX } from "../../systems/balancer/sweeper.ts";
 import { listed } from "./index.ts";
 import { balancerTcp } from "./tcp.ts";
 import { CORE_DISK_POINTS, feature, lastingChains, withOtherProgram, withStorms } from "../features.ts";
-import { withTurnover } from "../membership/turnover.ts";
+import { lowering } from "../knobs.ts";
+import { turnoverGoal, withTurnover } from "../membership/turnover.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
 import { core } from "../listed.ts";
@@ -47,7 +51,27 @@ const withAllFeatures = withOtherProgram(
   },
 );
 
-export const balancer: Scenario = withStorms(withOldClocks(withTurnover(withAllFeatures, { hasDirectory: true })));
+const KNOBS = {
+  sweeperTurnsMax: { knob: TURNS_MAX, to: [0, 1], about: "turns that a node waits to remove stale backends" },
+};
+
+const OWN_PROGRAM = { hasTurnover: [false], isProxy: [false] };
+const GOALS: readonly Goal[] = [
+  turnoverGoal("backends of names that expire", "hasShortDay", [0, 4]),
+  {
+    what: "a full table of connections, and names without an address",
+    settings: { ...OWN_PROGRAM, connectionsMax: [48], addresses: [4], hasOddInput: [true] },
+    reachedBy: "balancer.connections-full",
+  },
+  { what: "a backend that stays slow", settings: { ...OWN_PROGRAM, hasSlowBackend: [true] } },
+];
+
+export const balancer: Scenario = scenario(
+  extended(withStorms(withOldClocks(withTurnover(withAllFeatures, { hasDirectory: true }))), [
+    lowering(KNOBS, "more nodes than turns to remove stale backends"),
+    { goals: GOALS },
+  ]),
+);
 
 export const balancerGrey: Scenario = balancerScenario({ ...listed("balancer-grey"), kinds: GREY_KINDS, isGrey: true });
 

@@ -57,6 +57,10 @@ export const balancerTcp: Scenario = scenario({
   checksLeaks: { files: 0, sockets: 2, timers: 2 },
   sentences: async (): Promise<Sentences> => (await import("./sentences.ts")).balancerSentences(),
   settings: { ...SETTINGS, storm: CORE_STORMS },
+  goals: [
+    { what: "a full proxy", settings: { connectionsMax: [2] }, reachedBy: "proxy.full", sharesRun: true },
+    { what: "probes of open circuit breakers", settings: { hasShortMemory: [true], failuresMax: [1] }, fromRuns: [1] },
+  ],
   node: (_name, context) => (host) => startNode(host, context),
   client: (host, { nodes }) => ({
     invoke: ({ value }) => exchangeWith(host, { host: host.random.pick(nodes), port: PROXY_PORT }, value as Exchange),

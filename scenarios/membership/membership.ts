@@ -6,8 +6,12 @@ import { withOldClocks } from "../untidy.ts";
 import { membershipScenario } from "./base.ts";
 import { servedPart } from "./served.ts";
 import { MEMBERSHIP_SETTINGS } from "./settings.ts";
-import { withTurnover } from "./turnover.ts";
-import type { Scenario, ScenarioContext } from "../../run/scenario.ts";
+import { turnoverGoal, withTurnover } from "./turnover.ts";
+import type { Goal } from "../../run/goals/goal.ts";
+import { type Scenario, type ScenarioContext, scenario } from "../../run/scenario.ts";
+import { extended } from "../../run/scenario-extension.ts";
+import { lowering } from "../knobs.ts";
+import { MEMBERSHIP_KNOBS } from "./knobs.ts";
 import { listed } from "./index.ts";
 import { LOSSES } from "../../nemesis/draw/last-loss.ts";
 import { lossFeatures, lossesInModes } from "../last-losses.ts";
@@ -61,7 +65,50 @@ const withAllFeatures = withOtherProgram(
 
 const withServed = withOutsiders(withAllFeatures, { name: "servesWithOutsiders", of: "isServed", perMillion: 30_000 });
 
-export const membership: Scenario = withStorms(withOldClocks(withTurnover(withServed, { hasDirectory: false })));
+/** These runs alternate with those of `covers`, so that a short campaign has each of the scenario's three programs. */
+const GOALS: readonly Goal[] = [
+  turnoverGoal("names that expire", "hasShortDay", [1, 9]),
+  turnoverGoal("tags in small messages", "hasSmallMessages", [5]),
+  {
+    what: "a node that stops and rejoins, and one without peers that refuses its files",
+    importance: "guarantee",
+    settings: { isServed: [true], "served.store": ["map"], "served.rejoins": [true], "served.hasLoneNode": [true] },
+    reachedBy: "refusals",
+    fromRuns: [3],
+  },
+  {
+    what: "large documents",
+    importance: "guarantee",
+    settings: { isServed: [true], "served.store": ["documents"] },
+    fromRuns: [7],
+  },
+  {
+    what: "full pages, queues and views",
+    settings: { isTight: [true], isSmall: [true] },
+    sharesRun: true,
+    fromRuns: [2],
+  },
+  {
+    what: "records that are trimmed",
+    settings: { isForgetful: [true], isSmall: [true] },
+    sharesRun: true,
+    fromRuns: [4],
+  },
+  {
+    what: "listeners that call back into membership",
+    importance: "guarantee",
+    settings: { nodes: [7], isObserved: [false], isServed: [false], hasTurnover: [false] },
+    prefers: { chaosUs: [4_000_000] },
+    fromRuns: [6],
+  },
+];
+
+export const membership: Scenario = scenario(
+  extended(withStorms(withOldClocks(withTurnover(withServed, { hasDirectory: false }))), [
+    lowering(MEMBERSHIP_KNOBS, "a map above the size limits of anti-entropy"),
+    { goals: GOALS },
+  ]),
+);
 
 /**
  * Splits the cluster in two for long enough that the sides drop each other as neighbours. They must reconnect

@@ -48,6 +48,8 @@ type Message = Addition & { readonly type: "add" | "added" };
 
 type Store = {
   read(key: string): KvValue | null;
+  /** Returns what must be equal on converged nodes, apart from the values. */
+  summary(): string;
   update(key: string, updates: readonly KvUpdate[]): Promise<boolean>;
 };
 
@@ -117,7 +119,8 @@ async function startStore(real: Host, { nodes, settings }: Context): Promise<Sto
   const others = nodes.map((node) => `${node}:${PEER_PORT}`).filter((node) => node !== name);
   if (settings.store === "documents") {
     const documents = await startDocuments(host, others, 1);
-    return { read: documents.get, update: (key, updates) => documents.update(key, updates, 0) };
+    const summary = (): string => `the keys [${documents.keys()}], with the digest ${documents.status().digest}`;
+    return { read: documents.get, summary, update: (key, updates) => documents.update(key, updates, 0) };
   }
   let membership = await startMembership(host, productionOptions(others));
   let isRunning = true;
@@ -131,6 +134,7 @@ async function startStore(real: Host, { nodes, settings }: Context): Promise<Sto
     });
   return {
     read: (key) => membership.kv.read(key).value,
+    summary: () => `the keys [${membership.kv.keys()}]`,
     update: async (key, updates) => isRunning && (await membership.kv.requestOp(key, null, updates)).kind === "ok",
   };
 }
@@ -190,7 +194,8 @@ function watch(control: Control, { nodes }: Context): Watch {
         if (added.key === key && survivors.includes(added.host) && !all.includes(added.member))
           return `addition ${id} to ${key} is on no node`;
     }
-    return null;
+    const summaries = new Set(survivors.map((node) => stores.get(node)!.summary()));
+    return summaries.size === 1 ? null : `the nodes have ${[...summaries].join(", and ")}`;
   };
   // The deadline covers one sweep of the probe for unreachable nodes, and two periods of anti-entropy.
   const condition = { withinUs: 30_000_000, pending };

@@ -6,6 +6,7 @@ import { PublishedMonitor } from "../../checkers/membership/published.ts";
 import { TurnoverMonitor } from "../../checkers/membership/turnover.ts";
 import type { Violation } from "../../checkers/monitor.ts";
 import type { Sentences } from "../../run/definition/sentences.ts";
+import type { Goal } from "../../run/goals/goal.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import {
   type Client,
@@ -59,6 +60,12 @@ export function withTurnover(main: Scenario, { hasDirectory }: { readonly hasDir
   });
   const other = turnover(hasDirectory);
   return withOtherProgram({ ...main, sentences }, { name: "hasTurnover", setting, prefix: "turnover", other });
+}
+
+/** Returns the goal of a run with turnover and one of its features. It takes the runs with these numbers. */
+export function turnoverGoal(what: string, feature: string, fromRuns: readonly number[]): Goal {
+  const settings = { hasTurnover: [true], [`turnover.${feature}`]: [true], hasFaults: [true] };
+  return { what, importance: "guarantee", settings, fromRuns };
 }
 
 function turnover(hasDirectory: boolean): Scenario {

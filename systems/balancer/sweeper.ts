@@ -6,6 +6,7 @@
  * Every node sees the stale entries, but each write sends a key's whole value to all nodes. To avoid duplicate writes,
  * the nodes take turns in the order of their names, so usually only the first has anything to remove.
  */
+import type { Knob } from "../kit/knob.ts";
 import type { Host } from "../../sim/host.ts";
 import { isClosed } from "../membership/kv/kv.ts";
 import { writeOwned } from "../membership/kv/owner.ts";
@@ -24,7 +25,7 @@ const POLLS_PER_TURN = 2;
  * The maximum number of turns that a node waits before removing stale entries. It is capped because the nodes ahead of
  * it may run no directory.
  */
-const TURNS_MAX = 25;
+export const TURNS_MAX: Knob = { value: 25 };
 
 export class Sweeper {
   readonly #parts: SweeperParts;
@@ -63,7 +64,7 @@ export class Sweeper {
       this.#polls = 0;
       return;
     }
-    const turn = this.#forgotten.size > 0 ? 0 : Math.min(routes.reachableNodes().indexOf(routes.self), TURNS_MAX);
+    const turn = this.#forgotten.size > 0 ? 0 : Math.min(routes.reachableNodes().indexOf(routes.self), TURNS_MAX.value);
     if (this.#polls++ < turn * POLLS_PER_TURN) return;
     this.#isWriting = true;
     host.spawn("balancer.sweeper", async () => {

@@ -14,6 +14,7 @@
  * for a while; this code does both.) Values received in a walk are soon passed on to the other neighbours, so that a
  * change does not wait a full period at each hop.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { KvKnown } from "../../../checkers/membership/record.ts";
 import type { DatagramSocket, Host, Timer } from "../../../sim/host.ts";
 import { openLarge } from "../../kit/large-datagrams.ts";
@@ -27,7 +28,7 @@ import { Comparison } from "./range-hashes.ts";
 import type { EntryTable } from "./table.ts";
 
 /** Maximum number of keys in a page until range hashes have been compared. If all keys fit, no hashes are compared. */
-const FIRST_PAGE_KEYS_MAX = 16;
+export const FIRST_PAGE_KEYS_MAX: Knob = { value: 16 };
 
 type Walk = {
   readonly number: number;
@@ -216,7 +217,7 @@ export class Entropy {
 
   #pageKeysMax(comparison: Comparison | null): number {
     const { pageKeysMax } = this.#parts.options;
-    return comparison?.isDone === true ? pageKeysMax : Math.min(pageKeysMax, FIRST_PAGE_KEYS_MAX);
+    return comparison?.isDone === true ? pageKeysMax : Math.min(pageKeysMax, FIRST_PAGE_KEYS_MAX.value);
   }
 
   /**

@@ -6,13 +6,14 @@
  * leaves. A range's hash is the XOR of its entries' hashes, so a change updates four numbers and reads no other entry.
  * The numbering and the hash function are part of the protocol.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { KeyClock, RangeHash } from "./message.ts";
 
 const FANOUT = 16;
 const FIRST_LEAF = 1 + FANOUT + FANOUT * FANOUT;
 const LEAVES = FANOUT * FANOUT * FANOUT;
 /** Maximum number of ranges in one message, which then has at most 5 kB. */
-const QUESTION_RANGES_MAX = 512;
+export const QUESTION_RANGES_MAX: Knob = { value: 512 };
 
 export class RangeHashes {
   /** The 64-bit hash of each range, stored as two 32-bit words: first the low word, then the high word. */
@@ -62,14 +63,14 @@ export class Comparison {
   }
 
   question(): RangeHash[] {
-    return this.#open.slice(0, QUESTION_RANGES_MAX).map((range) => ({ range, hash: this.#hashes.of(range) }));
+    return this.#open.slice(0, QUESTION_RANGES_MAX.value).map((range) => ({ range, hash: this.#hashes.of(range) }));
   }
 
   /** Processes the peer's response to `question()`, which lists the ranges whose hashes differ. */
   advance(differing: readonly number[]): void {
     const reported = new Set(differing);
     this.step += 1;
-    for (const range of this.#open.splice(0, QUESTION_RANGES_MAX)) {
+    for (const range of this.#open.splice(0, QUESTION_RANGES_MAX.value)) {
       if (!reported.has(range)) continue;
       if (range >= FIRST_LEAF) this.#leaves.add(range);
       else

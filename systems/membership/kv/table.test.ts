@@ -78,14 +78,14 @@ test("pages and bursts keep their order and their limits", () => {
       expect([...remaining, ...keys.toReversed()].every(({ clock }, i) => clock === entries[i]!.clock)).toBe(true);
       expect(remaining.length + keys.length).toBe(entries.length);
       const page = entropyCodec.encode({ type: "page", boot: 1, walk: 1, page: 1, keys });
-      expect(page.length).toBeLessThan(DATAGRAM_BYTES_MAX + 16);
+      expect(page.length).toBeLessThan(DATAGRAM_BYTES_MAX.value + 16);
       const datagrams = burstOf(entries, true);
       const sent = datagrams.flat();
       const sizeOf = (values: Uint8Array[]) => values.reduce((sum, { length }) => sum + length, 0);
       expect(sent.every((bytes, i) => bytes === entries[i]!.bytes)).toBe(true);
-      expect(sizeOf(sent.slice(0, -1))).toBeLessThan(BURST_BYTES);
-      expect(sent.length === entries.length || sizeOf(sent) >= BURST_BYTES).toBe(true);
-      expect(datagrams.filter((values) => values.length > 1 && sizeOf(values) > DATAGRAM_BYTES_MAX)).toEqual([]);
+      expect(sizeOf(sent.slice(0, -1))).toBeLessThan(BURST_BYTES.value);
+      expect(sent.length === entries.length || sizeOf(sent) >= BURST_BYTES.value).toBe(true);
+      expect(datagrams.filter((values) => values.length > 1 && sizeOf(values) > DATAGRAM_BYTES_MAX.value)).toEqual([]);
     }),
     { numRuns: 30 },
   );

@@ -2,6 +2,7 @@
  * A node's entries of the replicated map, with a local sequence number for each change. Anti-entropy uses these numbers
  * to find what a neighbour has not been sent.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { KvEntry } from "./entry.ts";
 import { RangeHashes } from "./range-hashes.ts";
 
@@ -9,7 +10,7 @@ import { RangeHashes } from "./range-hashes.ts";
 type Slot = { entry: KvEntry; change: number; older: Slot | null; newer: Slot | null };
 
 /** Up to this many new keys are inserted into the sorted keys one by one. For more, sorting again is faster. */
-const INSERTED_MAX = 64;
+export const INSERTED_MAX: Knob = { value: 64 };
 
 export class EntryTable {
   readonly #slots: Map<string, Slot> = new Map();
@@ -67,7 +68,7 @@ export class EntryTable {
 
   /** Returns the keys that start with `prefix`, sorted. */
   keys(prefix: string): string[] {
-    if (this.#newKeys.length > INSERTED_MAX) this.#sortedKeys = this.#sortedKeys.concat(this.#newKeys).sort();
+    if (this.#newKeys.length > INSERTED_MAX.value) this.#sortedKeys = this.#sortedKeys.concat(this.#newKeys).sort();
     else for (const key of this.#newKeys) this.#sortedKeys.splice(this.#countBelow(key), 0, key);
     this.#newKeys = [];
     const start = this.#countBelow(prefix);

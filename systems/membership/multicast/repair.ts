@@ -4,6 +4,7 @@
  * overcomes a lost message, a stale tree or an expired time to live, hop by hop, as long as the overlay is connected.
  * All cached packets are announced to a new neighbour.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { Host } from "../../../sim/host.ts";
 import type { PacketCache } from "./packet-cache.ts";
 import type { CopyCounter } from "./copy-counter.ts";
@@ -11,7 +12,7 @@ import { idOf, type MulticastWire, type PacketName } from "./message.ts";
 import type { MulticastOptions } from "./options.ts";
 
 /** Maximum number of packet names in one message. */
-const NAMES_MAX = 200;
+export const NAMES_MAX: Knob = { value: 200 };
 
 /** Each retry of a packet request waits longer than the previous one, up to this many times `graftUs`. */
 const BACKOFF_FACTOR_MAX = 8;
@@ -150,8 +151,10 @@ export class Repair {
   }
 
   #sendNames(peer: string, type: "have" | "graft", names: readonly PacketName[]): void {
-    for (let start = 0; start < names.length; start += NAMES_MAX) {
-      const part = names.slice(start, start + NAMES_MAX).map(({ origin, boot, number }) => ({ origin, boot, number }));
+    for (let start = 0; start < names.length; start += NAMES_MAX.value) {
+      const part = names
+        .slice(start, start + NAMES_MAX.value)
+        .map(({ origin, boot, number }) => ({ origin, boot, number }));
       this.#parts.send(peer, { type, names: part });
     }
   }
