@@ -82,6 +82,8 @@ class RestoreDrill {
   /** The writes that have changed the original store, from which the backup is taken, in the order of its log. */
   readonly #writes: Write[] = [];
   #isSilenceOver = false;
+  /** The client of the restored store, which has a socket for each of its sessions. */
+  #client: KvClient | null = null;
   /** The message to report if the drill is stuck in its current step, or null once the drill has ended. */
   #step: string | null = "no server has sent a backup";
 
@@ -129,6 +131,7 @@ class RestoreDrill {
       const values: Values = new Map(this.#writes.map(({ key }) => [key, null]));
       for (const write of this.#writes) if (write.index <= index) values.set(write.key, write.value);
       const client = createKvClient(host, store);
+      this.#client = client;
       await this.#restore(host, client, { ...store, restore: bytes }, values);
       await this.#insist(host, client, { f: "put", key: "drill", value: "restored" });
       values.set("drill", "restored");
@@ -152,6 +155,7 @@ class RestoreDrill {
       if (result !== undefined) return result;
       await host.timers.sleep(POLL_US);
     }
+    this.#client?.close();
     return await never();
   }
 
