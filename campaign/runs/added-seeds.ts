@@ -59,24 +59,28 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   const { seeds, prefix, isRange, fixed, given, inputOf } = covering;
   const { scenario } = entry;
   requireCoveredSettings(scenario);
-  const first = [...firstRunsOf(scenario, settingsSpec(scenario))].sort(([x], [y]) => x - y);
+  const first = [...firstRunsOf(scenario, settingsSpec(scenario), "cover")].sort(([x], [y]) => x - y);
   const isDue = ({ settings = {}, addedFromSeeds = Infinity }: Goal): boolean =>
     seeds.length >= addedFromSeeds &&
     Object.keys(settings).every((name) => fixed[name] === undefined) &&
     (settings["hasFaults"]?.includes(true) === false ? canRunWithoutFaults(scenario) : !isRange);
   const open = new Set(first.flatMap(([, { goals }]) => goals.filter(isDue)));
-  const fulfil = (seed: string): boolean => {
+  const metBy = (seed: string): Goal[] => {
     const settings = resolveSettings(scenario, seed, fixed, given);
-    const met = [...open].filter((goal) => hasSettings(goal.settings!, settings));
-    for (const goal of met) open.delete(goal);
-    return met.length > 0;
+    return [...open].filter((goal) => hasSettings(goal.settings!, settings));
   };
-  for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++) fulfil(seeds.at(i));
+  for (let i = 0; i < Math.min(seeds.length, EARLY_SEEDS) && open.size > 0; i++)
+    for (const goal of metBy(seeds.at(i))) open.delete(goal);
+  // Add the seed that meets the most open goals, until none meets any.
+  const candidates = (open.size === 0 ? [] : first).map(([number]) => `${prefix}/cover/${number}`);
+  const met = new Map(candidates.map((seed) => [seed, metBy(seed)]));
+  const gainOf = (seed: string): number => met.get(seed)!.filter((goal) => open.has(goal)).length;
   const runs: PlannedRun[] = [];
-  for (const [number, { goals }] of first) {
-    const seed = `${prefix}/cover/${number}`;
-    if (goals.some((goal) => open.has(goal)) && fulfil(seed))
-      runs.push({ entry, input: inputOf(entry, seed), origin: "covering" });
+  for (;;) {
+    const [seed] = candidates.toSorted((x, y) => gainOf(y) - gainOf(x));
+    if (seed === undefined || gainOf(seed) === 0) break;
+    for (const goal of met.get(seed)!) open.delete(goal);
+    runs.push({ entry, input: inputOf(entry, seed), origin: "covering" });
   }
   const isPlaced = (wanted: Combination): boolean =>
     first.some(([, { settings }]) => hasSettings(wanted, pickedValues(settings, "")));

@@ -13,15 +13,26 @@ export type FirstRun = {
   readonly settings: Combination;
 };
 
+type FirstRuns = ReadonlyMap<number, FirstRun>;
+
 const FREE: FirstRun = { goals: [], settings: {} };
 /** Keeps the tables, because a campaign may resolve the settings of thousands of seeds. */
-const TABLES = new WeakMap<GoalSources, ReadonlyMap<number, FirstRun>>();
+const TABLES = { first: new WeakMap<GoalSources, FirstRuns>(), cover: new WeakMap<GoalSources, FirstRuns>() };
 
-/** Returns the runs that have goals, by their numbers. A goal whose settings contradict each other gets no run. */
-export function firstRunsOf(scenario: GoalSources, spec: SettingsSpec): ReadonlyMap<number, FirstRun> {
-  if (TABLES.has(scenario)) return TABLES.get(scenario)!;
+/**
+ * Returns the runs that have goals, by their numbers. A goal whose settings contradict each other gets no run. The table
+ * "cover" is for the seeds `BASE/cover/N`, which a short campaign adds. It has only the goals with `addedFromSeeds`, so
+ * that such a campaign does not pay for the others.
+ */
+export function firstRunsOf(
+  scenario: GoalSources,
+  spec: SettingsSpec,
+  table: keyof typeof TABLES = "first",
+): FirstRuns {
+  if (TABLES[table].has(scenario)) return TABLES[table].get(scenario)!;
   const runs = new Map<number, FirstRun>();
   for (const goal of goalsOf(scenario, spec)) {
+    if (table === "cover" && goal.addedFromSeeds === undefined) continue;
     if (goal.settings === undefined || joined(FREE, goal, spec) === null) continue;
     for (let number of goal.fromRuns ?? [0]) {
       let run: FirstRun | null;
@@ -29,14 +40,15 @@ export function firstRunsOf(scenario: GoalSources, spec: SettingsSpec): Readonly
       runs.set(number, run);
     }
   }
-  TABLES.set(scenario, runs);
+  TABLES[table].set(scenario, runs);
   return runs;
 }
 
 /** Returns the goals of the run with this seed. An aimed run has none. */
 export function firstRunOf(scenario: GoalSources, spec: SettingsSpec, seed: string): FirstRun {
-  const number = /(?<!\/aimed)\/(\d+)$/.exec(seed)?.[1];
-  return (number !== undefined && firstRunsOf(scenario, spec).get(Number(number))) || FREE;
+  const [, kind, number] = /(\/aimed|\/cover)?\/(\d+)$/.exec(seed) ?? [];
+  if (number === undefined || kind === "/aimed") return FREE;
+  return firstRunsOf(scenario, spec, kind === undefined ? "first" : "cover").get(Number(number)) ?? FREE;
 }
 
 /** Returns the values that goals choose for the run with this seed. */
