@@ -25,6 +25,10 @@ export const calmKinds = define("calm-kinds", { kinds: [] });
 export const calmSetting = define("calm-setting", { kinds: ["kill"] }, { hasFaults: only(false) });
 export const calmIntensity = define("calm-intensity", { kinds: ["kill"], intensityPerMille: 0 });
 export const calmPlan = define("calm-plan", { kinds: ["kill"] }, plan([]));
+export const sought = define("sought", { kinds: [] }, {
+  settings: { isRare: { kind: "boolean", truePerMillion: 1, about: "rare" } },
+  goals: [{ what: "a drill that ends", settings: { isRare: [true] }, reachedBy: "no such mark" }],
+});
 export const typed = define("typed", { kinds: [] }, { settings: {
   type: { kind: "choice", of: ["a", "a", "b", "c", "d"], isCovered: true, about: "type" },
   isRare: { kind: "boolean", truePerMillion: 20000, isCovered: true, about: "rare" },
@@ -106,4 +110,27 @@ test("a range gets no seeds, and names the values that it lacks, unless they are
   const { stdout } = await inProcess("campaign s.mjs -g typed -j 1 --seeds 1..2 --set type=a".split(" "), { cwd });
   expect(stdout).toContain("tested typed: 2 runs,");
   expect(stdout.match(/typed had the setting \w+=\w+/g)).toEqual(["typed had the setting isRare=true"]);
+});
+
+test("a missed goal is retried, the same with more workers, after an interruption and in merged shards", async () => {
+  const flags = "-g sought --seeds 14 --base b";
+  const digestsOf = (folder) =>
+    resultsOf(folder)
+      .map(({ seed, digest }) => `${seed} ${digest}`)
+      .sort();
+  await campaign(`${flags} --out one`);
+  const digests = digestsOf("one");
+  expect(digests.join().match(/b\/follow\/\d+/g)).toEqual(["b/follow/10", "b/follow/11"]);
+  await campaign(`${flags} -j 2 --out two`);
+  expect(digestsOf("two")).toEqual(digests);
+  for (const kept of [7, 11]) {
+    fs.writeFileSync(path.join(cwd, "one/results.jsonl"), linesOf("one").slice(0, kept).join(""));
+    await campaign(`${flags} --resume one`);
+    expect(digestsOf("one")).toEqual(digests);
+  }
+  for (const index of [0, 1]) await campaign(`${flags} --shard ${index}/2 --out part-${index}`);
+  expect([...digestsOf("part-0"), ...digestsOf("part-1")].join()).toContain("b/follow/");
+  expect(await tool("merge part-0 part-1 --out merged")).toMatchObject({ code: 0, runs: 14, notRun: 0 });
+  const { scenarios } = JSON.parse(fs.readFileSync(path.join(cwd, "merged/report.json"), "utf8"));
+  expect(scenarios[0].never.leftOut).toEqual(["a drill that ends", "final reads (finalOperations)"]);
 });
