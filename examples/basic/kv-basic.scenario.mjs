@@ -8,7 +8,7 @@ const members = ["n1", "n2", "n3"];
 const limits = { snapshotThresholdEntries: 12, snapshotKeepEntries: 3, chunkBytes: 64, batchEntriesMax: 2 };
 const timers = { electionTimeoutUsMin: 150_000, electionTimeoutUsMax: 300_000 };
 const raft = { transport: "datagrams", segmentBytes: 2048, ...limits, ...timers };
-const store = { members, raftPort: 7000, clientPort: 7001, attemptTimeoutUs: 300_000, raft };
+const store = { members, raftPort: 7000, clientPort: 7001, timeoutUs: 1_500_000, attemptTimeoutUs: 300_000, raft };
 
 function participant(host) {
   const client = createKvClient(host, store);
