@@ -124,6 +124,7 @@ export function keyValue(definition: KeyValueDefinition): Scenario {
     measuresTime: isCache,
     usualCalls: OPERATIONS,
     loadMax: LOAD_MAX,
+    ...(!isCache && { readFor: () => READ }),
     // Limit concurrent calls: these histories need the general search, whose time is exponential in the number of open
     // calls.
     ...((hasCas || guarantee === "sequential") && { callsMax: 3 }),
@@ -211,6 +212,7 @@ export function set(definition: Definition<SetFunctions>): Scenario {
     signatures: { add: "element", read: "" },
     lastWrites: { add: (id) => ({ f: "add", value: `again${id}` }) },
     renew: renewed,
+    readFor: () => READ,
     bulks: [(item) => ({ f: "add", value: `b${item}` })],
     killsParticipants: false,
     coldStarts: { readsFirst: true },
@@ -276,6 +278,7 @@ export function counter(definition: Definition<CounterFunctions>): Scenario {
     writes: ["add"],
     signatures: { add: "amount", read: "" },
     lastWrites: { add: () => add(1) },
+    readFor: () => READ,
     killsParticipants: false,
     coldStarts: { readsFirst: true },
     usualCalls: OPERATIONS,

@@ -101,6 +101,7 @@ export function transactions(definition: TransactionsDefinition): Scenario {
     usualCalls: OPERATIONS / 2,
     loadMax: LOAD_MAX,
     renew: (micros) => (micros as Micro[]).map(([f, key, element]) => [f, key, element && Number(element) + 1_000_000]),
+    readFor: ({ value }) => ({ f: "txn", value: (value as Micro[]).map(([, key]) => ["r", key, null]) }),
     invoker:
       (participant) =>
       ({ value }): Promise<Outcome> => {

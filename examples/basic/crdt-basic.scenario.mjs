@@ -23,8 +23,8 @@ async function participant(host, { peers }) {
   // With these small limits, even a short run compacts the journal, and repairs a peer with the whole state.
   const limits = { journalBytesMax: 1024, deltaCountMax: 4, roundBytesMax: 300 };
   const replica = await Replica.start(host, { type, peers, port: 7900, roundUs: 250_000, ...limits });
-  /** The number of this boot's last update that was acknowledged with a copy on a peer. */
-  const acknowledged = { [replica.actor]: 0 };
+  /** This boot's last acknowledged update among those that asked for no copy on a peer, and for one. */
+  const acknowledged = [{}, {}];
   host.observe("state", () => ({ seen: countsOf(replica.seen), durable: countsOf(replica.durable), acknowledged }));
 
   // Replicas that have seen the same updates have the same content, however those updates reached them.
@@ -39,18 +39,23 @@ async function participant(host, { peers }) {
       const op = prepare(state[field], actor);
       return op && { field, op };
     }, copies);
-    if (id !== null && copies > 0) acknowledged[id.actor] = Math.max(acknowledged[id.actor], id.sequence);
+    if (id !== null) acknowledged[copies][id.actor] = id.sequence;
     content();
   }
   const label = (key, value) => (state, actor) =>
     board.update(state.store, key, () => labels.add(state.seen, actor, value));
-  const record = (value) => (state, actor) =>
-    history.insert(state, actor, host.random.below(Math.min(2, history.lengthOf(state)) + 1), [value]);
+  // An insert lands where it was made.
+  async function record(values) {
+    const at = host.random.below(history.lengthOf(replica.state.history) + 1);
+    const stored = change("history", (state, actor) => history.insert(state, actor, at, values));
+    host.always(content().history[at] === values[0], "insert-in-place");
+    await stored;
+  }
   const pick = (...names) => host.random.pick(names);
   return {
     edit: (item) => change("items", (state, actor) => items.add(state.seen, actor, item)),
     remove: (item) => change("items", (state) => items.remove(state.store, item)),
-    update: (key, value) => Promise.all([change("board", label(key, value)), change("history", record(value))]),
+    update: (key, value) => Promise.all([change("board", label(key, value)), record([`${value}a`, `${value}b`])]),
     read: () => content().items,
     state: content,
     // These make replicas add and remove the same things concurrently, which the workload's unique items never do.
@@ -71,10 +76,12 @@ export const crdtBasic = replicas({
   faults: { also: { participants: ["wipe", "power-loss"] } },
   invariants: {
     "acknowledged-has-copies": ({ states, damaged }) =>
-      Object.entries(states).every(([name, { acknowledged }]) => {
-        const holders = NODES.filter((node) => damaged.includes(node) || covers(states[node].durable, acknowledged));
-        return holders.includes(name) && holders.length >= 2;
-      }),
+      NODES.every((name) =>
+        states[name].acknowledged.every((updates, copies) => {
+          const holders = NODES.filter((node) => damaged.includes(node) || covers(states[node].durable, updates));
+          return holders.includes(name) && holders.length > copies;
+        }),
+      ),
     "durable-is-seen": ({ states }) => Object.values(states).every(({ seen, durable }) => covers(seen, durable)),
     "durable-stays": ({ states, previous }) =>
       Object.keys(states).every((name) => covers(states[name].durable, previous[name].durable)),

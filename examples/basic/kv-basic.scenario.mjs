@@ -12,7 +12,7 @@ const store = { members, raftPort: 7000, clientPort: 7001, timeoutUs: 1_500_000,
 
 function participant(host) {
   const client = createKvClient(host, store);
-  const admin = createKvAdmin(host, store);
+  const admin = createKvAdmin(host, { ...store, timeoutUs: 200_000 });
   async function invoke(operation, resultOf) {
     const outcome = await client.invoke(operation);
     if (outcome.type === "info") throw new Error(outcome.error);
@@ -22,17 +22,24 @@ function participant(host) {
     read: (key) => invoke({ f: "get", key }, ({ value }) => value),
     write: (key, value) => invoke({ f: "put", key, value }, () => {}),
     cas: (key, from, to) => invoke({ f: "cas", key, value: [from, to] }, ({ result }) => result),
+    // Without a further write, which could repair them, the running servers must catch up and serve reads.
+    async atRest() {
+      const running = (await Promise.all(members.map((name) => admin.health(name)))).filter(Boolean);
+      if (running.some(({ applied }) => applied !== running[0].applied)) return "a server lags behind";
+      return (await client.invoke({ f: "get", key: "k0" })).type !== "ok" && "reads fail";
+    },
     actions: { transferLeadership: () => admin.transferLeadership(host.random.pick(members)) },
   };
 }
 
 const servers = (states) => members.map((name) => states[name]);
 const isQuorum = (some) => 2 * some.length > members.length;
+const lastIndex = ({ base, log }) => base + log.length;
 const termAt = ({ base, log }, index) => log[index - base - 1];
 /** True if `server` has the last entry that `other` has committed. A snapshot has only committed entries. */
 const hasCommitOf = (server, other) =>
   other.commit <= server.base ||
-  (other.commit <= server.base + server.log.length &&
+  (other.commit <= lastIndex(server) &&
     (other.commit <= other.base || termAt(server, other.commit) === termAt(other, other.commit)));
 
 const invariants = {
@@ -44,7 +51,6 @@ const invariants = {
   // No server that lacks a committed entry has a log with which it could win an election.
   "electable-has-committed": ({ states }) => {
     const lastTerm = ({ log }) => log.at(-1) ?? Number.POSITIVE_INFINITY;
-    const lastIndex = ({ base, log }) => base + log.length;
     const outranks = (one, other) => (lastTerm(one) - lastTerm(other) || lastIndex(one) - lastIndex(other)) >= 0;
     return servers(states)
       .filter((one) => one.log.length > 0 && isQuorum(servers(states).filter((other) => outranks(one, other))))
@@ -55,6 +61,14 @@ const invariants = {
     members.every((name) => {
       const [now, before] = [states[name].durable, previous[name].durable];
       return now.term > before.term || (now.term === before.term && [0, now.vote].includes(before.vote));
+    }),
+
+  // Only a later leader may replace an entry. A crash may lose those that are not durable.
+  "entries-stay": ({ states, previous }) =>
+    members.every((name) => {
+      const [now, before] = [states[name], previous[name]];
+      const index = now.boot === before.boot ? lastIndex(before) : before.durable.index;
+      return termAt(before, index) !== now.term || lastIndex(now) >= index;
     }),
 
   // A term has at most one leader, because a quorum has stored its vote for that leader, or has moved on since.

@@ -13,7 +13,9 @@ async function participant(host) {
   const node = await startMembership(host, { ...options, overlay, kv: { ...options.kv, journalBytesMax: 1024 } });
   const alive = () => node.members().filter(({ status }) => status === "alive");
   const entriesOf = (key) => node.kv.read(key).value.sets.get("entries") ?? [];
-  const acknowledged = [];
+  const sizes = () => KEYS.map((key) => entriesOf(key).length);
+  /** The sizes of the keys' sets at the latest write that was acknowledged, which has made all of them durable. */
+  let stored = KEYS.map(() => 0);
   let count = 0;
   const unique = () => `${host.name}.${host.boot.id}.${++count}`;
 
@@ -23,7 +25,7 @@ async function participant(host) {
   });
   host.observe("state", () => {
     const { epoch, clock } = node.gm.record(host.name);
-    return { epoch, clock, neighbours: node.overlay.activeView(), entries: KEYS.flatMap(entriesOf), acknowledged };
+    return { epoch, clock, neighbours: node.overlay.activeView(), sizes: sizes(), stored };
   });
 
   return {
@@ -37,11 +39,9 @@ async function participant(host) {
     },
     actions: {
       async add() {
-        const members = [unique()];
-        const { kind } = await node.kv.requestOp(host.random.pick(KEYS), null, [
-          { kind: "add", field: "entries", members },
-        ]);
-        if (kind === "ok") acknowledged.push(...members);
+        const [key, before] = [host.random.pick(KEYS), sizes()];
+        const { kind } = await node.kv.requestOp(key, null, [{ kind: "add", field: "entries", members: [unique()] }]);
+        if (kind === "ok") stored = before.map((size, i) => size + Number(KEYS[i] === key));
       },
       setTags: () => node.setTags({ version: unique() }),
     },
@@ -63,6 +63,6 @@ export const membershipBasic = membership({
     "few-neighbours": onEveryNode(
       ({ neighbours }, _, name) => neighbours.length <= NEIGHBOURS_MAX && !neighbours.includes(name),
     ),
-    "acknowledged-stays": onEveryNode(({ entries }, before) => before.acknowledged.every((it) => entries.includes(it))),
+    "acknowledged-stays": onEveryNode(({ sizes }, { stored }) => stored.every((size, i) => sizes[i] >= size)),
   },
 });

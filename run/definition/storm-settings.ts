@@ -46,9 +46,17 @@ export const STORM_SETTINGS: SettingsSpec = {
   },
 };
 
-export function stormOf({ storm, hasNoise, hasLostReplies }: Settings): { readonly storm?: Storm } {
+export function stormOf(settings: Settings): { readonly storm?: Storm } {
+  const { storm } = settings;
   if (storm === "none") return {};
   if (!Object.hasOwn(WEIGHTS, String(storm)))
     throw new UsageError(`setting storm: expected one of ${Object.keys(WEIGHTS).join(", ")}, found ${quoted(storm)}.`);
-  return { storm: { theme: storm as Theme, hasNoise: hasNoise === true, hasLostReplies: hasLostReplies === true } };
+  const variants = ["hasTornWrites", "hasCutOffReader"].filter((name) => isOnInAnyPart(settings, name));
+  const layers = { hasNoise: settings["hasNoise"] === true, hasLostReplies: settings["hasLostReplies"] === true };
+  return { storm: { theme: storm as Theme, ...layers, ...Object.fromEntries(variants.map((name) => [name, true])) } };
+}
+
+/** True if the setting is on. In a composition, whose parts share one storm, its name has the prefix of a part. */
+export function isOnInAnyPart(settings: Settings, name: string): boolean {
+  return Object.entries(settings).some(([key, value]) => value === true && key.endsWith(name));
 }

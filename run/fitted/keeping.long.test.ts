@@ -177,13 +177,14 @@ test("only the side that starts children gets kill-child, even if it starts them
   expect(new Set(targets)).toEqual(new Set(["c1"]));
 });
 
-test("torn appends are listed as untested until a power loss has torn one", async () => {
+test("torn appends are listed as untested until a host has written and restarted after one", async () => {
   const isListed = async (save, when, seed = "1") => {
     const scenario = testOf(store("", save), { durable: true, faults: { participants: ["kill", "power-loss"] } });
-    const workload = [1, 2].map((i) => ({ process: 0, afterUs: 1000, f: "write", key: "k0", value: `v${i}` }));
-    const plan = { format: 1, faults: [{ kind: "power-loss", hosts: ["n1"], forUs: 1000, ...when }] };
+    const workload = [1, 2, 3].map((i) => ({ process: 0, afterUs: 1000, f: "write", key: "k0", value: `v${i}` }));
+    const faults = [when, { atUs: 2_900_000 }].map((it) => ({ kind: "power-loss", hosts: ["n1"], forUs: 1000, ...it }));
+    const plan = { format: 1, faults };
     const { happened, marks } = await run({ ...scenario, checks: [] }, { seed, workload, plan });
-    return [happened.leftOut.join().includes("has torn"), marks];
+    return [happened.leftOut.join().includes("torn append"), marks];
   };
   const append = 'fs.appendFileSync("/log", value, { flush: true }); fs.fsyncSync(fs.openSync("/", "r"));';
   expect((await isListed(append, { atUs: 1_000_000 }))[0]).toBe(true);

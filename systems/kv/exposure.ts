@@ -10,6 +10,8 @@ import type { Store } from "./store.ts";
 export type KvServerState = {
   /** The server's member id. */
   readonly id: number;
+  /** The number of the server's boot. */
+  readonly boot: number;
   /** True if the server believes that it leads `term`. */
   readonly isLeader: boolean;
   /** The server's current term, which may not be durable yet. */
@@ -39,7 +41,7 @@ export class Exposure {
     let state: KvServerState | undefined;
     this.#host.observe("state", () => {
       // A member that has left its group keeps its last state. One that throws counts as still starting.
-      state = stateOf(member) ?? state;
+      state = stateOf(member, this.#host.boot.incarnation) ?? state;
       if (state === undefined) throw new Error("The server has not joined its group.");
       return state;
     });
@@ -56,9 +58,9 @@ export class Exposure {
   }
 }
 
-function stateOf({ node }: Member<Store, Write>): KvServerState | undefined {
+function stateOf({ node }: Member<Store, Write>, boot: number): KvServerState | undefined {
   if (node === null) return undefined;
   const { term, commit, baseIndex: base, terms: log, durableTerm, durableVote, durableIndex } = node.inspect();
   const durable = { term: durableTerm, vote: durableVote, index: durableIndex };
-  return { id: node.id, isLeader: node.isLeader, term, commit, base, log, durable };
+  return { id: node.id, boot, isLeader: node.isLeader, term, commit, base, log, durable };
 }

@@ -35,6 +35,11 @@ const BOOTS = 24;
  */
 const HALF_SYNC_US = 500;
 
+/** The disk points at which a write is not yet durable, the most certain first. */
+const UNSYNCED_POINTS = ["append-done", "sync", "write-done"];
+/** The number of series of power losses that aim at unsynced writes, and the reboots that they may cause in all. */
+const TEARS = { series: 2, boots: BOOTS };
+
 type Victims = { readonly hosts: readonly string[]; readonly kinds: readonly (typeof CRASHES)[number][] };
 
 /**
@@ -47,14 +52,19 @@ function victimsOf(stage: StormStage, side: readonly string[]): Victims[] {
   return hosts.length === 0 ? [] : [{ hosts, kinds }];
 }
 
+/** Returns the `target` of a trigger that waits for a point of these hosts. */
+function targetOf(random: Random, stage: StormStage, hosts: readonly string[]): Pick<When, "target"> {
+  const isOnNodes = stage.nodes.includes(hosts[0]!);
+  const isWholeSide = hosts.length === (isOnNodes ? stage.nodes : stage.clients).length;
+  return !isWholeSide ? { target: random.pick(hosts) } : isOnNodes ? {} : { target: CLIENTS };
+}
+
 /**
  * Draws the trigger of a crash. It fires at the given point, just after it, or later, when more work has been
  * acknowledged.
  */
 function aim(random: Random, stage: StormStage, { hosts }: Victims, point: Point, round: Span): When {
-  const isOnNodes = stage.nodes.includes(hosts[0]!);
-  const isWholeSide = hosts.length === (isOnNodes ? stage.nodes : stage.clients).length;
-  const target = !isWholeSide ? { target: random.pick(hosts) } : isOnNodes ? {} : { target: CLIENTS };
+  const target = targetOf(random, stage, hosts);
   const soon = { delayUs: random.logarithmic(SOON_US.min, SOON_US.max) };
   const later = { delayUs: drawScaledUs(random, stage, 0.05, 1) };
   // Only a disk point may trigger a crash without delay. A crash exactly at a message would merely lose that message.
@@ -120,6 +130,31 @@ export const restarts: Layer = (random, stage) => {
 };
 
 /**
+ * Draws power losses of all victims, each while one of them has an unsynced write. Only about one in five leaves a part
+ * of that write on the disk. The losses come in series, a few writes apart, so that the next loss shows whether the
+ * recovery has kept what was written behind a torn record, before later writes replace or compact that.
+ */
+function tears(random: Random, stage: StormStage, { hosts, kinds }: Victims): Fault[] {
+  const points = pointsOf(stage, hosts).filter(({ on }) => on === "disk");
+  const name = UNSYNCED_POINTS.find((each) => points.some((point) => point.name === each));
+  if (name === undefined || !kinds.includes("power-loss")) return [];
+  const length = Math.max(2, Math.ceil(TEARS.boots / TEARS.series / hosts.length));
+  const target = targetOf(random, stage, hosts);
+  return rounds(
+    stage,
+    () => Math.ceil(throughout(stage).forUs / TEARS.series),
+    ({ atUs }) => {
+      let count = 0;
+      return Array.from({ length }, () => {
+        count += random.between(2, 1 + 2 * hosts.length);
+        const when = { on: "disk", name, ...target, count, afterUs: atUs } as const;
+        return { kind: "power-loss", hosts, when, forUs: random.logarithmic(DOWN_US.min, DOWN_US.max) };
+      });
+    },
+  );
+}
+
+/**
  * Draws a storm in which all nodes crash together, so that no node can repair what another has lost. Some runs instead
  * crash all clients that have disks.
  */
@@ -127,6 +162,9 @@ export const blackouts: Layer = (random, stage) => {
   const storing = stage.clients.filter((client) => profileOf(stage, client).hasDisk);
   const sides = [stage.nodes, storing].flatMap((side) => victimsOf(stage, side));
   if (sides.length === 0) return [];
+  const tearing = stage.storm?.hasTornWrites ? sides.map((side) => tears(random.fork("tears"), stage, side)) : [];
+  const possible = tearing.filter((faults) => faults.length > 0);
+  if (possible.length > 0) return random.pick(possible);
   const victims = random.pick(sides);
   const points = pointsOf(stage, victims.hosts).filter(({ on }) => on === "disk");
   // Some runs stall the disks before each crash, because only then do several hosts lose the same write.

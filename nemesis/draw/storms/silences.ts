@@ -48,6 +48,7 @@ export const chase: Layer = (random, stage) => {
   const { nodes, clients, clientTargets = [] } = stage;
   const isOpen = (hosts: readonly string[]): boolean =>
     hosts.length > 1 && hosts.every((host) => canAffect(stage, "partition", host));
+  if (stage.storm?.hasCutOffReader && isOpen(nodes)) return cutsWithReader(random, stage);
   const roles = [BUSIEST, ...stage.targets].filter((role) => isOpen(clientTargets.includes(role) ? clients : nodes));
   if (roles.length === 0) return [];
   const role = random.pick(roles);
@@ -72,6 +73,30 @@ export const chase: Layer = (random, stage) => {
     },
   );
 };
+
+/**
+ * Draws partitions that each leave the last client, which only reads, alone with one node. That node is the busiest, or
+ * one that has just replied to the reader. The other clients cannot reach it, so they write elsewhere, and no failed
+ * write shows that node that it was replaced. Without servers, the reader is itself a node, and is cut off.
+ */
+function cutsWithReader(random: Random, stage: StormStage): Fault[] {
+  const { nodes, clients } = stage;
+  const replies = pointsOf(stage, clients).filter(({ on }) => on === "message");
+  const roundUs = Math.min(OUTAGE_US_MAX, Math.ceil(throughout(stage).forUs / random.between(2, 5)));
+  return rounds(
+    stage,
+    () => roundUs,
+    (round) => {
+      const { atUs, forUs } = partOf(random, round, 60, 85);
+      const reply = replies.length > 0 && random.chance(2 * THIRD) ? random.pick(replies) : null;
+      const host = reply ? "sender" : clients.length > 0 || random.chance(HALF) ? BUSIEST : nodes.at(-1)!;
+      const links = between([host], ["all", ...clients.slice(0, -1)]);
+      const wait = { target: clients.at(-1)!, count: 1, afterUs: atUs, beforeUs: atUs + forUs, delayUs: 0 };
+      const start = reply ? { when: { on: reply.on, name: reply.name, ...wait } } : { atUs };
+      return [{ kind: "partition", shape: "link", links, ...start, forUs }];
+    },
+  );
+}
 
 /** Draws a partition that separates a minority of the nodes and some clients from all other hosts. */
 const split: DrawRound = (random, stage, time) => {

@@ -15,7 +15,15 @@ import { chase, churn, jointPauses, pauses, separateTwoNodes } from "./silences.
 import { HALF, hostsFor, type Layer, pointsOf, type StormStage, THIRD } from "./rounds.ts";
 
 export type Theme = "chase" | "blackouts" | "restarts" | "churn" | "pauses" | "failovers";
-export type Storm = { readonly theme: Theme; readonly hasNoise: boolean; readonly hasLostReplies: boolean };
+export type Storm = {
+  readonly theme: Theme;
+  readonly hasNoise: boolean;
+  readonly hasLostReplies: boolean;
+  /** If true, the theme "blackouts" cuts the power only while a write waits for its sync. */
+  readonly hasTornWrites?: boolean;
+  /** If true, the last client only reads, and the theme "chase" keeps it with the node that is cut off. */
+  readonly hasCutOffReader?: boolean;
+};
 
 export const THEMES: { readonly [name in Theme]: Layer } = {
   chase,
