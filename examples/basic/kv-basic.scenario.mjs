@@ -7,7 +7,8 @@ const members = ["n1", "n2", "n3"];
 // With these small limits, even a short run takes snapshots, and sends them and its entries in several messages.
 const limits = { snapshotThresholdEntries: 12, snapshotKeepEntries: 3, chunkBytes: 64, batchEntriesMax: 2 };
 const timers = { electionTimeoutUsMin: 150_000, electionTimeoutUsMax: 300_000 };
-const raft = { transport: "datagrams", segmentBytes: 2048, ...limits, ...timers };
+// Commit notices are optional, and would hide a follower that cannot learn of a commit in any other way.
+const raft = { transport: "datagrams", hasCommitNotices: false, segmentBytes: 2048, ...limits, ...timers };
 const store = { members, raftPort: 7000, clientPort: 7001, timeoutUs: 1_500_000, attemptTimeoutUs: 300_000, raft };
 
 function participant(host) {
@@ -34,28 +35,28 @@ function participant(host) {
 
 const servers = (states) => members.map((name) => states[name]);
 const isQuorum = (some) => 2 * some.length > members.length;
-const lastIndex = ({ base, log }) => base + log.length;
-const termAt = ({ base, log }, index) => log[index - base - 1];
-/** True if `server` has the last entry that `other` has committed. A snapshot has only committed entries. */
-const hasCommitOf = (server, other) =>
-  other.commit <= server.base ||
-  (other.commit <= lastIndex(server) &&
-    (other.commit <= other.base || termAt(server, other.commit) === termAt(other, other.commit)));
+const lastIndex = ({ base, log }) => base + log.length - 1;
+const termAt = ({ base, log }, index) => log[index - base];
+/** True if `server` has the entry that `other` has at `index`. A snapshot has only committed entries. */
+const shares = (server, other, index) => index < server.base || termAt(server, index) === termAt(other, index);
+const outranks = (one, other) => (one.log.at(-1) - other.log.at(-1) || lastIndex(one) - lastIndex(other)) >= 0;
 
 const invariants = {
   "committed-on-quorum": ({ states }) =>
     servers(states).every((one) =>
-      isQuorum(servers(states).filter((other) => other.durable.index >= one.commit && hasCommitOf(other, one))),
+      isQuorum(servers(states).filter((other) => other.durable.index >= one.commit && shares(other, one, one.commit))),
+    ),
+
+  "snapshots-agree": ({ states }) =>
+    servers(states).every((one) =>
+      servers(states).every((other) => other.commit < one.base || shares(other, one, one.base)),
     ),
 
   // No server that lacks a committed entry has a log with which it could win an election.
-  "electable-has-committed": ({ states }) => {
-    const lastTerm = ({ log }) => log.at(-1) ?? Number.POSITIVE_INFINITY;
-    const outranks = (one, other) => (lastTerm(one) - lastTerm(other) || lastIndex(one) - lastIndex(other)) >= 0;
-    return servers(states)
-      .filter((one) => one.log.length > 0 && isQuorum(servers(states).filter((other) => outranks(one, other))))
-      .every((one) => servers(states).every((other) => hasCommitOf(one, other)));
-  },
+  "electable-has-committed": ({ states }) =>
+    servers(states)
+      .filter((one) => isQuorum(servers(states).filter((other) => outranks(one, other))))
+      .every((one) => servers(states).every((other) => shares(one, other, other.commit))),
 
   "terms-and-votes-stay": ({ states, previous }) =>
     members.every((name) => {

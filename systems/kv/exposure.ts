@@ -20,7 +20,7 @@ export type KvServerState = {
   readonly commit: number;
   /** The index of the last entry that a snapshot has replaced, or 0. */
   readonly base: number;
-  /** The term of each entry after `base`. */
+  /** The term of each entry, beginning with that at `base`. */
   readonly log: readonly number[];
   /** What survives a crash: a term, the id that got the vote in that term or 0, and the log up to an index. */
   readonly durable: { readonly term: number; readonly vote: number; readonly index: number };
@@ -60,7 +60,6 @@ export class Exposure {
 
 function stateOf({ node }: Member<Store, Write>, boot: number): KvServerState | undefined {
   if (node === null) return undefined;
-  const { term, commit, baseIndex: base, terms: log, durableTerm, durableVote, durableIndex } = node.inspect();
-  const durable = { term: durableTerm, vote: durableVote, index: durableIndex };
+  const { term, commit, base, log, durable } = node.inspect();
   return { id: node.id, boot, isLeader: node.isLeader, term, commit, base, log, durable };
 }

@@ -25,7 +25,6 @@ import type {
   RaftLogChange,
   RaftStateRecord,
   RaftTurnRecord,
-  RaftView,
 } from "../../checkers/raft/record.ts";
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
 import { Applier } from "./applier.ts";
@@ -38,7 +37,15 @@ import { ImageReceiver } from "./image-receiver.ts";
 import { ImageSender } from "./image-sender.ts";
 import { RaftLog } from "./log.ts";
 import type { ForwardMessage, Message, NodeId, Snapshot, SnapshotChunk } from "./message.ts";
-import { ackOf, observationOf, suffixChange, viewOf, wholeChange } from "./observation.ts";
+import {
+  ackOf,
+  observationOf,
+  type RaftVariables,
+  suffixChange,
+  variablesOf,
+  viewOf,
+  wholeChange,
+} from "./observation.ts";
 import { checkRaftOptions, commandBytesMax, type RaftOptions, withDriftOf } from "./options.ts";
 import { Reads } from "./reads.ts";
 import { UntrustedDiskError } from "./recovery.ts";
@@ -402,10 +409,9 @@ export class RaftNode {
     return this.#leaderChanges;
   }
 
-  /** Returns the core's variables, with the term of each entry after the log's base. */
-  inspect(): RaftView & { readonly terms: number[] } {
-    const { log } = this.#core;
-    return { ...viewOf(this.#core), terms: log.slice(log.baseIndex + 1, log.lastIndex).map(({ term }) => term) };
+  /** Returns the variables on which safety rests. */
+  inspect(): RaftVariables {
+    return variablesOf(this.#core);
   }
 
   /** Returns the number of entries in the log, and the total size of their data. */

@@ -78,6 +78,22 @@ export function viewOf(core: RaftCore): RaftView {
   };
 }
 
+/** `log` has the term of each entry from the index `base` on. */
+export type RaftVariables = {
+  readonly term: number;
+  readonly commit: number;
+  readonly base: number;
+  readonly log: readonly number[];
+  readonly durable: { readonly term: number; readonly vote: number; readonly index: number };
+};
+
+export function variablesOf({ term, commit, log, durableTerm, durableVote, durableIndex }: RaftCore): RaftVariables {
+  const terms: number[] = [];
+  for (let index = log.baseIndex; index <= log.lastIndex; index += 1) terms.push(log.termAt(index));
+  const durable = { term: durableTerm, vote: durableVote, index: durableIndex };
+  return { term, commit, base: log.baseIndex, log: terms, durable };
+}
+
 /** Describes a log change that replaced or appended the entries from index `from` on. */
 export function suffixChange(core: RaftCore, from: number): RaftLogChange {
   return { kind: "suffix", from, entries: loggedEntries(core, from) };

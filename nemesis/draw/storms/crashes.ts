@@ -134,13 +134,14 @@ export const restarts: Layer = (random, stage) => {
  * of that write on the disk. The losses come in series, a few writes apart, so that the next loss shows whether the
  * recovery has kept what was written behind a torn record, before later writes replace or compact that.
  */
-function tears(random: Random, stage: StormStage, { hosts, kinds }: Victims): Fault[] {
+function tears(random: Random, stage: StormStage, victims: Victims): Fault[] {
+  const { hosts, kinds } = victims;
   const points = pointsOf(stage, hosts).filter(({ on }) => on === "disk");
   const name = UNSYNCED_POINTS.find((each) => points.some((point) => point.name === each));
   if (name === undefined || !kinds.includes("power-loss")) return [];
   const length = Math.max(2, Math.ceil(TEARS.boots / TEARS.series / hosts.length));
   const target = targetOf(random, stage, hosts);
-  return rounds(
+  const losses = rounds(
     stage,
     () => Math.ceil(throughout(stage).forUs / TEARS.series),
     ({ atUs }) => {
@@ -152,6 +153,7 @@ function tears(random: Random, stage: StormStage, { hosts, kinds }: Victims): Fa
       });
     },
   );
+  return [...slowDisks(random, stage, victims), ...losses];
 }
 
 /**
