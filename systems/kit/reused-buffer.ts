@@ -1,8 +1,9 @@
 /** Reuses the memory of large messages, because V8 runs a full garbage collection every few megabytes of new arrays. */
+import type { Knob } from "./knob.ts";
 
 /** Smaller arrays are cheap, and are not reused. */
-const REUSED_BYTES_MIN = 16_384;
-const KEPT_BYTES_MAX = 8_388_608;
+export const REUSED_BYTES_MIN: Knob = { value: 16_384 };
+export const KEPT_BYTES_MAX: Knob = { value: 8_388_608 };
 
 export class ReusedBuffer {
   readonly #free: ArrayBufferLike[] = [];
@@ -17,13 +18,14 @@ export class ReusedBuffer {
 
   /** Returns an array with arbitrary contents. Its whole buffer belongs to the caller until it calls `giveBack`. */
   borrow(length: number): Uint8Array {
-    const buffer = length < REUSED_BYTES_MIN || length > KEPT_BYTES_MAX ? undefined : this.#free.pop();
+    const buffer = length < REUSED_BYTES_MIN.value || length > KEPT_BYTES_MAX.value ? undefined : this.#free.pop();
     this.#freeBytes -= buffer?.byteLength ?? 0;
     return buffer && length <= buffer.byteLength ? new Uint8Array(buffer, 0, length) : new Uint8Array(length);
   }
 
   giveBack(bytes: Uint8Array): void {
-    if (bytes.length < REUSED_BYTES_MIN || this.#freeBytes + bytes.buffer.byteLength > KEPT_BYTES_MAX) return;
+    if (bytes.length < REUSED_BYTES_MIN.value || this.#freeBytes + bytes.buffer.byteLength > KEPT_BYTES_MAX.value)
+      return;
     this.#free.push(bytes.buffer);
     this.#freeBytes += bytes.buffer.byteLength;
   }

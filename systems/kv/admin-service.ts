@@ -4,6 +4,7 @@
  */
 import type { KvTransferRecord } from "../../checkers/kv/record.ts";
 import type { Host } from "../../sim/host.ts";
+import type { Knob } from "../kit/knob.ts";
 import { Chunks } from "../raft/chunks.ts";
 import { NO_CONFIGURATION } from "../raft/configuration.ts";
 import { type Replica, ReplicaError } from "../raft/index.ts";
@@ -17,7 +18,7 @@ import type { Store } from "./store.ts";
 import type { Drain, Reply } from "./transport.ts";
 
 /** The size of the pieces in which a backup is sent. */
-const PIECE_BYTES = 262_144;
+export const PIECE_BYTES: Knob = { value: 262_144 };
 const NO_BYTES = new Uint8Array(0);
 
 export class AdminService {
@@ -48,13 +49,13 @@ export class AdminService {
     const takePieces = (bytesMin: number): AdminReply[] => {
       const pieces: AdminReply[] = [];
       let rest = new Chunks(unsent.splice(0));
-      for (; rest.length >= bytesMin; rest = rest.slice(PIECE_BYTES))
-        pieces.push({ kind: "admin-reply", json: "", bytes: rest.read(0, PIECE_BYTES) });
+      for (; rest.length >= bytesMin; rest = rest.slice(PIECE_BYTES.value))
+        pieces.push({ kind: "admin-reply", json: "", bytes: rest.read(0, PIECE_BYTES.value) });
       unsent.push(...rest.parts);
       return pieces;
     };
     const flush = async (): Promise<void> => {
-      reply(...takePieces(PIECE_BYTES));
+      reply(...takePieces(PIECE_BYTES.value));
       if (!(await drain())) throw new ReplicaError("unavailable", "The client has closed its connection.");
     };
     const result = await streamBackup(this.#host, this.#member, { add: (bytes) => unsent.push(bytes), flush });

@@ -149,7 +149,7 @@ test("a value has the bytes of its text, and equals only the values of the same 
 test.each([[[0xff]], [[0xc3]], [[0xc0, 0x80]], [[0xed, 0xa0, 0x80, 0xed, 0xb0, 0x80]]])(
   "a long value that ends in %j is refused, although it is not decoded",
   (end) => {
-    const bytes = encode(VALUE, Uint8Array.of(...Array(LONG_BYTES).fill(0x61), ...end));
+    const bytes = encode(VALUE, Uint8Array.of(...Array(LONG_BYTES.value).fill(0x61), ...end));
     expect(() => decode(VALUE, bytes)).toThrow(DecodeError);
   },
 );

@@ -100,7 +100,7 @@ export class Requester {
     while (this.#hasTime()) {
       // Find the leader before sending a large write, because sending it to the wrong server would waste bandwidth.
       const isGuess = this.#target.position !== this.#leaderPosition;
-      if (isGuess && sizeOfWrite(write) > CHEAP_REQUEST_BYTES && (await this.#findLeader()) === null) break;
+      if (isGuess && sizeOfWrite(write) > CHEAP_REQUEST_BYTES.value && (await this.#findLeader()) === null) break;
       if (wasSent) this.#host.mark("kv.write-retried");
       wasSent = true;
       const reply = await this.#attempt({ kind: "write", request: this.#nextRequest++, session, sequence, write });
@@ -118,7 +118,7 @@ export class Requester {
     const reply = await this.#findLeader();
     if (reply === null) return false;
     this.#session = reply.session;
-    this.#sequence = Number(reply.value);
+    this.#sequence = Number(textOfValue(reply.value ?? ""));
     return true;
   }
 

@@ -13,7 +13,7 @@ import { type Write, withValues } from "./command.ts";
 import { type KvReply, type KvRequest, type KvStatus, subjectOf } from "./protocol.ts";
 import type { Store } from "./store.ts";
 import type { Reply } from "./transport.ts";
-import { textOfValue } from "./value.ts";
+import { textOfValue, valueOfText } from "./value.ts";
 
 type Attempt<Kind extends KvRequest["kind"] = KvRequest["kind"]> = {
   readonly request: KvRequest & { readonly kind: Kind };
@@ -46,7 +46,10 @@ export class Service {
     else if (request.kind === "write") this.#submit({ request, from, reply });
     // Register a session by replying with a random id. That needs no log entry, because the first write creates the
     // session. The client numbers its writes above `highest`, so they are not taken for retries of an expired session.
-    else this.#reply(attempt, "ok", { session: drawNonce(this.#host.random), value: String(machine.sessions.highest) });
+    else {
+      const value = valueOfText(String(machine.sessions.highest));
+      this.#reply(attempt, "ok", { session: drawNonce(this.#host.random), value });
+    }
   }
 
   #read(attempt: Attempt<"get">): void {

@@ -9,6 +9,7 @@ import { type Address, type Connection, type ConnectionHandlers, type Host, NetE
 import { DecodeError } from "../kit/decode-error.ts";
 import { TEXT32, U16 } from "../kit/fixed-shapes.ts";
 import { STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame } from "../kit/frame.ts";
+import type { Knob } from "../kit/knob.ts";
 import { ReusedBuffer } from "../kit/reused-buffer.ts";
 import { unseal } from "../kit/sealed.ts";
 import { struct } from "../kit/shape.ts";
@@ -35,7 +36,7 @@ export type ReplyHandler = (message: KvMessage | null) => void;
  * Size up to which a request is sent to a server that may not be the leader. For a larger request, it is cheaper to
  * find the leader first.
  */
-export const CHEAP_REQUEST_BYTES: number = 16_384;
+export const CHEAP_REQUEST_BYTES: Knob = { value: 16_384 };
 const HELLO = struct<Address>({ host: TEXT32, port: U16 });
 const CONNECT_TIMEOUT_US = 500_000;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 3 };
@@ -95,7 +96,7 @@ export function dialStreams(host: Host, onReply: ReplyHandler): Channel {
     };
     const onOpen = (connection: Connection): ConnectionHandlers => {
       // After a large request, close by a reset, which discards any unsent bytes. They would slow the next attempt.
-      dial.close = () => (dial.latest.length > CHEAP_REQUEST_BYTES ? connection.reset() : connection.close());
+      dial.close = () => (dial.latest.length > CHEAP_REQUEST_BYTES.value ? connection.reset() : connection.close());
       dial.link = openLink(connection, (payload) => onReply(kvCodec.decode(payload)), onLost);
       dial.link.send([sealedFrame(HELLO, { host: host.name, port: connection.local.port }), dial.latest]);
       return dial.link.handlers;

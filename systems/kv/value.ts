@@ -5,6 +5,7 @@
  */
 import { type ByteReader, equalBytes } from "../kit/bytes.ts";
 import { BLOB32, TEXT32 } from "../kit/fixed-shapes.ts";
+import type { Knob } from "../kit/knob.ts";
 import type { Shape } from "../kit/shape.ts";
 import { checkText, readText, utf8Length, writeText } from "../kit/text.ts";
 
@@ -15,7 +16,7 @@ import { checkText, readText, utf8Length, writeText } from "../kit/text.ts";
 export type Value = string | Uint8Array;
 
 /** Below this size, a string needs less memory and time than an array of bytes. */
-export const LONG_BYTES: number = 512;
+export const LONG_BYTES: Knob = { value: 512 };
 const WHAT = "a value";
 
 /** The encoding of a value, which is that of its text: the length (4 bytes), followed by UTF-8. */
@@ -28,7 +29,7 @@ export const VALUE: Shape<Value> = {
 /** Reads and validates a value. If `isBorrowed`, a long value is never copied, and so changes if the input does. */
 export function readValue(reader: ByteReader, isBorrowed: boolean): Value {
   const length = reader.u32(WHAT);
-  if (length < LONG_BYTES) return reader.rawText(length, WHAT);
+  if (length < LONG_BYTES.value) return reader.rawText(length, WHAT);
   const bytes = isBorrowed ? reader.view(length) : reader.rawOrView(length);
   checkText(bytes, WHAT);
   return bytes;
@@ -36,7 +37,7 @@ export function readValue(reader: ByteReader, isBorrowed: boolean): Value {
 
 export function valueOfText(text: string): Value {
   const length = utf8Length(text);
-  if (length < LONG_BYTES) return text;
+  if (length < LONG_BYTES.value) return text;
   const bytes = new Uint8Array(length);
   writeText(bytes, 0, text);
   return bytes;

@@ -49,8 +49,8 @@ test("a follower that is silent does not hold up compaction", () => {
 
 test("nor does one that answers and never gets anywhere, beyond a limit", () => {
   const cluster = whileSending();
-  expect(advance(cluster, CATCH_UP_ENTRIES_MAX, isChunk)).toBe(4);
-  expect(advance(cluster, 1, isChunk)).toBe(5 + CATCH_UP_ENTRIES_MAX);
+  expect(advance(cluster, CATCH_UP_ENTRIES_MAX.value, isChunk)).toBe(4);
+  expect(advance(cluster, 1, isChunk)).toBe(5 + CATCH_UP_ENTRIES_MAX.value);
 });
 
 const isAppendFor3 = ({ to, kind }: Message): boolean => to === 3 && kind === "append";

@@ -7,6 +7,7 @@ import type { Codec } from "../../sim/host.ts";
 import { ByteReader, type ByteWriter } from "../kit/bytes.ts";
 import { CHECKSUM_BYTES, crc32, openChecksum } from "../kit/checksum.ts";
 import { BLOB32, U16, U32, U48 } from "../kit/fixed-shapes.ts";
+import type { Knob } from "../kit/knob.ts";
 import { sealedCodec, withVersion } from "../kit/sealed.ts";
 import { checked, FLAG, listOf, type Shape, union } from "../kit/shape.ts";
 import { GROUP_ID } from "./group-id.ts";
@@ -19,7 +20,7 @@ const GROUP_BYTES = 10;
 export const ENTRY_HEADER_BYTES = 20;
 const CONFIGURATION_FLAG = 0x8000_0000;
 /** From this size, combining a command's checksum into that of its message or batch is faster than reading it again. */
-const CHECKED_BYTES_MIN = 4_096;
+export const CHECKED_BYTES_MIN: Knob = { value: 4_096 };
 
 /**
  * The encoding of a log entry, with sizes in bytes: index (6), term (6), CRC-32 of the command (4), length (4),
@@ -49,7 +50,7 @@ export const ENTRY: Shape<Entry> = {
 };
 
 function noteChecked(coder: ByteReader | ByteWriter, offset: number, length: number, checksum: number): void {
-  if (length < CHECKED_BYTES_MIN) return;
+  if (length < CHECKED_BYTES_MIN.value) return;
   coder.checkedParts ??= [];
   coder.checkedParts.push({ offset, length, checksum });
 }

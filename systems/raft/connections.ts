@@ -15,6 +15,7 @@ import { borrowing } from "../../sim/borrowing.ts";
 import type { Address, Connection, ConnectionHandlers } from "../../sim/host.ts";
 import { DecodeError } from "../kit/decode-error.ts";
 import { STREAM_FRAME_BYTES_MAX, StreamFrames, sealedFrame } from "../kit/frame.ts";
+import type { Knob } from "../kit/knob.ts";
 import { ReusedBuffer } from "../kit/reused-buffer.ts";
 import { RAFT_MESSAGE, raftCodec } from "./codec.ts";
 import type { Envelope, Message, NodeId } from "./message.ts";
@@ -27,7 +28,7 @@ const RECONNECT_US_MAX = 320_000;
  * A peer's send queue drops new messages once it holds this many bytes, or once its oldest message has waited for
  * `QUEUE_HEARTBEATS_MAX` heartbeat intervals.
  */
-const QUEUE_BYTES_MAX = STREAM_FRAME_BYTES_MAX;
+export const QUEUE_BYTES_MAX: Knob = { value: STREAM_FRAME_BYTES_MAX };
 const QUEUE_HEARTBEATS_MAX = 20;
 const KEEP_ALIVE = { idleUs: 5_000_000, intervalUs: 1_000_000, probesMax: 5 };
 
@@ -153,7 +154,7 @@ class Peer {
     if (this.#queue.length === 0) return false;
     const { host, heartbeatUs } = this.#init;
     const waitedUs = host.clock.monotonicUs() - this.#queue[0]!.sentUs;
-    return this.#queueBytes >= QUEUE_BYTES_MAX || waitedUs >= QUEUE_HEARTBEATS_MAX * heartbeatUs;
+    return this.#queueBytes >= QUEUE_BYTES_MAX.value || waitedUs >= QUEUE_HEARTBEATS_MAX * heartbeatUs;
   }
 
   send(envelope: Envelope): void {

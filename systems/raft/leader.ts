@@ -6,6 +6,7 @@
  * a round of heartbeats confirms (thesis, section 6.4), leadership transfer (thesis, section 3.10), CheckQuorum
  * (thesis, section 6.2) and membership changes (changes.ts).
  */
+import type { Knob } from "../kit/knob.ts";
 import { type ChangeRefusal, type MembershipChange, planChange } from "./changes.ts";
 import {
   type Configuration,
@@ -38,7 +39,7 @@ import type { StepListener } from "./step.ts";
  * Default limit on the extra entries that a leader keeps uncompacted for a follower that is catching up. etcd always
  * keeps this many.
  */
-export const CATCH_UP_ENTRIES_MAX: number = 5_000;
+export const CATCH_UP_ENTRIES_MAX: Knob = { value: 5_000 };
 /**
  * By default, a leader keeps more than `CATCH_UP_ENTRIES_MAX` entries for a lagging follower, as long as their size is
  * at most this many times that of the leader's snapshot. If a follower falls further behind, it evidently receives data
@@ -48,7 +49,7 @@ const CATCH_UP_SNAPSHOTS_MAX = 2;
 /** The approximate memory that a log entry takes in addition to its command. */
 const ENTRY_OVERHEAD_BYTES = 128;
 /** The size of a snapshot chunk that is expected to arrive within an election timeout, even over a slow link. */
-const SMALL_CHUNK_BYTES = 16_384;
+export const SMALL_CHUNK_BYTES: Knob = { value: 16_384 };
 
 /** The parts of the Raft core that the leader's logic uses. */
 export type LeaderContext = {
@@ -170,7 +171,7 @@ export class Leadership {
   #mayKeep(after: number, upTo: number): boolean {
     const { log, options } = this.#context;
     if (after < log.baseIndex) return false;
-    if (upTo - after <= (options.catchUpEntriesMax ?? CATCH_UP_ENTRIES_MAX)) return true;
+    if (upTo - after <= (options.catchUpEntriesMax ?? CATCH_UP_ENTRIES_MAX.value)) return true;
     if (options.catchUpEntriesMax !== undefined) return false;
     let bytesLeft = CATCH_UP_SNAPSHOTS_MAX * (this.#context.snapshot()?.data.length ?? 0);
     for (let index = after + 1; index <= upTo && bytesLeft >= 0; index++)
@@ -322,7 +323,7 @@ export class Leadership {
     const { id, term, options } = this.#context;
     const { snapshot, snapshotOffset: offset } = follower;
     if (snapshot === null) return;
-    const isAdaptive = options.transport === "connections" && options.chunkBytes > SMALL_CHUNK_BYTES;
+    const isAdaptive = options.transport === "connections" && options.chunkBytes > SMALL_CHUNK_BYTES.value;
     const chunkBytes = isAdaptive ? Math.min(options.chunkBytes, follower.chunkBytes) : options.chunkBytes;
     this.#context.send({
       kind: "snapshot-chunk",
@@ -389,9 +390,9 @@ export class Leadership {
    */
   #retryUs({ snapshot, backoff }: Progress): number {
     const { transport, chunkBytes, heartbeatUs, electionTimeoutUsMin } = this.#context.options;
-    const smallBytes = Math.min(chunkBytes, SMALL_CHUNK_BYTES);
+    const smallBytes = Math.min(chunkBytes, SMALL_CHUNK_BYTES.value);
     const isStreaming = transport === "connections" && snapshot !== null && snapshot.data.length > smallBytes;
-    const factor = Math.min(backoff, Math.ceil(chunkBytes / SMALL_CHUNK_BYTES));
+    const factor = Math.min(backoff, Math.ceil(chunkBytes / SMALL_CHUNK_BYTES.value));
     return isStreaming ? factor * Math.max(2 * heartbeatUs, electionTimeoutUsMin) : 2 * heartbeatUs;
   }
 

@@ -27,6 +27,7 @@ import type {
   RaftTurnRecord,
 } from "../../checkers/raft/record.ts";
 import { type Channel, DiskError, type Host, type Timer } from "../../sim/host.ts";
+import type { Knob } from "../kit/knob.ts";
 import { Applier } from "./applier.ts";
 import { AbandonedError, openDisk, openTransport, type RaftNodeInit } from "./boot.ts";
 import type { ChangeRefusal, MembershipChange } from "./changes.ts";
@@ -103,7 +104,7 @@ export function reportRefusal(host: Host, reason: string): void {
  */
 const KEPT_SHARE = 0.5;
 /** The default of `snapshotKeepBytes`. */
-const KEPT_BYTES_MAX = 16_777_216;
+export const KEPT_BYTES_MAX: Knob = { value: 16_777_216 };
 /** Time to wait before another attempt after a snapshot did not fit on the disk or could not be encoded. */
 const SNAPSHOT_PAUSE_US = 10_000_000;
 
@@ -936,7 +937,7 @@ export class RaftNode {
     let point = index;
     for (let bytes = 0; point > lowest; point--) {
       bytes += log.at(point).data.length;
-      if (bytes > (snapshotKeepBytes ?? KEPT_BYTES_MAX)) break;
+      if (bytes > (snapshotKeepBytes ?? KEPT_BYTES_MAX.value)) break;
     }
     return point;
   }

@@ -4,6 +4,7 @@
  */
 import { ByteReader, concatenate } from "../kit/bytes.ts";
 import { DecodeError } from "../kit/decode-error.ts";
+import type { Knob } from "../kit/knob.ts";
 
 /** Converts the state to and from the bytes of a snapshot. */
 export type StateCodec<State> = { encode(state: State): Uint8Array; decode(bytes: Uint8Array): State };
@@ -23,12 +24,12 @@ export type PieceCodec<State> = {
 };
 
 /** The default and maximum size of one piece of an encoded state. */
-export const PIECE_BYTES: number = 262_144;
+export const PIECE_BYTES: Knob = { value: 262_144 };
 
 /** Converts a piecewise codec to one that encodes or decodes the whole state in one call, in the same format. */
 export function wholeCodec<State>(codec: PieceCodec<State>): StateCodec<State> {
   return {
-    encode: (state) => concatenate([...codec.encode(state, PIECE_BYTES)]),
+    encode: (state) => concatenate([...codec.encode(state, PIECE_BYTES.value)]),
     decode: (bytes) => decodeAtOnce(codec.decode(new PieceReader()), [bytes]),
   };
 }

@@ -5,12 +5,13 @@
  * - replicate: appends are pipelined, with up to `inflightMax` in flight (Raft thesis, section 10.2.1).
  * - snapshot: the entries that the follower needs are compacted, so a snapshot is sent, one chunk at a time.
  */
+import type { Knob } from "../kit/knob.ts";
 import type { NodeId, Snapshot } from "./message.ts";
 
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /** The size of the first snapshot chunk, and of the smallest, if the size of chunks adapts to the link. */
-const FIRST_CHUNK_BYTES = 4_096;
+export const FIRST_CHUNK_BYTES: Knob = { value: 4_096 };
 /** Chunks grow while each is acknowledged within this time. It is longer than the round trip of any usable link. */
 const FAST_CHUNK_US = 400_000;
 
@@ -44,7 +45,7 @@ export class Progress {
   /** The factor for the wait before a snapshot chunk is resent. Each retry within a transfer doubles it. */
   backoff = 1;
   /** The size of the next snapshot chunk that suits the speed of the link. */
-  chunkBytes: number = FIRST_CHUNK_BYTES;
+  chunkBytes: number = FIRST_CHUNK_BYTES.value;
   /**
    * True from the start of a snapshot transfer until the follower has reached the index of the leader's newest
    * snapshot.
@@ -155,7 +156,7 @@ export class Progress {
     this.#enter("snapshot");
     this.isCatchingUp = true;
     this.backoff = 1;
-    this.chunkBytes = FIRST_CHUNK_BYTES;
+    this.chunkBytes = FIRST_CHUNK_BYTES.value;
     this.#chunkUs = nowUs;
     this.snapshot = snapshot;
     this.snapshotOffset = 0;
@@ -170,7 +171,7 @@ export class Progress {
     const tookUs = nowUs - this.#chunkUs;
     this.#chunkUs = nowUs;
     if (tookUs < FAST_CHUNK_US && this.chunkBytes < bytesMax) this.chunkBytes *= 2;
-    else if (tookUs > 2 * FAST_CHUNK_US && this.chunkBytes > FIRST_CHUNK_BYTES) this.chunkBytes /= 2;
+    else if (tookUs > 2 * FAST_CHUNK_US && this.chunkBytes > FIRST_CHUNK_BYTES.value) this.chunkBytes /= 2;
   }
 
   /** Records that the follower has requested the snapshot chunk at `offset`. */

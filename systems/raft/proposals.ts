@@ -2,13 +2,14 @@
  * Decides which commands a leader accepts during its term. It limits the total size of uncommitted commands, and
  * accepts a forwarded command only once, however often the network or the follower repeats it.
  */
+import type { Knob } from "../kit/knob.ts";
 import type { Entry, ForwardMessage, NodeId } from "./message.ts";
 
 /**
  * Number of forwarded commands per follower whose ids are remembered for deduplication. Once an id is forgotten, it and
  * all lower ids in its block of `BLOCK_SIZE` consecutive ids are treated as duplicates.
  */
-const CONTEXTS_MAX = 4_096;
+export const CONTEXTS_MAX: Knob = { value: 4_096 };
 /**
  * Number of consecutive command ids that share a low-water mark, at or below which an id counts as a duplicate. A
  * single mark for all ids would reject every command of a follower whose ids are lower after a restart
@@ -56,7 +57,7 @@ export class Proposals {
     const known = this.#forwarded.get(from) ?? { contexts: new Set(), floors: new Map() };
     this.#forwarded.set(from, known);
     known.contexts.add(context);
-    if (known.contexts.size <= CONTEXTS_MAX) return;
+    if (known.contexts.size <= CONTEXTS_MAX.value) return;
     const [oldest = 0] = known.contexts;
     known.contexts.delete(oldest);
     known.floors.set(Math.floor(oldest / BLOCK_SIZE), Math.max(floorOf(known, oldest), oldest));

@@ -87,7 +87,7 @@ export async function recover(
   host: DiskHost,
   directory: string,
   names: readonly string[],
-  { stored, blockBytes = PIECE_BYTES }: RecoveryOptions = {},
+  { stored, blockBytes = PIECE_BYTES.value }: RecoveryOptions = {},
 ): Promise<RecoveredLog> {
   const filed = await readLatestSnapshot(host, directory, names, blockBytes);
   if (filed?.isMarker === true && stored !== undefined && (stored?.index ?? 0) < filed.index)

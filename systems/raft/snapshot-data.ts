@@ -12,7 +12,7 @@ export type SnapshotData = Chunks | FiledData;
 
 /** Returns the size of the blocks in which a node encodes, writes and reads its snapshots. */
 export function blockBytesOf({ chunkBytes }: Pick<RaftOptions, "chunkBytes">): number {
-  return Math.min(2 * chunkBytes, PIECE_BYTES);
+  return Math.min(2 * chunkBytes, PIECE_BYTES.value);
 }
 
 /** Describes the data in a snapshot's file. It has a checksum for each block, so that no read returns damaged bytes. */

@@ -141,7 +141,7 @@ export async function openStorage(init: StorageInit): Promise<OpenedStorage> {
     await replaceFile(host, { folder: directory, name: IDENTITY_NAME }, encodeIdentity(nodeId));
   }
   const { hardState, entries } = recovered;
-  const snapshot = recovered.snapshot && withoutLongData(recovered.snapshot, init.blockBytes ?? PIECE_BYTES);
+  const snapshot = recovered.snapshot && withoutLongData(recovered.snapshot, init.blockBytes ?? PIECE_BYTES.value);
   return { nodeId: owner, storage, hardState, snapshot, entries };
 }
 
@@ -223,7 +223,7 @@ async function writeCheckpoint({ host, directory }: StorageInit, recovered: Reco
 }
 
 function writeSnapshot(init: StorageInit, snapshot: Snapshot): Promise<void> {
-  return replaceFile(init.host, placeOf(init, snapshot), encodeSnapshot(snapshot).blocks(PIECE_BYTES));
+  return replaceFile(init.host, placeOf(init, snapshot), encodeSnapshot(snapshot).blocks(PIECE_BYTES.value));
 }
 
 function placeOf({ directory }: StorageInit, { index }: Snapshot): Place {
@@ -438,7 +438,7 @@ export class Storage {
     const isFiled = snapshot.data instanceof FiledData;
     const isWritten = await (isFiled
       ? fits(() => draft.seal(snapshot))
-      : writeTemporaryIfRoom(host, place, encodeSnapshot(snapshot).blocks(PIECE_BYTES)));
+      : writeTemporaryIfRoom(host, place, encodeSnapshot(snapshot).blocks(PIECE_BYTES.value)));
     if (!isWritten) return await draft.discard().then(() => false);
     onWritten();
     await (isFiled ? draft.commit(snapshot) : commitTemporary(host, place));

@@ -3,6 +3,7 @@
  * Complete array elements and properties go to `JSON.parse`. Arrays and objects that continue in the next piece are
  * built here.
  */
+import type { Knob } from "../../kit/knob.ts";
 import type { Decoding, PieceReader } from "../pieces.ts";
 import { frameOf, type Holder, nextKey, type Repair } from "./frame.ts";
 
@@ -19,7 +20,7 @@ const CLOSE_OBJECT = 0x7d;
 const LEADING_COMMA = /^\s*,/;
 const TRAILING_COLON = /:\s*$/;
 /** The number of values that the function `repaired` visits between two pauses, in which other events can run. */
-const SLICE_VALUES = 16_384;
+export const SLICE_VALUES: Knob = { value: 16_384 };
 const DECODER = new TextDecoder();
 
 /** Decodes a state from its JSON snapshot, piece by piece. Throws SyntaxError if the input is malformed. */
@@ -109,7 +110,7 @@ function* repaired(state: unknown, repairs: readonly Repair[]): Decoding<unknown
   const shared = new Map<number, unknown>();
   for (const [i, [, repair]] of repairs.entries()) {
     if (typeof repair === "number") shared.set(repair, null);
-    if ((i + 1) % SLICE_VALUES === 0) yield;
+    if ((i + 1) % SLICE_VALUES.value === 0) yield;
   }
   const root = [state];
   const stack = [frameOf(root)];
@@ -127,7 +128,7 @@ function* repaired(state: unknown, repairs: readonly Repair[]): Decoding<unknown
     else if (typeof repair === "number") frame.holder[key] = shared.get(repair);
     else if (repair !== undefined) frame.holder[key] = repair === "-0" ? -0 : undefined;
     if (typeof value === "object" && value !== null) stack.push(frameOf(value));
-    if (++at % SLICE_VALUES === 0) yield;
+    if (++at % SLICE_VALUES.value === 0) yield;
   }
   return root[0];
 }

@@ -4,6 +4,7 @@
  * finds the objects that must be written property by property. The second writes the text, and leaves all other objects
  * to `JSON.stringify`.
  */
+import type { Knob } from "../../kit/knob.ts";
 import { nonJsonError, nonJsonName } from "../../kit/strict-json.ts";
 import { type Frame, frameOf, nextKey, type Repair } from "./frame.ts";
 
@@ -23,8 +24,8 @@ type Layout = {
 /** The estimated work of visiting one value, in units of the work that one byte of text takes. */
 const VALUE_WORK = 16;
 /** Objects from this depth on are written property by property, as `JSON.stringify` could overflow the stack. */
-const DEPTH_MAX = 100;
-const MANY_KEYS = 1_000;
+export const DEPTH_MAX: Knob = { value: 100 };
+export const MANY_KEYS: Knob = { value: 1_000 };
 
 /** Yields a state as JSON in pieces. Throws TypeError before it yields any bytes if the state is not JSON data. */
 export function* encodeJson(state: unknown, pieceBytes: number): Generator<Uint8Array> {
@@ -68,10 +69,11 @@ class Survey {
       }
       stack.pop();
       if (stack.length === 0) return true;
-      if (!visit.isSplit && stack.length < DEPTH_MAX && this.#work - visit.startWork <= this.#pieceBytes) continue;
+      if (!visit.isSplit && stack.length < DEPTH_MAX.value && this.#work - visit.startWork <= this.#pieceBytes)
+        continue;
       const { holder, keys } = visit.frame;
       this.layout.splits.add(holder);
-      if (keys !== null && keys.length >= MANY_KEYS) this.layout.keys.set(holder, keys);
+      if (keys !== null && keys.length >= MANY_KEYS.value) this.layout.keys.set(holder, keys);
       stack[stack.length - 1]!.isSplit = true;
     }
     return false;

@@ -66,7 +66,7 @@ export async function takeBackup(host: Host, member: Source): Promise<ReplicaBac
 
 /** Returns a function that passes the next slice of the pieces to `take`, and returns false once all are done. */
 function sliceBySlice(pieces: Iterator<Uint8Array>, take: (part: Uint8Array) => void): () => boolean {
-  const parts = inSlices(() => pieces.next().value ?? null, PIECE_BYTES);
+  const parts = inSlices(() => pieces.next().value ?? null, PIECE_BYTES.value);
   return () => {
     let step = parts.next();
     for (; step.done !== true && step.value !== null; step = parts.next()) take(step.value);

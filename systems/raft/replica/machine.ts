@@ -308,7 +308,7 @@ export class Machine<State, Command> implements PiecewiseMachine {
    * that backup. Unless the machine has `appliesDuringSnapshot`, no command may be applied while the result is read.
    */
   backup(): Iterable<Uint8Array> {
-    return joined(headOf([RESTORED_RECORD, ...this.parts]), this.#statePieces(PIECE_BYTES));
+    return joined(headOf([RESTORED_RECORD, ...this.parts]), this.#statePieces(PIECE_BYTES.value));
   }
 
   #statePieces(pieceBytes: number): Iterable<Uint8Array> {

@@ -9,6 +9,7 @@
  * throughput without any message.
  */
 import type { Host } from "../../../sim/host.ts";
+import type { Knob } from "../../kit/knob.ts";
 import type { NodeId } from "../message.ts";
 import type { Settings } from "./options.ts";
 
@@ -34,7 +35,7 @@ type Flight = Command & {
  * The minimum size of the window, and its size until the throughput is measured. A command that is larger than the
  * window is sent when no other command is in flight.
  */
-const WINDOW_BYTES_MIN = 2_048;
+export const WINDOW_BYTES_MIN: Knob = { value: 2_048 };
 /**
  * The time that a command should take, as a fraction of its call's timeout. This target delay is raised to at least
  * twice the time that a command takes without queueing.
@@ -51,7 +52,7 @@ const FOLLOWER_FACTOR = 1.5;
  */
 const PACE_FACTOR = 1.25;
 /** With more than this many bytes in flight, a command waits at least an election timeout before it is resent. */
-const CHEAP_REPEAT_BYTES = 65_536;
+export const CHEAP_REPEAT_BYTES: Knob = { value: 65_536 };
 
 export class SendWindow {
   readonly #clock: Host["clock"];
@@ -75,7 +76,7 @@ export class SendWindow {
   /** The delay of the latest command that met no queue, and the time at which it was applied. */
   #unqueued = { delayUs: 0, atUs: 0 };
   /** The size of the window when it was last computed. */
-  #windowBytes = WINDOW_BYTES_MIN;
+  #windowBytes = WINDOW_BYTES_MIN.value;
   /** The time before which pacing allows no further command to be forwarded. */
   #pacedUs = 0;
   /** For each member that has recently submitted commands, when its latest command was applied. */
@@ -96,12 +97,12 @@ export class SendWindow {
 
   /** Returns true if a command may be sent now. A shorter `timeoutUs` lowers the target delay, and so the window. */
   hasRoom({ bytes, isForwarded }: Command, timeoutUs: number): boolean {
-    if (this.#bytes === 0 || this.#bytes + bytes <= WINDOW_BYTES_MIN) return true;
+    if (this.#bytes === 0 || this.#bytes + bytes <= WINDOW_BYTES_MIN.value) return true;
     // Cap the target delay at an election timeout, because heartbeats and reads queue behind the commands.
     const queueUs = Math.min(timeoutUs * DELAY_PER_TIMEOUT, this.#settings.raft.electionTimeoutUsMax);
     const delayUs = Math.max(queueUs * (isForwarded ? FOLLOWER_FACTOR : 1), 2 * this.#baseDelayUs);
     const share = (this.#bytesPerUs * Math.min(delayUs, timeoutUs / 2)) / Math.max(1, this.#senders.size);
-    this.#windowBytes = WINDOW_BYTES_MIN + Math.min(share, 2 * this.#deliveredBytes);
+    this.#windowBytes = WINDOW_BYTES_MIN.value + Math.min(share, 2 * this.#deliveredBytes);
     return this.#bytes + bytes <= this.#windowBytes && (!isForwarded || this.#clock.monotonicUs() >= this.#pacedUs);
   }
 
@@ -166,7 +167,7 @@ export class SendWindow {
     const deliveredBytes = this.#appliedBytes - appliedBytes;
     const senders = this.#senders;
     if (senders.size > 1) for (const [id, atUs] of senders) if (atUs < firstSentUs - delayUs) senders.delete(id);
-    const metNoQueue = deliveredBytes <= bytes + senders.size * WINDOW_BYTES_MIN;
+    const metNoQueue = deliveredBytes <= bytes + senders.size * WINDOW_BYTES_MIN.value;
     // Take the base delay as the smaller of the last two samples without queueing. A single slow sample must not raise
     // it, because a pause or an election may have caused that sample.
     if (metNoQueue && firstSentUs >= this.#unqueued.atUs) {
@@ -194,7 +195,7 @@ export class SendWindow {
     if (flight === undefined) return false;
     const { raft, timeoutUs } = this.#settings;
     const nowUs = this.#clock.monotonicUs();
-    const pauseUsMin = this.#bytes > CHEAP_REPEAT_BYTES ? raft.electionTimeoutUsMax : raft.heartbeatUs;
+    const pauseUsMin = this.#bytes > CHEAP_REPEAT_BYTES.value ? raft.electionTimeoutUsMax : raft.heartbeatUs;
     const pauseUs = flight.backoff * Math.max(pauseUsMin, Math.min(this.roundTripUs, timeoutUs / 2));
     const isOvertaken = flight.lastSentUs < this.#latestSentUs;
     if (!isOvertaken && nowUs < Math.max(flight.lastSentUs, this.#latestAppliedUs) + pauseUs) return false;

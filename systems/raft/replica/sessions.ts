@@ -11,6 +11,7 @@
  * outcome decides only whether that outcome is kept, because an error's message may differ between members.
  */
 import { crc32 } from "../../kit/checksum.ts";
+import type { Knob } from "../../kit/knob.ts";
 import { withVersion } from "../../kit/sealed.ts";
 import { decode, encode, TEXT } from "../../kit/shape.ts";
 import { ReplicaError } from "./calls.ts";
@@ -31,11 +32,11 @@ type Session = [floor: number, records: CommandRecord[]];
 type Stored = [sessions: [string, Session][], buckets: [number, number][]];
 
 /** Maximum number of deduplication records, and also of clients, that remain after old ones have been expired. */
-const COUNT_KEPT = 100_000;
+export const COUNT_KEPT: Knob = { value: 100_000 };
 /** Total length of the stored outcomes that remain after an expiry, in characters. */
-const LENGTH_KEPT = 8_388_608;
+export const LENGTH_KEPT: Knob = { value: 8_388_608 };
 /** Factor by which a limit is exceeded before an expiry. Expiring in batches avoids a scan for each command. */
-const SLACK = 1.125;
+export const SLACK: number = 1.125;
 const BUCKETS = 65_536;
 /** The encoding of the sessions in a snapshot: a format version, followed by a `Stored` value as JSON text. */
 const STORED = withVersion(1, TEXT);
@@ -90,8 +91,8 @@ export class Sessions implements Part {
     this.highest = Math.max(this.highest, sequence);
     session[1].push(fingerprint === undefined ? [sequence, text] : [sequence, text, fingerprint]);
     if (session[1].length > this.#recordsPerClient) this.#expireOldest(session);
-    if (Math.max(this.#recordCount, this.#sessions.size) > SLACK * COUNT_KEPT) this.#expireIdle();
-    if (this.#length > SLACK * LENGTH_KEPT) this.#dropOutcomes();
+    if (Math.max(this.#recordCount, this.#sessions.size) > SLACK * COUNT_KEPT.value) this.#expireIdle();
+    if (this.#length > SLACK * LENGTH_KEPT.value) this.#dropOutcomes();
   }
 
   /** Imports a session from an older log format. `sequence` and `outcome` are those of the client's last command. */
@@ -117,8 +118,8 @@ export class Sessions implements Part {
    */
   #expireIdle(): void {
     for (const [client, session] of this.#sessions) {
-      const isForgotten = this.#sessions.size > COUNT_KEPT;
-      if (!isForgotten && this.#recordCount <= COUNT_KEPT) return;
+      const isForgotten = this.#sessions.size > COUNT_KEPT.value;
+      if (!isForgotten && this.#recordCount <= COUNT_KEPT.value) return;
       while (session[1].length > 0) this.#expireOldest(session);
       if (!isForgotten) continue;
       this.#sessions.delete(client);
@@ -131,7 +132,7 @@ export class Sessions implements Part {
   #dropOutcomes(): void {
     for (const [, records] of this.#sessions.values()) {
       for (const record of records) {
-        if (this.#length <= LENGTH_KEPT) return;
+        if (this.#length <= LENGTH_KEPT.value) return;
         this.#length -= record[1].length;
         record[1] = "";
       }

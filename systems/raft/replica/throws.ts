@@ -6,6 +6,7 @@
  * log indexes, which start again in a restored group.
  */
 import { U32, U48 } from "../../kit/fixed-shapes.ts";
+import type { Knob } from "../../kit/knob.ts";
 import { withVersion } from "../../kit/sealed.ts";
 import { decode, encode, struct } from "../../kit/shape.ts";
 import type { Part } from "./envelope.ts";
@@ -16,7 +17,7 @@ export type ThrowDigest = { readonly count: number; readonly hash: number };
 const STORED = withVersion(1, struct<ThrowDigest>({ count: U48, hash: U32 }));
 const EMPTY: ThrowDigest = { count: 0, hash: 0 };
 /** Minimum number of recent throws that are remembered, for comparisons with members that lag. */
-const HISTORY_MIN = 1_024;
+export const HISTORY_MIN: Knob = { value: 1_024 };
 
 export class Throws implements Part {
   readonly name: string = "throws";
@@ -41,7 +42,7 @@ export class Throws implements Part {
     this.hash = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35) >>> 0 || 1;
     this.last = { index, error };
     this.#history.push({ count: this.count, hash: this.hash });
-    if (this.#history.length > 2 * HISTORY_MIN) this.#history.splice(0, HISTORY_MIN);
+    if (this.#history.length > 2 * HISTORY_MIN.value) this.#history.splice(0, HISTORY_MIN.value);
   }
 
   /**

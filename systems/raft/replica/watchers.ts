@@ -5,6 +5,7 @@
 import type { Host } from "../../../sim/host.ts";
 import { demand } from "../../kit/demands.ts";
 import { inLaterEvent } from "../../kit/host-end.ts";
+import type { Knob } from "../../kit/knob.ts";
 import type { Entry } from "../message.ts";
 import { copyOfResult } from "./calls.ts";
 import { callListener } from "./notices.ts";
@@ -24,9 +25,9 @@ type Listener = (event: AppliedEvent<never, never>) => unknown;
 type WatcherInit = { readonly host: Host; readonly listener: Listener; readonly appliedIndex: () => number };
 
 /** Maximum number of commands that wait for one listener. */
-const BACKLOG_MAX = 100_000;
+export const BACKLOG_MAX: Knob = { value: 100_000 };
 /** Maximum total size of the commands that wait for one listener. */
-const BACKLOG_BYTES_MAX = 67_108_864;
+export const BACKLOG_BYTES_MAX: Knob = { value: 67_108_864 };
 
 export class Watchers {
   readonly #watchers: Set<Watcher> = new Set();
@@ -76,7 +77,7 @@ class Watcher {
 
   push(entry: Entry, outcome: Outcome): void {
     const backlog = this.#backlog;
-    this.#hasMissed ||= backlog.count >= BACKLOG_MAX || backlog.bytes >= BACKLOG_BYTES_MAX;
+    this.#hasMissed ||= backlog.count >= BACKLOG_MAX.value || backlog.bytes >= BACKLOG_BYTES_MAX.value;
     if (this.#hasMissed) return;
     backlog.count += 1;
     backlog.bytes += entry.data.length;
