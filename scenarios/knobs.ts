@@ -11,7 +11,7 @@ export type Lowering = {
   readonly knob: Knob;
   /** The lower values, each equally likely. The system must be correct with each of them. */
   readonly to: readonly number[];
-  /** The seed lowers the knob in one of this many runs. With 0, only a goal, a feature or `--set` does. Default: 2. */
+  /** The seed lowers the knob in one of this many runs. With 0, only a feature or `--set` does. Default: 2. */
   readonly oneIn?: number;
   readonly about: string;
 };
@@ -24,8 +24,8 @@ const changed: Map<{ value: number }, number> = new Map();
 /**
  * Returns an extension with one setting for each entry. The knobs have their settings' values from before the first
  * boot until after the verdict, but not while the plan and the workload are drawn. The parts of a composition share a
- * knob, so a monitor must read its `value`, and not the setting. With `goal`, one of a campaign's first runs lowers
- * all of these knobs.
+ * knob, so a monitor must read its `value`, and not the setting. List the extension before those whose `start` does.
+ * With `goal`, one of a campaign's first runs lowers all of these knobs.
  */
 export function lowering(lowerings: Lowerings, goal?: string): ScenarioExtension {
   const entries = Object.entries(lowerings);

@@ -132,7 +132,7 @@ function definitionOf(variant: KvVariant): KvScenario {
     faults: {
       kinds: variant.kinds,
       variant: (settings) => ({
-        ...(settings["hasLeaseReads"] === true && { kinds: leaseKinds(variant.kinds) }),
+        kinds: kindsOf(settings, variant.kinds),
         // Over connections, fault triggers see only stream data, so they cannot distinguish kinds of Raft messages.
         ...(settings.transport === "connections" && { points: { ...POINTS, message: ["stream"] } }),
       }),
@@ -203,6 +203,17 @@ function episodesOf(settings: KvContext["settings"], { proxyPort }: KvVariant): 
     ...(hasLoyalClients ? { deposedUs: DEPOSED_US } : {}),
     ...(transport === "connections" ? { transfers, stalledUs: STALLED_US } : {}),
   };
+}
+
+/** Returns the kinds of fault that a run's features allow. */
+function kindsOf(settings: KvContext["settings"], kinds: readonly FaultKind[]): readonly FaultKind[] {
+  const allowed = settings["hasLeaseReads"] === true ? leaseKinds(kinds) : kinds;
+  return settings["hasDrills"] === true ? allowed.filter(keepsFilesReadable) : allowed;
+}
+
+/** A drill puts a member's folder into a known state, which no fault may change or hide. */
+function keepsFilesReadable(kind: FaultKind): boolean {
+  return kind !== "wipe" && (!kind.startsWith("disk-") || /-(torn|full|slow|stall|short-read)$/.test(kind));
 }
 
 /**

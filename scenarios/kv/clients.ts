@@ -44,7 +44,9 @@ export function storeClient(host: Host, context: KvContext, store: KvOptions, re
     endUs: host.clock.monotonicUs() + lifetimeUs,
   });
   let current = open();
-  const readers = readsAnywhere ? nodes.map((name) => createKvClient(host, onlyAt(store, name))) : [];
+  const readers = readsAnywhere
+    ? nodes.map((name) => createKvClient(host, onlyAt(store, name, settings.attemptTimeoutUs)))
+    : [];
   if (settings.sessions !== "ample" && host.name === clients.at(-1)) {
     host.spawn("side-calls", () => makeSideCalls(host, context, (operation) => current.client.invoke(operation)));
     // Make bursts only over datagrams. Over TCP, servers could still hold a burst's sockets at the final leak check.
@@ -68,9 +70,9 @@ export function storeClient(host: Host, context: KvContext, store: KvOptions, re
   };
 }
 
-/** Returns options for a KV client that contacts only the server `name`, and times out after about one attempt. */
-function onlyAt({ founders: _, ...store }: KvOptions, name: string): KvOptions {
-  return { ...store, members: [name], timeoutUs: store.attemptTimeoutUs! };
+/** Returns options for a KV client that contacts only the server `name`, and gives up after `timeoutUs`. */
+function onlyAt({ founders: _, ...store }: KvOptions, name: string, timeoutUs: number): KvOptions {
+  return { ...store, members: [name], timeoutUs };
 }
 
 /**

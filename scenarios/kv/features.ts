@@ -1,4 +1,4 @@
-/** Two options of the KV store that only some runs use. options.ts passes their settings on to the store. */
+/** Options of the KV store that only some runs use. options.ts passes their settings on to the store. */
 import { RaftPromisesMonitor } from "../../checkers/raft/promises-monitor.ts";
 import { watchMonitors } from "../../run/monitors.ts";
 import { feature, has } from "../features.ts";
@@ -19,6 +19,15 @@ export const leaseReads: KvExtension = {
       Math.floor((electionTimeoutUsMin * 1_000_000) / (1_000_000 + clockDriftPpmMax)) - 1,
     );
     return { watch: () => ({ monitors: watchMonitors(control, nodes, options, [monitor]).monitors }) };
+  },
+};
+
+export const growingTimeouts: KvExtension = {
+  settings: {
+    hasGrowingTimeout: feature(80_000, "clients have no attemptTimeoutUs, so theirs grows while the store is slow", {
+      operationTimeoutUs: [5_000_000],
+      isReplica: [false],
+    }),
   },
 };
 

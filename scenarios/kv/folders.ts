@@ -1,15 +1,13 @@
 /**
  * Changes the data folder of a KV server before the server starts, as an operator would. It can create a folder in the
- * format of release 0.11.0, erase the folder, or replace it with an older copy or with the folder of another store.
+ * format of release 0.11.0, erase the folder, or replace it with an older copy.
  */
 import type { RaftTurnRecord } from "../../checkers/raft/record.ts";
 import type { Channel, Host } from "../../sim/host.ts";
 import { orExit, replaceFile } from "../../systems/kit/files.ts";
 import { emptyStore, STORE_CODEC } from "../../systems/kv/store.ts";
 import { openDisk } from "../../systems/raft/boot.ts";
-import { FROM_INITIAL } from "../../systems/raft/group-id.ts";
 import { REPLICA_DEFAULTS } from "../../systems/raft/index.ts";
-import { recordFounders } from "../../systems/raft/replica/founders.ts";
 import { discardStorage } from "../../systems/raft/storage.ts";
 import { feature, has } from "../features.ts";
 import { firstPositionOf } from "../raft/options.ts";
@@ -25,8 +23,7 @@ export type FolderChange =
       readonly files: FolderCopy;
       /** If set, the server runs on the older copy only for `forUs`. It then restarts with the folder change `next`. */
       readonly brief?: { readonly forUs: number; readonly next: FolderChange };
-    }
-  | { readonly kind: "other-store"; readonly founders: readonly string[] };
+    };
 
 export const oldLog: KvExtension = {
   settings: {
@@ -66,11 +63,6 @@ async function formatOldFolder(
 
 /** Applies `change` to the server's data folder, and returns the view of the host on which the server must then run. */
 export async function changeFolder(host: Host, change: FolderChange): Promise<Host> {
-  if (change.kind === "other-store") {
-    const group = { origin: FROM_INITIAL, nonce: 1 };
-    await recordFounders(host, FOLDER, { founders: change.founders, group, ballot: null });
-    return hidden(host, false);
-  }
   await discardStorage(host, FOLDER);
   if (change.kind === "erase") return host;
   for (const { path, bytes } of change.files)

@@ -3,9 +3,9 @@
  * replaces servers, erases folders, takes backups, and sometimes makes an invalid request. It keeps enough voters for
  * the group to survive the loss of one more disk.
  *
- * After the faults, it replaces the lost disks. It then gives one follower an older copy of its folder, or the folder
- * of another store. That server must report the problem, and is replaced too. In some runs, that server first reaches
- * only candidates that lack a committed entry, and is cut off from the peers that have the entry.
+ * After the faults, it replaces the lost disks. It then gives one follower an older copy of its folder. That server must
+ * report the problem, and is replaced too. In some runs, that server first reaches only candidates that lack a committed
+ * entry, and is cut off from the peers that have the entry. drills.ts has the other wrong folders, under faults.
  */
 import { pairsBetween } from "../../nemesis/execute/targets.ts";
 import type { Eventually } from "../../run/scenario.ts";
@@ -21,6 +21,7 @@ import type { Request } from "../../systems/raft/replica/decision.ts";
 import { ignoreReplicaError, type Ledger, openLedger } from "../raft/replica/ledger.ts";
 import { type Feature, feature, has } from "../features.ts";
 import { changeFolder, type FolderChange, type FolderCopy } from "./folders.ts";
+import { briefGoal } from "./goals.ts";
 import { FOLDER, storeOf } from "./options.ts";
 import type { KvContext, KvExtension } from "./settings.ts";
 
@@ -58,6 +59,13 @@ export const HAS_MEMBERSHIP_CHANGES: Feature = feature(
 export function membershipChanges({ changesFolders }: { readonly changesFolders: boolean }): KvExtension {
   return {
     settings: { hasMembershipChanges: HAS_MEMBERSHIP_CHANGES },
+    goals: [
+      briefGoal("a changing store", "kv.group-changed", {
+        hasMembershipChanges: [true],
+        isReplica: [false],
+        hasLowLimits: [true],
+      }),
+    ],
     isOn: has("hasMembershipChanges"),
     episodes: () => ({ damage: ["disk-rot", "wipe"] }),
     start(control, context) {
@@ -249,7 +257,7 @@ class GroupOperator {
 
   async #swapFolder(host: Host, admin: KvAdmin, store: KvOptions, random: Random): Promise<void> {
     const { ledger } = this;
-    const { voters, founders } = ledger;
+    const { voters } = ledger;
     // Skip the swap if any member is already damaged, catching up or leaving, because the swap costs the group a
     // member.
     const count = Math.max(ledger.staying.length, membersOf(ledger.newest.configuration).length);
@@ -266,11 +274,11 @@ class GroupOperator {
       const lag = (await admin.health(leader))?.members.find((member) => member.name === name)?.lag;
       return type === "ok" && lag === 0;
     };
-    const reports = async (change: FolderChange, role: string): Promise<void> => {
-      this.#step = `${name} has the folder "${change.kind}", but not the role ${role}`;
+    const waits = async (change: FolderChange): Promise<void> => {
+      this.#step = `${name} has an older copy of its folder, but not the role waiting`;
       this.#folderChanges.set(name, change);
       do await host.timers.sleep(POLL_US);
-      while (this.#folderChanges.has(name) || (await admin.status(name))?.role !== role);
+      while (this.#folderChanges.has(name) || (await admin.status(name))?.role !== "waiting");
     };
     // Sometimes test that the member with the older copy does not help to elect a candidate that lacks a committed
     // entry. That needs an odd number of voters, because only then can two quorums share just this one member.
@@ -280,18 +288,10 @@ class GroupOperator {
       const releases = [this.#cut(stale, informed)];
       if (await isOutdated()) {
         releases.push(this.#cut([name], informed));
-        await reports(this.#briefBoots(copy), "waiting");
+        await waits(this.#briefBoots(copy));
       }
       for (const release of releases) release();
-    } else if (!(await isOutdated())) return;
-    else if (random.chance(600_000)) await reports({ kind: "older-copy", files: copy }, "waiting");
-    else {
-      await reports(
-        { kind: "other-store", founders: ledger.ids.get(name)! <= founders.length ? founders : [] },
-        "refused",
-      );
-      await reports({ kind: "erase" }, "waiting");
-    }
+    } else if (await isOutdated()) await waits({ kind: "older-copy", files: copy });
     await this.#replaceLostDisks(host, admin);
   }
 

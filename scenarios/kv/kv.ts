@@ -6,11 +6,14 @@ import { lastLoss, lossesInModes, lossFeatures } from "../last-losses.ts";
 import { raftWork } from "../raft/work.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
-import { leaseReads, repairs } from "./features.ts";
+import { drills } from "./drills.ts";
+import { growingTimeouts, leaseReads, repairs } from "./features.ts";
 import { oldLog } from "./folders.ts";
 import { fullDisks } from "./full-disk.ts";
+import { briefRuns } from "./goals.ts";
 import { HAS_MEMBERSHIP_CHANGES, membershipChanges } from "./group-operator.ts";
 import { listed } from "./index.ts";
+import { lowLimits } from "./limits.ts";
 import { longCuts } from "./long-cuts.ts";
 import { lostLeader } from "./lost-leader.ts";
 import { onReplica } from "./on-replica.ts";
@@ -21,11 +24,15 @@ import { storageDrills } from "./storage.ts";
 import { strays } from "./strays.ts";
 import { untidyData } from "./workload.ts";
 
+const CRASHES = lossesInModes(["kill", "power-loss"], [{ transport: ["datagrams"] }, { transport: ["connections"] }]);
+
 /**
  * The features of `kv`. If the settings of two features conflict, the earlier one is drawn. They also take their turns
  * in this order, so a new one goes at the end, where it changes no run without it.
  */
 const EXTENSIONS: readonly KvExtension[] = [
+  // It comes first, because other extensions read the lowered values when they start.
+  lowLimits,
   raftWork,
   lostLeader(120_000, {
     ...HAS_MEMBERSHIP_CHANGES.requires,
@@ -49,6 +56,11 @@ const EXTENSIONS: readonly KvExtension[] = [
   // There is no feature for wiped disks: a wiped member stays out of the group, so there is no recovery to test.
   { settings: lossFeatures({ kill: 40_000, "power-loss": 40_000, "disk-rot": 40_000 }), episodes: lastLoss },
   fullDisks,
+  drills,
+  growingTimeouts,
+  briefRuns,
+  // A last loss suits any run, so these goals join the runs of those above.
+  { goals: CRASHES.map((settings) => ({ settings, sharesRun: true, fromRuns: [2], addedFromSeeds: 8 })) },
 ];
 
 const underAllFaults = kvScenario({
@@ -60,11 +72,7 @@ const underAllFaults = kvScenario({
     isWatchedClosely: { ...KV_SETTINGS.isWatchedClosely, truePerMillion: 600_000 },
     transferEveryUs: { ...KV_SETTINGS.transferEveryUs, of: [0, 0, 0, 150_000, 150_000, 600_000] },
   },
-  covers: [
-    { losesLeader: [true] },
-    ...lossesInModes(["kill", "power-loss"], [{ transport: ["datagrams"] }, { transport: ["connections"] }]),
-    ...lossesInModes(["disk-rot"], [{ hasRepair: [true] }]),
-  ],
+  covers: [{ losesLeader: [true] }, ...lossesInModes(["disk-rot"], [{ hasRepair: [true] }])],
   intensityPerMille: 1700,
   extensions: EXTENSIONS,
 });
@@ -80,7 +88,7 @@ export const kvPartitions: Scenario = withStorms(
     ...listed("kv-partitions"),
     kinds: kindsOfFamily("network"),
     intensityPerMille: 1600,
-    extensions: [longCuts],
+    extensions: [longCuts, lowLimits, briefRuns],
   }),
 );
 

@@ -4,13 +4,15 @@
  */
 import { mergeWatches } from "../../run/merge-watches.ts";
 import type { Client, Outcome, PlannedOperation } from "../../run/scenario.ts";
+import type { Setting } from "../../run/settings.ts";
 import type { Host, Program } from "../../sim/host.ts";
 import { Random } from "../../sim/random.ts";
 import { jsonCodec } from "../../systems/kit/json-codec.ts";
 import { refuseOperation } from "../../systems/kv/operation.ts";
 import { ReplicaError } from "../../systems/raft/index.ts";
+import { PIECE_BYTES } from "../../systems/raft/pieces.ts";
 import { feature, has } from "../features.ts";
-import { drawGenerations, founderOf, lastGenerationServes, operateGenerations } from "../raft/replica/generations.ts";
+import { generationsOf, founderOf, lastGenerationServes, operateGenerations } from "../raft/replica/generations.ts";
 import { HealthCheck } from "../raft/replica/health.ts";
 import { openLedger } from "../raft/replica/ledger.ts";
 import type { CheckedReplica } from "../raft/replica/model.ts";
@@ -18,13 +20,19 @@ import { watchObligations } from "../raft/replica/obligations.ts";
 import { type Operated, operateReplica } from "../raft/replica/operator.ts";
 import { callOptions, type Request, withRetries } from "../raft/replica/retries.ts";
 import { replicaRaftOptions, snapshotsTaken } from "../raft/replica/snapshots.ts";
+import { briefGoal } from "./goals.ts";
 import { CLIENT_PORT, RAFT_PORT } from "./options.ts";
 import type { KvContext, KvExtension } from "./settings.ts";
 import { asKv } from "./workload.ts";
 
 type Message = { readonly type: "request" | "reply"; readonly id: string; readonly body: Request | Outcome };
 type Command = Request & { readonly throws?: true };
-type State = { values?: { [key: string]: string | null }; overhead?: number; founder?: string };
+type State = {
+  values?: { [key: string]: string | null };
+  overhead?: number;
+  founder?: string;
+  twins?: { zero: number }[];
+};
 
 const codec = jsonCodec<Message>();
 
@@ -34,6 +42,10 @@ const REQUIRED = {
   hasCommitNotices: [],
   ...{ sessions: [], sessionTtlUs: [], hasFollowerReads: [], hasLoyalClients: [], readsMax: [], batchBytesMax: [] },
 };
+
+function option(truePerMillion: number, about: string): Setting {
+  return { kind: "boolean", truePerMillion, about: `with isReplica: ${about}` };
+}
 
 /**
  * Replaces the nodes and the clients. List it before the features that conflict with it, so that about a third of the
@@ -51,12 +63,48 @@ export const onReplica: KvExtension = {
       },
     ),
     isReplica: feature(200_000, "the nodes are a store that a user has built on startReplica", REQUIRED),
+    hasVersions: option(500_000, "operators deploy and roll back versions of the state machine"),
+    hasProbes: option(500_000, "operators submit commands for which apply throws"),
+    hasSnapshotTurns: option(300_000, "the state counts as large, so members take their snapshots in turns"),
+    hasGrowingThreshold: option(200_000, "the number of entries between snapshots grows with the state"),
+    hasSnapshotLimit: option(120_000, "during the faults, the state may be too large to send"),
+    hasGenerations: option(350_000, "a second group, with a counter, is founded and restored several times"),
+    floodsCounter: option(100_000, "a client of that counter exceeds the limits on calls, records and commands"),
+    // In small pieces, each snapshot of the crowd's records would take tens of thousands of events.
+    hasCrowd: feature(
+      200_000,
+      "with hasGenerations: the counter begins just below a limit of its deduplication records",
+      { pieceBytes: [PIECE_BYTES.value] },
+    ),
+    crowd: { kind: "choice", of: ["clients", "results"], about: "with hasCrowd: which limit that is" },
   },
+  goals: [
+    briefGoal("a replica above its size limits", "kv.watcher-skipped", {
+      ...{ isReplica: [true], hasLowLimits: [true], hasProbes: [true], hasSnapshotTurns: [true] },
+      ...{ hasGenerations: [true], hasMembershipChanges: [false] },
+    }),
+    briefGoal(
+      "a deploy in a changing group",
+      "kv.state-migrated",
+      {
+        ...{ changesReplicas: [true], hasVersions: [true], hasProbes: [true], hasSnapshotLimit: [true] },
+      },
+      { hasGrowingThreshold: [true], hasGenerations: [true], hasCrowd: [true], crowd: ["results"] },
+    ),
+    briefGoal(
+      "more clients and calls than a replica keeps",
+      "kv.calls-flood",
+      {
+        ...{ isReplica: [true], hasGenerations: [true], hasCrowd: [true], crowd: ["clients"], floodsCounter: [true] },
+      },
+      { hasMembershipChanges: [false] },
+    ),
+  ],
   isOn: has("isReplica"),
   start(control, context, options) {
     const ledger = openLedger(control, context);
     const run = { context, ledger, health: new HealthCheck(control, ledger) };
-    const generations = drawGenerations(context, ledger);
+    const generations = generationsOf(context, ledger);
     return {
       node: replicaNode(run, (host) => generations && operateGenerations(host, generations)),
       client: (host) => replicaClient(host, context),
@@ -108,7 +156,12 @@ function replicaNode(run: Operated, onStarted: (host: Host) => void): Program {
   const seen = new Set<string>();
   return async (host) => {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
-    const apply = (state: State, command: Command): Outcome => deliver(write(state, command), command);
+    const apply = (state: State, command: Command): Outcome => {
+      // A snapshot must keep what JSON would lose: these values, and the identity of the two objects.
+      const [one, other] = (state.twins ??= Array(2).fill({ zero: -0, absent: undefined }));
+      host.always(one === other && Object.is(one!.zero, -0) && "absent" in one!, "replica-keeps-state");
+      return deliver(write(state, command), command);
+    };
     const options = {
       port: RAFT_PORT,
       raft: replicaRaftOptions(settings),

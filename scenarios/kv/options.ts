@@ -20,6 +20,6 @@ export function storeOf({ nodes, settings }: KvContext): KvOptions {
     ...(founders !== null && { founders }),
     raft: { ...raftOptions(settings), hasLeaseReads, hasRepair, batchBytesMax, readsMax, hasCommitNotices },
     timeoutUs: settings.operationTimeoutUs,
-    attemptTimeoutUs,
+    ...(settings["hasGrowingTimeout"] !== true && { attemptTimeoutUs }),
   };
 }

@@ -22,9 +22,11 @@ import {
 } from "../../systems/kv/index.ts";
 import { settingsOf } from "../../systems/kv/options.ts";
 import type { ReplicaBackup } from "../../systems/raft/index.ts";
+import { PIECE_BYTES } from "../../systems/raft/pieces.ts";
 import { feature, has } from "../features.ts";
-import { withCrowd } from "../raft/replica/crowd.ts";
+import { clientsMax, withCrowd } from "../raft/replica/crowd.ts";
 import { ignoreReplicaError } from "../raft/replica/ledger.ts";
+import { briefGoal } from "./goals.ts";
 import { storeOf } from "./options.ts";
 import { POLL_US, RestoredServers } from "./restored-servers.ts";
 import type { KvContext, KvExtension } from "./settings.ts";
@@ -39,11 +41,6 @@ type Values = Map<string, string | null>;
 const WITHIN_US = 60_000_000;
 /** The number of calls that a KV client can have in flight. Each of these calls uses its own session. */
 const SESSIONS_PER_CLIENT = 64;
-/**
- * The number of synthetic sessions that are added to a backup. The store evicts its oldest sessions when it has more
- * than 112,500, and the sessions of four real clients take it over that limit.
- */
-const CROWD_SESSIONS = 112_500 - 3 * SESSIONS_PER_CLIENT;
 const BALLAST_BYTES = 8_000;
 const PROPERTY = "kv.restores-backup";
 
@@ -61,6 +58,20 @@ export const restores: KvExtension = {
       about: "with hasRestores: the limit that the store crosses after a second restore",
     },
   },
+  goals: [
+    briefGoal(
+      "a store that evicts sessions",
+      "kv.session-expired",
+      { hasRestores: [true], restoresNear: ["sessions"] },
+      {
+        hasGrowingTimeout: [true],
+        hasLeaseReads: [true],
+        hasOldLog: [true],
+        hasStrays: [true],
+        pieceBytes: [PIECE_BYTES.value],
+      },
+    ),
+  ],
   isOn: has("hasRestores"),
   start(control, context) {
     const drill = new RestoreDrill(control, context);
@@ -203,7 +214,9 @@ class RestoreDrill {
     };
     await writeAll(client);
     const { bytes } = await this.#backUp(host, store);
-    await this.#restore(host, client, { ...store, restore: withCrowd(bytes, CROWD_SESSIONS) }, values);
+    // The sessions of four real clients take the store over its limit.
+    const restore = withCrowd(bytes, clientsMax() - 3 * SESSIONS_PER_CLIENT);
+    await this.#restore(host, client, { ...store, restore }, values);
     for (let i = 0; i < 3; i++) {
       const newcomer = createKvClient(host, store);
       const expired = await writeAll(newcomer);

@@ -2,7 +2,7 @@
 import type { Disk, Host } from "../../sim/host.ts";
 
 /** A prefix for the names of the hidden group's files, so that monitors do not mistake them for the store's log. */
-const PREFIX = "hidden-";
+export const HIDDEN_PREFIX: string = "hidden-";
 
 /**
  * Returns a function that creates a view of the host for each start of a member of the second Raft group. The view
@@ -23,12 +23,12 @@ export function hiddenHosts(host: Host, label: string): (isClusterFirst: boolean
 }
 
 function withPrefixedNames(disk: Disk): Disk {
-  const stored = (path: string): string => path.replace(/^(\/[^/]+\/)/, `$1${PREFIX}`);
+  const stored = (path: string): string => path.replace(/^(\/[^/]+\/)/, `$1${HIDDEN_PREFIX}`);
   return overriding(disk, {
     open: (path, options) => disk.open(stored(path), options),
     rename: (from, to) => disk.rename(stored(from), stored(to)),
     unlink: (path) => disk.unlink(stored(path)),
-    list: async (path) => (await disk.list(path)).map((name) => name.slice(PREFIX.length)),
+    list: async (path) => (await disk.list(path)).map((name) => name.slice(HIDDEN_PREFIX.length)),
   });
 }
 

@@ -460,7 +460,7 @@ export const BUGS: readonly Bug[] = [
       "A member with older code throws for a new command, and counts it as a success. Its state differs from that of the others, and no member reports that.",
     invariant: "members report a command that threw on only some of them",
     scenario: "kv",
-    checks: ["replica-reports-divergence"],
+    checks: ["replica-drills"],
     difficulty: "medium",
   },
   {

@@ -10,6 +10,7 @@ import type { Random } from "../../../sim/random.ts";
 import { type RaftOptions, type Replica, ReplicaError } from "../../../systems/raft/index.ts";
 import { commandBytesMax } from "../../../systems/raft/options.ts";
 import type { Outcome } from "../../../systems/raft/replica/outcome.ts";
+import { LENGTH_KEPT } from "../../../systems/raft/replica/sessions.ts";
 import { type Crowd, CROWD_SEQUENCE } from "./crowd.ts";
 import { expectEqual } from "./history.ts";
 import { ignoreReplicaError } from "./ledger.ts";
@@ -35,6 +36,7 @@ export type State = {
 export type Command =
   | { readonly founder: string; readonly generation: number; readonly padding?: string }
   | { readonly id: Id };
+type Limit = "records" | "results" | "bytes" | "calls";
 export type Counter = Replica<State, Command, unknown>;
 
 /** The documented number of commands per client whose results a group keeps for deduplication. */
@@ -53,8 +55,9 @@ const RESULTS: readonly { readonly of: (count: number) => Outcome; readonly isSt
   { of: (count) => ({ error: Object.assign(new RangeError("On purpose.", { cause: count }), { count }) }) },
   { of: (count) => ({ error: Object.assign(new Error("On purpose."), { name: "Custom", code: count }) }) },
   { of: (count) => ({ result: Float64Array.of(count) }), isStored: false },
-  { of: (count) => ({ result: String(count).padEnd(40_000) }) },
+  { of: (count) => ({ result: String(count).padEnd(LENGTH_KEPT.value / 210) }) },
   { of: (count) => ({ result: String(count).padEnd(1_048_577) }), isStored: false },
+  { of: (count) => ({ result: JSON.parse(`${"[".repeat(102)}${count}${"]".repeat(102)}`) }), isStored: false },
 ];
 /** The index in `RESULTS` of a long result. Runs use it to exceed the limit on the total size of stored results. */
 const LONG_RESULT = 6;
@@ -75,8 +78,11 @@ export class CounterClient {
   readonly #issued: Id[];
   readonly #name: string;
   #sequence = CROWD_SEQUENCE;
+  /** The limits that this client crosses at its next opportunity. It crosses the others only by chance. */
+  readonly #due: Set<Limit>;
 
-  constructor(host: Host, random: Random, issued: Id[]) {
+  constructor(host: Host, random: Random, issued: Id[], isEager: boolean) {
+    this.#due = new Set(isEager ? (["records", "results", "bytes", "calls"] as const) : []);
     this.#host = host;
     this.#random = random;
     this.#issued = issued;
@@ -86,9 +92,11 @@ export class CounterClient {
   /** Tests deduplication: submits new commands with client ids concurrently and in random order, then repeats some. */
   async useIds(counter: Counter, crowd: Crowd | null): Promise<void> {
     const random = this.#random;
-    const isBurst = random.chance(BURST_PER_MILLION);
-    const ids = Array.from({ length: isBurst ? RECORDS_MAX + random.between(-1, 3) : random.between(1, 3) }, (): Id => {
-      const drawn = random.below(random.chance(50_000) ? RESULTS.length : LONG_RESULT);
+    const isBurst = this.#crosses("records", BURST_PER_MILLION);
+    const isVaried = !isBurst && this.#due.delete("results");
+    const length = isBurst ? RECORDS_MAX + random.between(-1, 3) : isVaried ? RESULTS.length : random.between(1, 3);
+    const ids = Array.from({ length }, (_, i): Id => {
+      const drawn = isVaried ? i : random.below(random.chance(50_000) ? RESULTS.length : LONG_RESULT);
       const kind = crowd?.limit === "results" ? LONG_RESULT : drawn;
       // Use the plain result 0 in a burst, and in place of a long result unless the run tests the limits of stored
       // results (`crowd`). Long results make every later snapshot slow if its chunks are small.
@@ -98,7 +106,11 @@ export class CounterClient {
     if (isBurst) this.#host.mark("kv.records-burst");
     this.#issued.push(...ids);
     await this.#submitAll(counter, random.shuffle(ids));
-    await this.#submitAll(counter, [ids[0]!, random.pick(this.#issued), random.pick(this.#issued)]);
+    await this.#submitAll(counter, [
+      ...(isVaried ? ids : [ids[0]!]),
+      random.pick(this.#issued),
+      random.pick(this.#issued),
+    ]);
     if (crowd !== null) await this.#repeatFromCrowd(counter, crowd);
   }
 
@@ -132,15 +144,20 @@ export class CounterClient {
       expectEqual(this.#host, "replica-results", `the command of c${number}`, textOf(outcome), textOf({ result }));
   }
 
+  #crosses(limit: Limit, perMillion: number): boolean {
+    return this.#due.delete(limit) || this.#random.chance(perMillion);
+  }
+
   /** Occasionally submits a command that is too large, or more concurrent calls than a member accepts. */
   async crossLimits(counter: Counter, command: Command, raft: RaftOptions): Promise<void> {
     const host = this.#host;
     const isServing = counter.status().problem === null;
-    if (this.#random.chance(raft.transport === "datagrams" ? BURST_PER_MILLION : FLOOD_PER_MILLION) && isServing) {
+    if (isServing && this.#crosses("bytes", raft.transport === "datagrams" ? BURST_PER_MILLION : FLOOD_PER_MILLION)) {
       const padding = " ".repeat(commandBytesMax(raft));
       const code = await counter.submit({ ...command, padding } as Command).catch((error: ReplicaError) => error.code);
       expectEqual(host, "replica-errors", "a command above the limit", code, "too-large");
-    } else if (this.#random.chance(FLOOD_PER_MILLION)) {
+    }
+    if (this.#crosses("calls", FLOOD_PER_MILLION)) {
       host.mark("kv.calls-flood");
       // Make one call more than the limit allows, which must be refused. Abort the other calls, because completing them
       // would take most of the run.

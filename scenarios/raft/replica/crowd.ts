@@ -3,13 +3,12 @@
  * run is long enough to submit that many commands, so a group starts from such a backup, and its first commands cross
  * the limit.
  */
-import type { Random } from "../../../sim/random.ts";
 import { withVersion } from "../../../systems/kit/sealed.ts";
 import { encode, TEXT } from "../../../systems/kit/shape.ts";
 import { decodeBackup, encodeBackup } from "../../../systems/raft/replica/backup.ts";
 import { unwrap, wrap } from "../../../systems/raft/replica/envelope.ts";
 import { RESTORED_RECORD } from "../../../systems/raft/replica/group-record.ts";
-import { Sessions } from "../../../systems/raft/replica/sessions.ts";
+import { COUNT_KEPT, LENGTH_KEPT, Sessions, SLACK } from "../../../systems/raft/replica/sessions.ts";
 import { storeOutcome } from "../../../systems/raft/replica/stored-outcome.ts";
 import { jsonState } from "../../../systems/raft/replica-json.ts";
 
@@ -25,14 +24,18 @@ export type Crowd = {
 /** The sequence number of the one command of each synthetic client. The run's real clients use higher numbers. */
 export const CROWD_SEQUENCE = 5;
 
-/**
- * Draws a set of synthetic clients that is just below one of the two limits at which old deduplication records expire:
- * 112,500 clients, or 9 MiB of results. Each is an eighth above the documented limit, as records expire in batches.
- */
-export function drawCrowd(random: Random): Crowd {
-  return random.chance(500_000)
-    ? { limit: "clients", clients: 112_499, keptFrom: 15_000, result: "" }
-    : { limit: "results", clients: 100, keptFrom: 70, result: " ".repeat(94_000) };
+/** More commands with client ids than any run submits. */
+const RUN_COMMANDS = 2_500;
+
+/** Returns the number of clients above which old deduplication records expire. They do so in batches. */
+export function clientsMax(): number {
+  return Math.floor(SLACK * COUNT_KEPT.value);
+}
+
+/** Returns a set of synthetic clients that is just below one of the two limits at which old records expire. */
+export function crowdNear(limit: Crowd["limit"]): Crowd {
+  if (limit === "results") return { limit, clients: 100, keptFrom: 70, result: " ".repeat(LENGTH_KEPT.value / 89) };
+  return { limit, clients: clientsMax() - 1, keptFrom: clientsMax() - COUNT_KEPT.value + RUN_COMMANDS, result: "" };
 }
 
 /** Returns a backup of `state` with the synthetic clients' deduplication records, in release 0.11.0's format. */

@@ -2,9 +2,8 @@
  * Deploys and rolls back releases of the KV store that runs on `startReplica`, and checks the library's response.
  *
  * In a run with versions, release N declares version N - 1 of the state machine. Some runs also submit probes: commands
- * that change no key of the store, and for which `apply` may throw. Under faults, a probe has the same outcome on all
- * members, so none may report a divergence. After the faults, one probe throws on a single member, which must halt and
- * is then replaced.
+ * that change no key of the store, and for which `apply` may throw. A probe has the same outcome on all members, so none
+ * may report a divergence.
  */
 import type { Eventually } from "../../../run/scenario.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -16,8 +15,8 @@ import {
   type ReplicaStatus,
   type VersionOptions,
 } from "../../../systems/raft/index.ts";
+import type { ReplicaContext } from "../settings.ts";
 import type { Ledger } from "./ledger.ts";
-import { isServing } from "./serving.ts";
 
 /** The fields that the releases add to the store's state. */
 type Additions = {
@@ -38,24 +37,14 @@ export type Definition<State, Command, Result> = Pick<
     readonly apply: (state: State, command: Command, context?: ApplyContext) => Result;
   };
 
-/**
- * A test command. If `probe` is true, `apply` throws on every replica, and if false, on none. If it is a number,
- * `apply` throws only on the replica that the number identifies.
- */
-type Probe = { readonly probe: boolean | number };
-/**
- * The state of the test in which one replica diverges. `start` is the number that identifies that replica on `host`.
- * `index` is an upper bound on the log index of the command that throws there, or 0 until that command was submitted.
- */
-type Drill = { readonly host: string; readonly start: number; index: number; hasThrown: boolean; turns: number };
+/** A test command, for which `apply` throws if `probe` is true. */
+type Probe = { readonly probe: boolean };
 type Submitter = { status(): ReplicaStatus; submit(command: never): Promise<unknown> };
 
 const NEWEST = 3;
 const DEPLOY_PER_MILLION = 250_000;
 const ROLLBACK_PER_MILLION = 50_000;
 const PROBE_PER_MILLION = 100_000;
-/** A member whose state has diverged must halt within this many calls of `testDivergence`. */
-const HALT_TURNS_MAX = 200;
 const WITHIN_US = 20_000_000;
 
 export class Releases {
@@ -68,19 +57,15 @@ export class Releases {
   readonly #highest: Map<string, number> = new Map();
   /** The release with which each host last started. */
   readonly #running: Map<string, number> = new Map();
-  /** For each host, a number that identifies its latest replica. */
-  readonly #starts: Map<string, number> = new Map();
   readonly #first: number;
   /** The highest version that an operator has seen the group at. */
   #groupVersion = 0;
-  #startCount = 0;
-  #drill: Drill | null = null;
 
-  constructor(ledger: Ledger, seed: string) {
-    const random = new Random(seed, "releases");
+  constructor(ledger: Ledger, settings: ReplicaContext["settings"]) {
+    const random = new Random(String(settings.transferDraw), "releases");
     this.#ledger = ledger;
-    this.#hasVersions = random.chance(500_000);
-    this.#hasProbes = random.chance(500_000);
+    this.#hasVersions = settings["hasVersions"] === true;
+    this.#hasProbes = settings["hasProbes"] === true;
     this.#first = this.#hasVersions ? random.between(1, 2) : 1;
   }
 
@@ -94,8 +79,6 @@ export class Releases {
     if (this.#running.has(host.name) && this.#ledger.isUnderFaults()) this.#drawRelease(host, random);
     const release = this.#installed.get(host.name) ?? this.#first;
     const version = release - 1;
-    const start = ++this.#startCount;
-    this.#starts.set(host.name, start);
     this.#running.set(host.name, release);
     this.#highest.set(host.name, Math.max(version, this.#highest.get(host.name) ?? 0));
     return {
@@ -109,8 +92,7 @@ export class Releases {
         host.always(schema === groupVersion && schema <= version, "replica-versions", details);
         const { probe } = command as Partial<Probe>;
         if (probe === undefined) return store.apply(state, command);
-        if (probe === start) this.#drill!.hasThrown = true;
-        if (probe === start || probe === true) throw new RangeError("This code does not know probes.");
+        if (probe) throw new RangeError("This code does not know probes.");
         return undefined as Result;
       },
     };
@@ -127,35 +109,6 @@ export class Releases {
     schema.version = to;
   }
 
-  /**
-   * Runs one step of the test in which a command throws on only one follower, which must then halt. The simulated
-   * operator on the leader's host calls it once the group is repaired. Resolves with false when the test is over, or if
-   * the run has no such test.
-   */
-  async testDivergence(host: Host, replica: Submitter): Promise<boolean> {
-    const ledger = this.#ledger;
-    const drill = this.#drill;
-    if (drill === null) {
-      const { voters } = ledger;
-      const isFit = ledger.staying.every(
-        ({ name }) => voters.includes(name) && ledger.isSound(name) && ledger.isServing(name),
-      );
-      if (!this.#hasProbes || !ledger.canChange || !isFit || voters.length < 3) return false;
-      const name = voters.find((voter) => voter !== host.name)!;
-      const begun = { host: name, start: this.#starts.get(name)!, index: 0, hasThrown: false, turns: 0 };
-      this.#drill = begun;
-      await submitProbe(replica, begun.start);
-      begun.index = replica.status().applied;
-      return true;
-    }
-    const status = ledger.statusOf(drill.host);
-    if (status === undefined || this.#starts.get(drill.host) !== drill.start) return status?.role === "stopped";
-    if (!drill.hasThrown) return status.applied < drill.index;
-    const details = (): string => `a command threw only on ${drill.host}, but that member keeps serving`;
-    host.always(!isServing(status) || ++drill.turns < HALT_TURNS_MAX, "replica-reports-divergence", details);
-    return true;
-  }
-
   #drawRelease(host: Host, random: Random): void {
     const release = this.#installed.get(host.name) ?? this.#first;
     if (!this.#hasVersions || release !== (this.#running.get(host.name) ?? release)) return;
@@ -170,7 +123,7 @@ export class Releases {
   takeTurn(host: Host, replica: Submitter, random: Random): boolean {
     const { role, version, divergence } = replica.status();
     const falseAlarm = (): string => `every command had one outcome everywhere, but the status says: ${divergence}`;
-    host.always(divergence === null || this.#drill?.hasThrown === true, "replica-no-false-alarm", falseAlarm);
+    host.always(divergence === null, "replica-no-false-alarm", falseAlarm);
     const release = this.#running.get(host.name)!;
     this.#groupVersion = Math.max(this.#groupVersion, version);
     const hasHalted = role === "refused" && version >= release;

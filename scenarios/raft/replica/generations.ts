@@ -16,7 +16,7 @@ import { raftOptionsOf } from "../../../systems/raft/replica/options.ts";
 import { resultOf } from "../../../systems/raft/replica/outcome.ts";
 import { hiddenHosts } from "../hidden-host.ts";
 import { applyOnce, type Command, type Counter, CounterClient, type Id, type State } from "./counter.ts";
-import { backupOf, type Crowd, drawCrowd } from "./crowd.ts";
+import { backupOf, type Crowd, crowdNear } from "./crowd.ts";
 import { checkProblem } from "./health.ts";
 import { ignoreReplicaError, type Ledger } from "./ledger.ts";
 import { replicaRaftOptions, withoutSizeLimit } from "./snapshots.ts";
@@ -68,12 +68,6 @@ type History = {
 const PORT = 7002;
 const MEMBERS = 3;
 const GENERATIONS_MAX = 6;
-const RUNS_PER_MILLION = 350_000;
-/**
- * The probability that the first group starts from a backup with many synthetic clients (crowd.ts). It is low, because
- * such a backup takes megabytes.
- */
-const CROWD_PER_MILLION = 150_000;
 const CROWD_GENERATIONS_MAX = 2;
 const PAUSE_US_MAX = 150_000;
 const FOUNDED_US_MAX = 20_000_000;
@@ -87,10 +81,11 @@ export function founderOf(host: Host): string {
 }
 
 /** Returns the record of a run's counter, or null if the run has none. */
-export function drawGenerations(context: ReplicaContext, ledger: Ledger): History | null {
-  const random = new Random(String(context.settings.transferDraw), "generations");
-  if (!random.chance(RUNS_PER_MILLION) || context.nodes.length < MEMBERS) return null;
-  return { context, ledger, generations: [firstGeneration(random)], running: new Map(), issued: [], isBegun: false };
+export function generationsOf(context: ReplicaContext, ledger: Ledger): History | null {
+  const { settings, nodes } = context;
+  if (settings["hasGenerations"] !== true || nodes.length < MEMBERS) return null;
+  const generations = [settings["hasCrowd"] ? firstNear(settings["crowd"] as Crowd["limit"]) : generationOf(0, null)];
+  return { context, ledger, generations, running: new Map(), issued: [], isBegun: false };
 }
 
 /**
@@ -126,9 +121,8 @@ function isAwaited(history: History): boolean {
   return history.generations.at(-1)!.readers.size === 0 && canRecover(history);
 }
 
-function firstGeneration(random: Random): Generation {
-  if (!random.chance(CROWD_PER_MILLION)) return generationOf(0, null);
-  const crowd = drawCrowd(random);
+function firstNear(limit: Crowd["limit"]): Generation {
+  const crowd = crowdNear(limit);
   const state: State = { founder: "0/crowd", count: 0, version: 0, applied: {} };
   return { ...generationOf(0, null), crowd, restore: backupOf(crowd, state) };
 }
@@ -155,7 +149,8 @@ class CounterOperator {
     this.#members = context.nodes.slice(0, MEMBERS);
     this.#random = new Random(String(context.settings.transferDraw), `generations/${founderOf(host)}`);
     this.#hiddenHost = hiddenHosts(host, "Counter");
-    this.#client = new CounterClient(host, this.#random, history.issued);
+    const isEager = context.settings["floodsCounter"] === true && founderOf(host) === `${this.#members[0]}/1`;
+    this.#client = new CounterClient(host, this.#random, history.issued, isEager);
   }
 
   async work(): Promise<void> {

@@ -86,7 +86,7 @@ export class Ledger {
     this.nodes = nodes;
     this.founders = nodes.slice(0, count ?? nodes.length);
     this.canChange = count !== null;
-    this.releases = new Releases(this, String(settings.transferDraw));
+    this.releases = new Releases(this, settings);
     const configuration = configurationOf(this.founders.map((_, i) => i + 1));
     this.newest = { roster: firstRoster(this.founders), configuration, index: 0 };
     for (const [i, name] of this.founders.entries()) this.ids.set(name, i + 1);

@@ -139,11 +139,10 @@ class Operator<State, Command, Result> {
       const isAlert = ledger.isUnderFaults() ? this.replica.status().role === "waiting" : ledger.phase !== "faults";
       await this.#host.timers.sleep(this.#random.between(1, isAlert ? SHORT_PAUSE_US_MAX : PAUSE_US_MAX));
       checkHealth(this.#health, this.#host, this.replica.unchecked);
-      const { role, term, divergence } = this.replica.status();
+      const { role, term } = this.replica.status();
       // A listener has stopped the replica. If its term is 0, erase its disk too: such a learner has acknowledged
       // nothing, so it cannot have become a voter.
       if (role === "stopped") await this.#restart(term === 0);
-      else if (role === "refused" && divergence !== null && !ledger.isUnderFaults()) await this.#replaceState();
       else if (ledger.releases.takeTurn(this.#host, this.replica, this.#random)) await this.#restart(false);
       else if (ledger.isUnderFaults()) await this.#takeTurn(role);
       else if (this.#hasSizeLimit) await this.#restart(false);
@@ -194,8 +193,6 @@ class Operator<State, Command, Result> {
       ledger.noteRepairCall(request);
       return this.replica.change(request).catch(ignoreReplicaError);
     }
-    if (await ledger.releases.testDivergence(this.#host, this.replica)) return;
-    if (ledger.phase !== "repair") return;
     ledger.beginHandover(this.#host.name);
     const { replica } = this;
     const { term } = replica.status();
@@ -207,11 +204,6 @@ class Operator<State, Command, Result> {
     const details = (): string =>
       `${this.#host.name} stopped in calm as the leader of term ${term}, without an election`;
     this.#host.always(!hasSuccessor || replica.status().term > term, "replica-hands-over", details);
-  }
-
-  #replaceState(): Promise<void> {
-    this.#host.mark("kv.diverged-member-erased");
-    return this.#restart(true);
   }
 
   #choose(): Request | null {

@@ -16,11 +16,8 @@ import type { Ledger } from "./ledger.ts";
 import { raftOptions } from "../options.ts";
 import type { ReplicaContext } from "../settings.ts";
 
-const TURNS_PER_MILLION = 300_000;
-const GROWTH_PER_MILLION = 200_000;
-/** Probability that a run sets a Raft option, for each option that has no probability of its own in this file. */
+/** Probability that a run sets a Raft option, for each option that has no setting of its own. */
 const OPTION_PER_MILLION = 200_000;
-const SIZE_LIMIT_PER_MILLION = 120_000;
 /**
  * The sizes in bytes from which the snapshot limits are drawn. During a run, the store's snapshots grow past several of
  * these sizes.
@@ -32,9 +29,9 @@ export function replicaRaftOptions(settings: ReplicaContext["settings"]): RaftOp
   const random = new Random(String(settings.transferDraw), "snapshots");
   return {
     ...raftOptions(settings),
-    ...(random.chance(TURNS_PER_MILLION) && { largeSnapshotBytes: random.between(1, random.pick(SIZES)) }),
-    ...(random.chance(GROWTH_PER_MILLION) && { snapshotBytesPerEntry: random.between(16, 256) }),
-    ...(random.chance(SIZE_LIMIT_PER_MILLION) && { snapshotBytesMax: random.pick(SIZES) }),
+    ...(settings["hasSnapshotTurns"] === true && { largeSnapshotBytes: random.between(1, random.pick(SIZES)) }),
+    ...(settings["hasGrowingThreshold"] === true && { snapshotBytesPerEntry: random.between(16, 256) }),
+    ...(settings["hasSnapshotLimit"] === true && { snapshotBytesMax: random.pick(SIZES) }),
     // The production default is so high that a run takes no snapshot by entry count, so a restarted member replays its
     // whole log.
     ...(random.chance(OPTION_PER_MILLION) && { snapshotThresholdEntries: REPLICA_DEFAULTS.snapshotThresholdEntries }),
