@@ -88,5 +88,6 @@ export const kvBasic = keyValue({
   hasCas: true,
   durable: ["n1", "n2", "n3"],
   survivesMinorityDown: true,
+  withinUs: 30_000_000,
   invariants,
 });

@@ -46,12 +46,15 @@ export const STORM_SETTINGS: SettingsSpec = {
   },
 };
 
+/** The settings with which a ready workload selects a variant of a theme. */
+const VARIANTS = ["hasTornWrites", "hasInterruptedRecovery", "hasCutOffReader"] as const satisfies (keyof Storm)[];
+
 export function stormOf(settings: Settings): { readonly storm?: Storm } {
   const { storm } = settings;
   if (storm === "none") return {};
   if (!Object.hasOwn(WEIGHTS, String(storm)))
     throw new UsageError(`setting storm: expected one of ${Object.keys(WEIGHTS).join(", ")}, found ${quoted(storm)}.`);
-  const variants = ["hasTornWrites", "hasCutOffReader"].filter((name) => isOnInAnyPart(settings, name));
+  const variants = VARIANTS.filter((name) => isOnInAnyPart(settings, name));
   const layers = { hasNoise: settings["hasNoise"] === true, hasLostReplies: settings["hasLostReplies"] === true };
   return { storm: { theme: storm as Theme, ...layers, ...Object.fromEntries(variants.map((name) => [name, true])) } };
 }

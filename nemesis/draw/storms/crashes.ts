@@ -1,5 +1,8 @@
 /** Draws the storms in which hosts crash repeatedly, at trigger points from their profile or soon after them. */
 import type { Random } from "../../../sim/random.ts";
+import { BUSIEST } from "../../execute/busiest.ts";
+import { interrupt } from "../chains.ts";
+import { MINORITY_LAYER } from "../fitted/late.ts";
 import { profileOf } from "../fitted/hosts.ts";
 import { CLIENTS } from "../fitted/profile.ts";
 import type { Fault, When } from "../../plan.ts";
@@ -8,6 +11,7 @@ import {
   HALF,
   hostsFor,
   type Layer,
+  partOf,
   type Point,
   pickPoint,
   pointsOf,
@@ -39,6 +43,7 @@ const HALF_SYNC_US = 500;
 const UNSYNCED_POINTS = ["append-done", "sync", "write-done"];
 /** The number of series of power losses that aim at unsynced writes, and the reboots that they may cause in all. */
 const TEARS = { series: 2, boots: BOOTS };
+const RECOVERY_POINTS_MAX = 12;
 
 type Victims = { readonly hosts: readonly string[]; readonly kinds: readonly (typeof CRASHES)[number][] };
 
@@ -127,6 +132,45 @@ export const restarts: Layer = (random, stage) => {
     },
   );
   return [...slowDisks(random, stage, victims), ...crashes];
+};
+
+/**
+ * Draws a long outage of one node, and crashes at the points that only a recovery reaches, such as the messages of an
+ * election or a transfer. The rest of the run is calm, because a later failover would repair a recovery that is stuck.
+ * Returns no faults if the profile has no such points.
+ */
+export const interruptedRecovery: Layer = (random, stage) => {
+  const { nodes, usualPoints } = stage;
+  const [victims] = victimsOf(stage, nodes);
+  const isUsual = ({ on, name }: Point): boolean => usualPoints.some((it) => it.on === on && it.name === name);
+  const all = pointsOf(stage, nodes).filter((point) => !isUsual(point));
+  const messages = all.filter(({ on }) => on === "message");
+  const points = random.shuffle(messages.length > 0 ? messages : all).slice(0, RECOVERY_POINTS_MAX);
+  if (nodes.length < 2 || victims?.hosts.length !== nodes.length || points.length === 0) return [];
+  const mayCut = hostsFor(stage, "partition", nodes).length === nodes.length;
+  const away = partOf(random, throughout(stage), 40, 70);
+  const atPoint = ({ on, name }: Point, when: Pick<When, "afterUs" | "count" | "target">, forUs: number): Fault => ({
+    kind: random.pick(victims.kinds),
+    hosts: ["trigger"],
+    when: { on, name, ...when, ...(on !== "disk" && on !== "message" && { delayUs: 0 }) },
+    forUs,
+  });
+  if (mayCut && stage.keepsMinorityDown && random.chance(HALF)) {
+    // The leader is cut off with a write in progress, and a node is lost for good in the middle of the failover.
+    const when = { on: "disk", name: "sync", target: BUSIEST, count: 1, afterUs: away.atUs } as const;
+    const lost = atPoint(points[0]!, { afterUs: away.atUs, count: 1 }, 2 * throughout(stage).forUs);
+    return [interrupt("partition", BUSIEST, { when, forUs: away.forUs }), { ...lost, layer: MINORITY_LAYER }];
+  }
+  const host = random.pick(nodes);
+  // Without a target, the crashes also hit the peers that help the node to catch up.
+  const after = { afterUs: away.atUs + away.forUs, ...(random.chance(2 * THIRD) && { target: host }) };
+  const crashes = points.map((point) =>
+    atPoint(point, { ...after, count: random.between(1, 3) }, random.logarithmic(DOWN_US.min, DOWN_US.max)),
+  );
+  return [
+    interrupt(random.pick([...victims.kinds, ...(mayCut ? ["partition" as const] : [])]), host, away),
+    ...crashes,
+  ];
 };
 
 /**

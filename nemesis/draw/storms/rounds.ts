@@ -13,6 +13,8 @@ export type StormStage = Stage & {
    * multiples of it.
    */
   readonly timeScaleUs: number;
+  /** The points that the nodes reach without load or faults. The stage's own profile also has those of a recovery. */
+  readonly usualPoints: readonly Point[];
 };
 
 /**

@@ -10,7 +10,7 @@ import { timeoutsOf } from "../fitted/profile.ts";
 import type { FaultKind } from "../../kinds/registry.ts";
 import type { Fault } from "../../plan.ts";
 import { type Draw, type Stage, withClientKills } from "../stage.ts";
-import { blackouts, restarts } from "./crashes.ts";
+import { blackouts, interruptedRecovery, restarts } from "./crashes.ts";
 import { chase, churn, jointPauses, pauses, separateTwoNodes } from "./silences.ts";
 import { HALF, hostsFor, type Layer, pointsOf, type StormStage, THIRD } from "./rounds.ts";
 
@@ -21,6 +21,8 @@ export type Storm = {
   readonly hasLostReplies: boolean;
   /** If true, the theme "blackouts" cuts the power only while a write waits for its sync. */
   readonly hasTornWrites?: boolean;
+  /** If true, the theme "restarts" has one long outage, and crashes only in the recovery from that. */
+  readonly hasInterruptedRecovery?: boolean;
   /** If true, the last client only reads, and the theme "chase" keeps it with the node that is cut off. */
   readonly hasCutOffReader?: boolean;
 };
@@ -31,6 +33,8 @@ export const THEMES: { readonly [name in Theme]: Layer } = {
   // Most restart storms also get partitions or pauses, because elections and transfers occur only if something provokes
   // them.
   restarts: (random, stage) => {
+    const aimed = stage.storm?.hasInterruptedRecovery ? interruptedRecovery(random.fork("recovery"), stage) : [];
+    if (aimed.length > 0) return aimed;
     const crashes = restarts(random, stage);
     if (crashes.length === 0 || stage.nodes.length < 2 || random.chance(THIRD)) return crashes;
     return [
@@ -80,11 +84,14 @@ export const isReplacedByStorm = ({ kind }: Fault): boolean => REPLACED.includes
 
 /**
  * Wraps the draw function of a storm component. The wrapper gives it a `StormStage`, and labels its faults with the
- * name `layer`. Components that use the same random stream get the same `timeScaleUs`.
+ * name `layer`, unless they have a label. Components that use the same random stream get the same `timeScaleUs`.
  */
 export function drawLayer(layer: string, draw: Layer): Draw {
   return (random, stage) =>
-    draw(random.fork(layer), stormStageOf(random.fork("beat"), stage)).map((fault) => ({ ...fault, layer }));
+    draw(random.fork(layer), stormStageOf(random.fork("beat"), stage)).map((fault) => ({
+      ...fault,
+      layer: fault.layer ?? layer,
+    }));
 }
 
 /**
@@ -109,6 +116,7 @@ function stormStageOf(random: Random, whole: Stage): StormStage {
   const timeouts = timeoutsOf(stage.profile.hosts).filter((us) => us >= minUs && us <= 2 * maxUs);
   return {
     ...stage,
+    usualPoints: pointsOf(whole, whole.nodes),
     startUs: stage.startUs + calmUs,
     endUs: stage.startUs + spanUs - calmUs,
     // Half of the runs use a random duration, because the profile does not show deadlines that a program checks against
