@@ -19,8 +19,11 @@ export type Reading = {
   readonly readFor?: (step: Step, random: Random) => Step;
 };
 
-/** The chances per million, from which a client draws one, that it reads in place of a planned operation. */
-const READ_CHANCES = [0, 0, 750_000, 1_000_000];
+/**
+ * The chances per million, from which a client draws one, that it reads in place of a planned operation. They are high,
+ * because a node that is cut off with a write in progress often stops serving reads.
+ */
+const READ_CHANCES = { first: [0, 500_000, 750_000], middle: [500_000, 750_000, 1_000_000] };
 
 export function cutOffReader(
   definition: Definition<never>,
@@ -34,7 +37,7 @@ export function cutOffReader(
   const requires: Combination = { storm: ["chase"], ...Object.fromEntries(excluded.map((name) => [name, [false]])) };
   const about = "a client only reads, and stays with a node that is cut off from the nodes and the other clients";
   return {
-    settings: { hasCutOffReader: { kind: "boolean", truePerMillion: 60_000, inOlderRepros: false, requires, about } },
+    settings: { hasCutOffReader: { kind: "boolean", truePerMillion: 80_000, inOlderRepros: false, requires, about } },
     goals: [
       {
         what: "reads from a node that is cut off, after writes elsewhere (more seeds)",
@@ -47,13 +50,14 @@ export function cutOffReader(
   };
 }
 
-/** With `hasCutOffReader`, the first client keeps its operations, the last only reads, and the others draw a mix. */
+/** With `hasCutOffReader`, each client draws its own mix. The first always writes, and the last only reads. */
 export function withOwnMixes(operations: Scenario["operations"], { readFor }: Reading): Scenario["operations"] {
   return (random, context) => {
     const planned = operations(random, context);
     if (readFor === undefined || context.settings["hasCutOffReader"] !== true) return planned;
     const draws = random.fork("mixes");
-    const chances = [0, ...context.clients.slice(2).map(() => draws.pick(READ_CHANCES)), 1_000_000];
+    const middle = context.clients.slice(2).map(() => draws.pick(READ_CHANCES.middle));
+    const chances = [draws.pick(READ_CHANCES.first), ...middle, 1_000_000];
     return planned.map((each) => (draws.chance(chances[each.process]!) ? { ...each, ...readFor(each, draws) } : each));
   };
 }

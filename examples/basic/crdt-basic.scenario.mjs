@@ -44,9 +44,9 @@ async function participant(host, { peers }) {
   }
   const label = (key, value) => (state, actor) =>
     board.update(state.store, key, () => labels.add(state.seen, actor, value));
-  // An insert lands where it was made.
+  // An insert lands where it was made. Most are made at the front, where they conflict.
   async function record(values) {
-    const at = host.random.below(history.lengthOf(replica.state.history) + 1);
+    const at = host.random.pick([0, 0, host.random.below(history.lengthOf(replica.state.history) + 1)]);
     const stored = change("history", (state, actor) => history.insert(state, actor, at, values));
     host.always(content().history[at] === values[0], "insert-in-place");
     await stored;

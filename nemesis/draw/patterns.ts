@@ -129,7 +129,7 @@ export const PATTERNS: readonly Pattern[] = [
   { name: "late-requests", needs: (it) => it.storm !== undefined, draw: drawLayer("late-requests", lateRequests) },
   { name: "long-absence", needs: (it) => it.isLong, draw: longAbsence, displaces: startsMeanwhile },
   BROKER_FAULTS,
-  { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds !== undefined, draw: drawFavoured },
+  { name: "favoured-kinds", needs: (it) => it.isLearned && it.favouredKinds && !needsCalm(it), draw: drawFavoured },
   // A storm displaces the crashes that expose earlier disk damage, so some plans draw the damage again after the storm.
   { name: "permanent-damage", needs: (it) => it.mayHarm, draw: drawPermanentDamage, stream: "fitted" },
 
@@ -145,7 +145,7 @@ export const PATTERNS: readonly Pattern[] = [
   condition("late-messages", drawLayer("late-messages", lateWithRetries)),
   {
     name: "late-messages-alone",
-    needs: (it) => it.lateRetries === "alone" && !it.isLong,
+    needs: (it) => it.lateRetries === "alone" && !it.isLong && !needsCalm(it),
     draw: drawLayer("late-messages", lateWithRetries),
     displaces: () => true,
   },
@@ -191,6 +191,11 @@ export function patternsWith(added: readonly AddedPattern[]): readonly Pattern[]
 
 function labelled(layer: string, draw: Draw): Draw {
   return (random, stage) => draw(random, stage).map((fault) => ({ ...fault, layer }));
+}
+
+/** True if the storm builds up a situation that other faults would undo. */
+function needsCalm({ storm }: Stage): boolean {
+  return storm?.theme === "restarts" ? storm.hasInterruptedRecovery === true : storm?.hasCutOffReader === true;
 }
 
 function isLearnedMesh(stage: Stage): boolean {

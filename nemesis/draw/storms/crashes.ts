@@ -148,7 +148,8 @@ export const interruptedRecovery: Layer = (random, stage) => {
   const points = random.shuffle(messages.length > 0 ? messages : all).slice(0, RECOVERY_POINTS_MAX);
   if (nodes.length < 2 || victims?.hosts.length !== nodes.length || points.length === 0) return [];
   const mayCut = hostsFor(stage, "partition", nodes).length === nodes.length;
-  const away = partOf(random, throughout(stage), 40, 70);
+  // Most outages end late, because further writes can start a transfer again, and so repair it.
+  const away = partOf(random, throughout(stage), random.pick([40, 95, 95]), 100);
   const atPoint = ({ on, name }: Point, when: Pick<When, "afterUs" | "count" | "target">, forUs: number): Fault => ({
     kind: random.pick(victims.kinds),
     hosts: ["trigger"],

@@ -4,6 +4,7 @@ import { BUSIEST } from "../../execute/busiest.ts";
 import { CHANCES } from "../fitted/chances.ts";
 import { OUTAGE_US_MAX } from "../fitted/conditions.ts";
 import { canAffect, offline, profileOf } from "../fitted/hosts.ts";
+import { CLIENTS } from "../fitted/profile.ts";
 import type { Fault } from "../../plan.ts";
 import { minorityOf, pairsBetween } from "../../execute/targets.ts";
 import {
@@ -31,6 +32,8 @@ const LATE_US_MAX = 5_000_000;
  * would otherwise multiply copies until the run hits its event limit.
  */
 export const COPIES_MAX = 3_000;
+/** The number of partitions with a reader. It is small, because each must outlast a failover and the retries after it. */
+const READER_ROUNDS = { min: 2, max: 4 };
 
 function between(left: readonly string[], right: readonly string[]): string[] {
   return pairsBetween(left, right).flatMap(([x, y]) => [`${x}>${y}`, `${y}>${x}`]);
@@ -76,22 +79,26 @@ export const chase: Layer = (random, stage) => {
 
 /**
  * Draws partitions that each leave the last client, which only reads, alone with one node. That node is the busiest, or
- * one that has just replied to the reader. The other clients cannot reach it, so they write elsewhere, and no failed
+ * one that has just replied to a client. The other clients cannot reach it, so they write elsewhere, and no failed
  * write shows that node that it was replaced. Without servers, the reader is itself a node, and is cut off.
  */
 function cutsWithReader(random: Random, stage: StormStage): Fault[] {
   const { nodes, clients } = stage;
-  const replies = pointsOf(stage, clients).filter(({ on }) => on === "message");
-  const roundUs = Math.min(OUTAGE_US_MAX, Math.ceil(throughout(stage).forUs / random.between(2, 5)));
+  const replies = pointsOf(stage, clients).filter(({ on, isRare }) => on === "message" && !isRare);
+  const spanUs = throughout(stage).forUs;
+  const count = random.between(READER_ROUNDS.min, READER_ROUNDS.max);
   return rounds(
     stage,
-    () => roundUs,
+    () => Math.ceil(spanUs / count),
     (round) => {
-      const { atUs, forUs } = partOf(random, round, 60, 85);
-      const reply = replies.length > 0 && random.chance(2 * THIRD) ? random.pick(replies) : null;
+      const { atUs } = round;
+      const forUs = Math.min(OUTAGE_US_MAX, partOf(random, round, 75, 90).forUs);
+      const reply = replies.length > 0 && random.chance(800_000) ? random.pick(replies) : null;
       const host = reply ? "sender" : clients.length > 0 || random.chance(HALF) ? BUSIEST : nodes.at(-1)!;
       const links = between([host], ["all", ...clients.slice(0, -1)]);
-      const wait = { target: clients.at(-1)!, count: 1, afterUs: atUs, beforeUs: atUs + forUs, delayUs: 0 };
+      // The reader may never get this type of reply, so most rounds wait for any client.
+      const target = random.chance(THIRD) ? clients.at(-1)! : CLIENTS;
+      const wait = { target, count: 1, afterUs: atUs, beforeUs: atUs + forUs, delayUs: 0 };
       const start = reply ? { when: { on: reply.on, name: reply.name, ...wait } } : { atUs };
       return [{ kind: "partition", shape: "link", links, ...start, forUs }];
     },
