@@ -70,6 +70,8 @@ export function classGoals(classes: readonly RunClass[], spec: SettingsSpec): Go
     calm(12, { hasBursts: true, isOpenLoop: true }, ofClass("full")),
     { settings: ofClass("unreliable"), fromRuns: [14] },
     calm(17, {}, { hasUnreliableNetwork: [false], startsOnDemand: [true] }),
+    // A test that can afford only a few runs should not draw a second one without faults.
+    joining({ hasFaults: [true] }, 0, 1, 2, 3, 4),
     joining(ofClass("small"), 0, 1, 2, 3, 4, 6, 8),
     joining(ofClass("medium"), 5),
     joining(ofClass("full"), 9),

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import { followUpName } from "./run-name.ts";
 import type { Cataloged } from "../catalog.ts";
 import { listedSeeds, numberedSeeds, type PlannedRun, planRuns, type RunPlan, type SeedList } from "./run-plan.ts";
-import { parseShard } from "./shard.ts";
+import { parseShard, shardNumber } from "./shard.ts";
 
 const entry = (name: string): Cataloged => ({ ref: { name, file: null }, scenario: { name } as Cataloged["scenario"] });
 const [a, b] = [entry("a"), entry("b")];
@@ -72,4 +73,9 @@ test("shards are numbered from 0 or from 1", () => {
     expect(from(1)).toEqual(from(0));
   }
   for (const text of ["5/4", "1", "-1/4", "0/0", "1/2/3", "a/b", "1 / 2"]) expect(parseShard(text)).toBeNull();
+});
+
+test.each(["b/7", "b/follow/7"])("a follow-up run is in the shard of the seed %s that it replaces", (seed) => {
+  const shardOf = (name) => shardNumber({ scenario: "kv", seed: name }, 1_000);
+  expect(shardOf(followUpName(seed))).toBe(shardOf(seed));
 });

@@ -13,7 +13,9 @@ export type Shard = { readonly index: number; readonly count: number };
  * balanced even with few seeds.
  */
 export function shardNumber({ scenario, seed: name, corpusId }: RunName, count: number): number {
+  // A follow-up run belongs to the shard of the seed that it replaces, even if the base itself ends in "/follow".
   const seed = replacedSeed(name);
+  if (seed !== name) return shardNumber({ scenario, seed, ...(corpusId !== undefined && { corpusId }) }, count);
   const digits = /\d{1,15}$/.exec(seed)?.[0] ?? "";
   const rest = `${scenario}\0${corpusId ?? ""}\0${seed.slice(0, seed.length - digits.length)}`;
   return ((crc32(rest) >>> 0) + Number(digits)) % count;

@@ -88,6 +88,11 @@ test("a pass names its three most important gaps, and those of the guarantee com
   expect(linesWith({}, true)).toContain("untested: a");
 });
 
+test("a warning of many scenarios is printed once", () => {
+  const lines = ["a", "b", "c"].map((name) => line(name, "1", "held", { warnings: ["common", `of ${name}`] }));
+  expect(summaryOf(reportOf(lines))).toContain("\n3 scenarios: common; a: of a; b: of b; c: of c\n");
+});
+
 test("the last line of an unknown campaign has its reason", () => {
   const last = (lines, more) =>
     summaryOf({ ...reportOf(lines), verdict: "unknown", ...more })

@@ -95,13 +95,7 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
     ...notRunLines(report),
     ...skippedLines(report),
     ...(isPlanGiven === true && !isVerbose ? scenarios.flatMap(notInjectedLine) : []),
-    ...scenarios.flatMap(({ name, marks, specification, warnings = [] }) =>
-      [
-        ...(isVerbose ? warnings : briefWarnings(warnings)).filter((line) => placeIn(line) === undefined),
-        ...limitWarnings(marks),
-        ...(specification?.warnings ?? []),
-      ].map((line) => `${name}: ${line}`),
-    ),
+    ...warningLines(scenarios, isVerbose),
     ...gapRemarks(scenarios, isVerbose),
     ...(isVerbose || report.stopped === "failures" ? [] : unreachedLine(report)),
   ];
@@ -112,6 +106,22 @@ export function gapLines(report: CampaignReport, { isVerbose, isPlanGiven }: Sum
   const byLabel = [...new Set(others.map(labelOf))].map((label) => others.filter((line) => labelOf(line) === label));
   const shown = isVerbose ? gaps : [...remarks, ...oneLine(notes), ...byLabel.flatMap(oneLine)];
   return [...departureLines(scenarios), ...shown];
+}
+
+/** Returns the warnings of the scenarios. Unless verbose, a warning of more than two scenarios is printed once. */
+function warningLines(scenarios: readonly ScenarioReport[], isVerbose: boolean): string[] {
+  const all = scenarios.flatMap(({ name, marks, specification, warnings = [] }) =>
+    [
+      ...(isVerbose ? warnings : briefWarnings(warnings)).filter((line) => placeIn(line) === undefined),
+      ...limitWarnings(marks),
+      ...(specification?.warnings ?? []),
+    ].map((line) => ({ name, line })),
+  );
+  const lines = all.map(({ name, line }) => {
+    const count = isVerbose ? 1 : all.filter((other) => other.line === line).length;
+    return `${count > 2 ? counted(count, "scenario") : name}: ${line}`;
+  });
+  return [...new Set(lines)];
 }
 
 /** Names the first of the program's own `sometimes` and `reachable` that no run reached. */

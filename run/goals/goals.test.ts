@@ -122,6 +122,6 @@ test.each(["a", "b", "c"])(
     const jobs = queue({ participant, durable: false });
     const seeds = [0, 1, 2, 3, 4].map((number) => `${base}/${number}`);
     expect((await run(jobs, { seed: seeds[0] })).happened.leftOut).not.toContain(JOB_KILL.what);
-    expect(seeds.map((seed) => resolveSettings(jobs, seed, {}).hasFaults)).toContain(false);
+    expect(seeds.map((seed) => resolveSettings(jobs, seed, {}).hasFaults)).toEqual([true, true, false, true, true]);
   },
 );
