@@ -47,7 +47,8 @@ function judgeDeclinedBy({ judgeDeclined }: CrdtSpec): Pick<CrdtSpec, "judgeDecl
   };
 }
 
-function onObject({ f, value }: Call): Call {
+/** Returns the call that a keyed store makes on the object. */
+export function onObject({ f, value }: Call): Call {
   return { f, key: String(value), value };
 }
 

@@ -2,6 +2,7 @@
  * The check "crdt-laws", which gives the run's type and calls to the library's `checkLaws`. A run replicates in only one
  * way, but operations, deltas and states must all give the same bytes.
  */
+import { onObject } from "../../checkers/crdt/keyed.ts";
 import type { Verdict } from "../../checkers/verdict.ts";
 import { invalidVerdict, validVerdict } from "../../run/checks.ts";
 import type { RunData } from "../../run/scenario.ts";
@@ -16,9 +17,9 @@ const SCRIPTS = 2;
 const SCRIPT_LENGTH = 80;
 
 export function checkLawsOf({ history }: RunData, kind: StoreKind, appliesAnyOrder: boolean): Verdict {
-  const calls = history.filter(({ type, f }) => type === "invoke" && !isRead(f) && f !== "agree").map(callOf);
-  // A keyed store's calls name objects, whose types the other stores have too.
-  if (kind.isKeyed || calls.length === 0) return validVerdict(NAME, 0);
+  const updates = history.filter(({ type, f }) => type === "invoke" && !isRead(f) && f !== "agree").map(callOf);
+  const calls = kind.isKeyed ? updates.map(onObject) : updates;
+  if (calls.length === 0) return validVerdict(NAME, 0);
   const { type, prepare, show } = kind.serviceOf(() => 1, 0);
   const subject: LawSubject<unknown, unknown> = {
     type,
