@@ -54,7 +54,12 @@ export const crdtCounters: Scenario = crdtScenario({
   ...listed("crdt-counters"),
   settings: SETTINGS,
   goals: [
-    restartGoal("a takeover of rights, with deltas", { type: ["bounded-counter"], mode: ["deltas"] }, "inheritances"),
+    // With one peer, its confirmation can arrive before its state.
+    restartGoal(
+      "a takeover of rights, with deltas",
+      { type: ["bounded-counter"], mode: ["deltas"], nodes: [2] },
+      "inheritances",
+    ),
     restartGoal("a takeover of rights, by key", { type: ["keyed-bounded-counters"] }, "inheritances"),
     restartGoal(
       "a takeover of rights, with operations",

@@ -10,7 +10,12 @@ import type { CrdtExtension } from "./settings.ts";
 const RESTARTS = 4;
 
 export const repeatedRestarts: CrdtExtension = {
-  settings: { restartsRepeatedly: feature(150_000, "n1 restarts four times, and a peer once", { hasFaults: [true] }) },
+  settings: {
+    restartsRepeatedly: feature(150_000, "n1 restarts four times, and a peer once", {
+      hasFaults: [true],
+      nodes: [2, 3],
+    }),
+  },
   isOn: has("restartsRepeatedly"),
   patterns: [
     {
@@ -25,7 +30,11 @@ export const repeatedRestarts: CrdtExtension = {
           forUs: random.between(1_000, partUs >> 2),
         });
         const own = Array.from({ length: RESTARTS }, (_, i) => restart(nodes[0]!, i + 1));
-        return [...own, restart(nodes.at(-1)!, random.between(1, RESTARTS))];
+        const all = [...own, restart(nodes.at(-1)!, random.between(1, RESTARTS))];
+        // After a rollback, the replica has some of its earlier updates, and must get the others before it goes on.
+        const atUs = startUs + random.between(partUs >> 2, partUs);
+        const rollback = { kind: "disk-rollback" as const, hosts: [nodes[0]!], atUs, forUs: 2 * partUs };
+        return random.chance(500_000) ? [rollback, ...all] : all;
       },
     },
   ],
@@ -36,7 +45,6 @@ export function restartGoal(what: string, settings: Combination, reachedBy: stri
   return {
     what,
     settings: { ...settings, restartsRepeatedly: [true] },
-    prefers: { nodes: [3] },
     reachedBy,
     sharesRun: true,
   };
