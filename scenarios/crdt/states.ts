@@ -150,7 +150,8 @@ function runTexts<R extends Run>(
     const first = group[0]!;
     const last = group.at(-1)!;
     const end = last.counter + last.length - 1;
-    const elements = first.isLive ? group.flatMap(({ content }) => elementsOf(content)).join(" ") : "deleted";
+    const texts = group.flatMap(({ content }) => elementsOf(content)).map((element) => shown(element));
+    const elements = first.isLive ? texts.join(" ") : "deleted";
     const id = `${actors[first.actor]}:${first.counter}${end === first.counter ? "" : `-${end}`}`;
     return `${elements} (id ${id}, ${placeOf(first)})`;
   });
