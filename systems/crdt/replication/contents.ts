@@ -18,6 +18,7 @@ import { isGap } from "./hold-back.ts";
 import { observeReplica, type ReplicaRecord } from "./observation.ts";
 import type { Peers } from "./peers.ts";
 import { decodeRecord, encodeRecord, JOURNAL, type OperationRecord, raise, type StoreRecord } from "./record.ts";
+import { mergeStored } from "./succession.ts";
 import { checkTrimmable, Trimmer, type TrimmingOptions } from "./trimmer.ts";
 import { type BaseOptions, protectionOf } from "./options.ts";
 import { ByteWriter } from "../../kit/bytes.ts";
@@ -212,8 +213,8 @@ export async function loadContents<S, O>(host: Host, options: ContentsOptions<S,
       const record = decodeRecord(bytes);
       if ("key" in record && record.key !== "") throw new RangeError(`${folder} belongs to a KeyedReplica.`);
       if (isGap(record, seen)) return false;
-      if (record.kind !== "operation") type.merge(state, decodeState(type, record.bytes));
-      else if (record.sequence > seen.get(record.actor)) {
+      if (record.kind !== "operation" && !mergeStored(type, state, record)) return false;
+      if (record.kind === "operation" && record.sequence > seen.get(record.actor)) {
         type.apply(state, decodeOp(type, record.bytes));
         operations.push(record);
       }

@@ -5,12 +5,13 @@
 import type { Host } from "../../../sim/host.ts";
 import { Journal } from "../../kit/journal.ts";
 import { Clock } from "../causal/clock.ts";
-import { type CrdtType, decodeState, encodeState } from "../crdt.ts";
+import { type CrdtType, encodeState } from "../crdt.ts";
 import { isGap } from "./hold-back.ts";
 import type { ObjectRecord } from "./keyed-message.ts";
 import { digestOf, MerkleTree } from "./merkle-tree.ts";
 import { decodeRecord, encodeRecord, JOURNAL, raise, type StoreRecord } from "./record.ts";
 import { type BaseOptions, protectionOf } from "./options.ts";
+import { mergeStored } from "./succession.ts";
 
 /**
  * One object of a keyed replica. Invariant: `state` is the join of exactly the updates in `seen`, which include all of
@@ -114,8 +115,7 @@ export function newObject<S, O>(type: CrdtType<S, O>): StoredObject<S> {
 function absorb<S, O>(type: CrdtType<S, O>, objects: Map<string, StoredObject<S>>, record: StoreRecord): boolean {
   if (record.kind === "operation") throw new RangeError("The folder belongs to an OpReplica.");
   const object = objects.get(record.key) ?? newObject(type);
-  if (isGap(record, object.seen)) return false;
-  type.merge(object.state, decodeState(type, record.bytes));
+  if (isGap(record, object.seen) || !mergeStored(type, object.state, record)) return false;
   raise(object.seen, record);
   raise(object.durable, record);
   objects.set(record.key, object);

@@ -6,8 +6,10 @@ import type { Host } from "../../../sim/host.ts";
 import { Random } from "../../../sim/random.ts";
 import { sweep } from "../../../tests/sweep.ts";
 import { makeFolder, replaceFile } from "../../kit/files.ts";
+import { Journal } from "../../kit/journal.ts";
 import * as crdt from "../index.ts";
 import { NAMES, type OpenStage, runFor, simulate } from "./cluster.fixture.ts";
+import { encodeRecord, JOURNAL } from "./record.ts";
 
 const openStage: OpenStage = (seed, use) =>
   withNodeEngine({}, (engine) => use(new Control({ seed, engine, supervisorDelayUs: 50_000 })));
@@ -183,4 +185,41 @@ it("finds the rights in records, tables and movable lists", () => {
   const counters = [state.items.table, state.rows].map((table) => table.get(place.key).value);
   expect(counters.map((counter) => crdt.rightsOf(counter, "new"))).toEqual([3, 3]);
   expect(crdt.crdtRecord({ text: crdt.fugueText }).inherit).toBeUndefined();
+});
+
+describe.each([
+  ["deltas", ""],
+  ["keyed", "stock"],
+])("recovery with %s", (mode, key) => {
+  const { type } = OPTIONS;
+  const updates = [
+    ["n1#1", 1, { kind: "grant", actor: "n1#1", to: "n1#1", total: 5 }],
+    ["n1#2", 1, { kind: "grant", actor: "n1#1", to: "n1#2", total: 5 }],
+    ["n1#2", 2, { kind: "spend", actor: "n1#2", total: 3 }],
+    ["n2#1", 1, { kind: "grant", actor: "n2#1", to: "n2#1", total: 10 }],
+  ];
+  const records = updates.map(([actor, from, op]) => {
+    const bytes = crdt.encodeState(type, type.deltaOf(type.create(), op));
+    return encodeRecord({ kind: "delta", key, actor, from, through: from, bytes });
+  });
+
+  it.each([
+    ["loads a takeover whose rights are stored", records, 12],
+    ["skips a takeover whose rights are lost, and what follows from it", records.slice(1), 10],
+  ])("%s", (_, stored, value) =>
+    openStage("1", async (control) => {
+      let state = null;
+      const program = async (host: Host) => {
+        if (host.boot.incarnation > 1) state = (await MODES[mode](host, ["n2"])).state();
+        else await Journal.open(host, { ...JOURNAL, bytesMax: 1000, absorb: () => true, snapshot: () => stored });
+      };
+      control.addHost({ name: "n1", program });
+      for (const untilUs of [1_000_000, 2_000_000]) {
+        control.boot("n1");
+        await control.run(untilUs);
+        control.kill("n1");
+      }
+      expect([crdt.boundedCounterValue(state), type.validateMerge(state, state)]).toEqual([value, null]);
+    }),
+  );
 });

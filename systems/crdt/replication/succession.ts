@@ -11,8 +11,9 @@
 import type { Host } from "../../../sim/host.ts";
 import { bootIdOf } from "../../kit/boot-ids.ts";
 import type { Actor, Clock } from "../causal/clock.ts";
-import type { CrdtType } from "../crdt.ts";
+import { type CrdtType, decodeState } from "../crdt.ts";
 import { actorName, actorOf } from "./observation.ts";
+import type { StoreRecord } from "./record.ts";
 
 /**
  * Limits how long updates wait after a start for the peers to confirm that this replica has all updates of its earlier
@@ -105,4 +106,18 @@ export class Succession<S, O> {
     const boot = Number(actor.slice(actor.lastIndexOf("#") + 1));
     return boot < bootIdOf(this.#host) && actor === actorName(this.#host.name, boot);
   }
+}
+
+/**
+ * Merges a stored delta or state during recovery. Returns false, and changes nothing, for a delta that uses rights which
+ * the state lacks, because the record that granted them is damaged. If no peer had that record either, the state could
+ * never be merged with another again.
+ */
+export function mergeStored<S, O>(type: CrdtType<S, O>, state: S, { kind, bytes }: StoreRecord): boolean {
+  const stored = decodeState(type, bytes);
+  const overspends = (other: S): boolean => type.validateMerge(state, other)?.code === "insufficient-rights";
+  // A state that has overspent already, as earlier releases could store it, keeps its later updates.
+  if (type.inherit !== undefined && kind === "delta" && overspends(stored) && !overspends(state)) return false;
+  type.merge(state, stored);
+  return true;
 }
