@@ -17,7 +17,10 @@ type FirstRuns = ReadonlyMap<number, FirstRun>;
 
 const FREE: FirstRun = { goals: [], settings: {} };
 /** Keeps the tables, because a campaign may resolve the settings of thousands of seeds. */
-const TABLES = { first: new WeakMap<GoalSources, FirstRuns>(), cover: new WeakMap<GoalSources, FirstRuns>() };
+const TABLES: Record<"first" | "cover", WeakMap<GoalSources, FirstRuns>> = {
+  first: new WeakMap(),
+  cover: new WeakMap(),
+};
 
 /**
  * Returns the runs that have goals, by their numbers. A goal whose settings contradict each other gets no run. The table
