@@ -67,6 +67,12 @@ export class IdentifierList<C> {
     return this.kind.join(parts);
   }
 
+  runCount(): number {
+    let count = 0;
+    for (const _run of this.#tree) count += 1;
+    return count;
+  }
+
   runs(): Iterable<IdentifierRun<C>> {
     return this.#tree;
   }

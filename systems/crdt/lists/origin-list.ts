@@ -124,6 +124,13 @@ export class OriginList<C> {
     return this.kind.slice(run.content!, offset, offset + 1);
   }
 
+  /** Returns the number of runs, to which the list's memory use is proportional. */
+  runCount(): number {
+    let count = 0;
+    for (const _run of this.#tree) count += 1;
+    return count;
+  }
+
   /** Prepares an insert before the visible element at `position`, or at the end. The position must be in range. */
   prepareInsert(actor: Actor, position: number, content: C): ListInsert<C> {
     return this.#prepareBehind(actor, position === 0 ? null : this.#tree.locate(position - 1), content);
