@@ -10,8 +10,8 @@ import type { KvExtension } from "./settings.ts";
 
 /** The drills that run at the same time, for each value of the setting `drills`. */
 const DRILLS = {
-  folders: ["olderCopy", "foundsAgain", "damagedFolder", "wrongOptions"],
-  groups: ["otherGroup", "removed", "otherBackup", "olderCopy"],
+  folders: ["olderCopy", "foundsAgain", "damagedFolder", "damagedSnapshot"],
+  groups: ["otherGroup", "removed", "otherBackup", "wrongOptions"],
   code: ["olderCode", "upgradeThrows", "diverges", "replayThrows"],
 } as const;
 

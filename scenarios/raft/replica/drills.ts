@@ -5,11 +5,11 @@
  */
 import { crc32 } from "../../../systems/kit/checksum.ts";
 import { FROM_INITIAL } from "../../../systems/raft/group-id.ts";
-import { backUpFolder, REPLICA_DEFAULTS, type ReplicaStatus } from "../../../systems/raft/index.ts";
+import { backUpFolder, REPLICA_DEFAULTS, type ReplicaBackup, type ReplicaStatus } from "../../../systems/raft/index.ts";
 import { segmentOf } from "../../../systems/raft/recovery.ts";
 import type { Request } from "../../../systems/raft/replica/decision.ts";
 import { recordFounders } from "../../../systems/raft/replica/founders.ts";
-import { readOutcomes } from "../../../systems/raft/replica/outcome-file.ts";
+import { HEADER_BYTES } from "../../../systems/raft/snapshot-file.ts";
 import { type Counter, type DrillGroup, type Files, PROPERTY, type Start, type State } from "./drill-group.ts";
 import { expectEqual } from "./history.ts";
 import { ignoreReplicaError } from "./ledger.ts";
@@ -58,16 +58,39 @@ export class Drill {
     const group = this.#group;
     const { random } = group.host;
     await this.#found({ canChange: random.chance(500_000) });
-    const flipping = (damaged: string) => (files: Files) =>
-      files.map(({ name, bytes }) => ({ name, bytes: bytes.map((it, i) => it ^ Number(name === damaged && i === 5)) }));
     const withoutLog = (files: Files): Files => files.filter(({ name }) => segmentOf(name) === null);
     await group.changeFiles(
       this.#victim,
-      random.pick([() => [], flipping("identity"), flipping("founders"), withoutLog]),
+      random.pick([() => [], flipping(/^identity/, 5), flipping(/^founders/, 5), withoutLog]),
     );
     await this.#startVictim();
     await this.#linger({ role: this.#roleWithoutFolder(), problem: /./, isImmediate: true, changesNoFile: true });
     await this.#replaceIfAllowed();
+  }
+
+  /** With `hasRepair`, a member waits in its start until its peers have sent it a snapshot. */
+  async damagedSnapshot(): Promise<void> {
+    const group = this.#group;
+    await this.#found({ raft: { ...group.options.raft, hasRepair: true, snapshotThresholdEntries: 2 } });
+    const flip = flipping(/^snapshot-/, HEADER_BYTES);
+    for (let isRepaired = false; !isRepaired || this.#isUnderFaults(); ) {
+      while (!group.filesOf(this.#victim).some(({ name }) => name.startsWith("snapshot-")))
+        await group.write(group.names);
+      await group.changeFiles(this.#victim, flip);
+      const starting = this.#startVictim();
+      await group.until(`${this.#victim} must repair its snapshot`, async () => {
+        // A repair waits until the group has committed as many entries as the victim had.
+        await group.write(this.#others);
+        isRepaired = group.processOf(this.#victim) !== null && (await group.serves(this.#victim));
+        return isRepaired || /stays out/.test(group.statusOf(this.#victim)?.problem ?? "");
+      });
+      await starting;
+      if (isRepaired) continue;
+      // No repair is safe if a crash has also torn the end of the log. Undo the damage, and try again.
+      await group.changeFiles(this.#victim, flip);
+      await this.#startVictim();
+      await group.allServe();
+    }
   }
 
   async wrongOptions(): Promise<void> {
@@ -122,7 +145,14 @@ export class Drill {
     await this.#found({});
     const older = await this.#backUp();
     await group.write(group.names);
-    this.#common = { restore: await this.#backUp() };
+    // A member that is killed may have applied a command that it has not stored.
+    const restore = await group.until(`the folder of ${this.#victim} must have all commands`, async () => {
+      await this.#startVictim();
+      const applied = await group.call([this.#victim], (counter) => counter.read(() => counter.status().applied));
+      const backup = await this.#backUpFolder({});
+      return typeof applied === "number" && typeof backup !== "string" && backup.index >= applied ? backup.bytes : null;
+    });
+    this.#common = { restore };
     for (const name of group.names) await group.changeFiles(name, () => []);
     await this.#startVictim({ restore: older, isFirst: true });
     await group.start(this.#others, { ...this.#common, isFirst: true });
@@ -192,20 +222,15 @@ export class Drill {
 
   async replayThrows(): Promise<void> {
     const group = this.#group;
-    const { folder } = group.options;
     await this.#found(this.#withoutSnapshots());
+    const wrong = this.#throwingAt(group.total);
     // A member that is killed may not have recorded yet that the command has succeeded.
-    await group.until(`${this.#victim} must record the outcome of a command`, async () => {
+    await group.until("backUpFolder must refuse an apply that throws in the replay", async () => {
       await this.#startVictim();
       await group.allServe([this.#victim]);
       await group.changeFiles(this.#victim, (files) => files);
-      return (await group.on(this.#victim, (host) => readOutcomes(host, folder)))?.count === group.total;
+      return (await this.#backUpFolder(wrong)) === "refused";
     });
-    const wrong = this.#throwingAt(group.total);
-    const code = await group.on(this.#victim, (host) =>
-      backUpFolder(host, { ...group.options, ...wrong }).catch((error) => ignoreReplicaError(error) ?? error.code),
-    );
-    this.#expect("backUpFolder with an apply that throws", code, "refused");
     await this.#startVictim(wrong);
     await this.#linger({ role: "refused", problem: /had succeeded before/ });
     await this.#startVictim();
@@ -353,6 +378,15 @@ export class Drill {
     });
   }
 
+  /** Stops the victim, and returns the backup of its folder, or the code of the error. */
+  async #backUpFolder(code: Start): Promise<ReplicaBackup | string> {
+    const group = this.#group;
+    await group.stop(this.#victim);
+    return await group.on(this.#victim, (host) =>
+      backUpFolder(host, { ...group.options, ...code }).catch((error) => ignoreReplicaError(error) ?? error.code),
+    );
+  }
+
   async #staysAtFirstVersion(): Promise<void> {
     const group = this.#group;
     await group.write(group.names);
@@ -379,6 +413,15 @@ export class Drill {
   #expect(about: string, actual: unknown, expected: unknown): void {
     expectEqual(this.#group.host, PROPERTY, `${about} in ${this.#group.options.folder}`, actual, expected);
   }
+}
+
+/** Returns a change that flips one bit at `offset` of each file whose name matches. */
+function flipping(damaged: RegExp, offset: number): (files: Files) => Files {
+  return (files) =>
+    files.map(({ name, bytes }) => ({
+      name,
+      bytes: bytes.map((byte, i) => byte ^ Number(i === offset && damaged.test(name))),
+    }));
 }
 
 const NEXT_VERSION = { version: 1, upgrade: (state: State): void => void (state.schema += 1) };
