@@ -2,6 +2,7 @@
 import type { ValidationMode } from "../run/specification/validation.ts";
 import type { LeftOut } from "./summary/campaign-report.ts";
 import type { Cataloged } from "./catalog.ts";
+import type { Change } from "./coverage/changed/change.ts";
 import type { Measurement } from "./coverage/measurement.ts";
 import type { Elsewhere } from "./workers/executor.ts";
 import type { EpisodesReport } from "./summary/episodes.ts";
@@ -95,6 +96,8 @@ export type ConductedOptions = CampaignOptions & {
   readonly reserveMs?: number;
   /** Collects the code coverage of each run's first execution, but not of repeats for traces or determinism checks. */
   readonly measurement?: Measurement | undefined;
+  /** The change that `--changed` tests. Like `measurement`, it applies only to each run's first execution. */
+  readonly change?: Change | undefined;
 };
 
 /** The options that determine how the runs are executed and when the campaign stops. */

@@ -15,6 +15,7 @@ import { type ChosenRuns, chooseRuns, type RunChoice } from "./runs/choose.ts";
 import { chooseLastFailed } from "./runs/choose-failed.ts";
 import { type CostRequest, concludeCosts } from "./costs/conclude.ts";
 import { Controls } from "./failures/controls.ts";
+import { Change } from "./coverage/changed/change.ts";
 import { Measurement } from "./coverage/measurement.ts";
 import type { Coordinator } from "./queue/coordinator.ts";
 import { withQueue } from "./queue/with-queue.ts";
@@ -53,6 +54,8 @@ export type CampaignRequest = {
   readonly realTime?: RealTimeOptions;
   /** Globs of the files whose code coverage is measured. An empty list selects the default files. */
   readonly coverage?: readonly string[] | undefined;
+  /** The git commit whose difference to the working tree is tested. An empty string selects the uncommitted changes. */
+  readonly changed?: string | undefined;
   /** The limits for shrinking. If absent, failures are not shrunk. */
   readonly shrinking?: ShrinkBudget | undefined;
   readonly reportFiles?: ReportFiles;
@@ -104,12 +107,14 @@ const NOTHING_MATCHED: CampaignResult = { exitCode: EXIT.nothingMatched, shrunk:
  * is written.
  */
 export function conductCampaign(request: CampaignRequest): Promise<CampaignResult> {
-  const isOrdinary = request.queue === undefined && request.coverage === undefined;
+  const isOrdinary = request.queue === undefined && request.coverage === undefined && request.changed === undefined;
   return isOrdinary ? withSpareRunner(() => conduct(request)) : conduct(request);
 }
 
 async function conduct(request: CampaignRequest): Promise<CampaignResult> {
-  const { choice, resume, onNotice } = request;
+  const { resume, onNotice } = request;
+  const change = request.changed === undefined ? undefined : new Change(request.changed);
+  const choice = { ...request.choice, change };
   const chosen = await (request.isLastFailed === true
     ? chooseLastFailed(choice, onNotice)
     : chooseRuns(choice, resume === undefined ? null : campaignIn(resume).base, onNotice));
@@ -125,10 +130,9 @@ async function conduct(request: CampaignRequest): Promise<CampaignResult> {
     const opened = openStore(request, chosen);
     try {
       const files = refs.flatMap(({ file }) => file ?? []);
-      if (chosen.runs.size > 0)
-        return await withPinnedFiles(files, () =>
-          runAndShrink(request, chosen, opened, { coordinator, measurement, realTimeWorkers }),
-        );
+      const work = (): Promise<CampaignResult> =>
+        runAndShrink(request, chosen, opened, { coordinator, measurement, change, realTimeWorkers });
+      if (chosen.runs.size > 0) return await withPinnedFiles(files, () => change?.withProbes(onNotice, work) ?? work());
       storeReport(opened.store, emptyReport(chosen), request.reportFiles);
       onNotice("Nothing matched: this shard has no runs. Its folder was written, because merge needs it.");
       return NOTHING_MATCHED;
@@ -165,6 +169,7 @@ function emptyReport({ selected, runs, base, text }: ChosenRuns): CampaignReport
 type RunResources = {
   readonly coordinator: Coordinator | undefined;
   readonly measurement: Measurement | undefined;
+  readonly change: Change | undefined;
   readonly realTimeWorkers: Elsewhere | undefined;
 };
 
@@ -172,10 +177,11 @@ async function runAndShrink(
   request: CampaignRequest,
   chosen: ChosenRuns,
   { store, lines }: OpenStore,
-  { coordinator, measurement, realTimeWorkers }: RunResources,
+  { coordinator, measurement, change, realTimeWorkers }: RunResources,
 ): Promise<CampaignResult> {
   const { running, signal, onStep } = request;
   const { folder } = store;
+  const refs = chosen.selected.map(({ ref }) => ref);
   const executor = new Executor({ runMsMax: running.runMsMax, signal });
   await onStep?.({
     type: "started",
@@ -206,6 +212,7 @@ async function runAndShrink(
     isEndless: chosen.isEndless,
     store,
     measurement,
+    change,
     ...(signal === undefined ? {} : { signal }),
     ...(coordinator === undefined ? {} : { elsewhere: coordinator }),
     ...(realTimeWorkers && { elsewhere: realTimeWorkers }),
@@ -228,7 +235,8 @@ async function runAndShrink(
   const codeCoverage = await measurement?.write(path.join(folder, COVERAGE_FOLDER), request.onNotice);
   const found = controls.findings.length === 0 ? {} : { controlFindings: controls.findings };
   const failureKinds = ended.report.failureKinds?.map((row) => controls.withFaultFreeExample(row)) ?? [];
-  const whole = { ...ended.report, failureKinds, ...found, ...(codeCoverage && { codeCoverage }) };
+  const changed = change && { changed: change.coverage(refs) };
+  const whole = { ...ended.report, failureKinds, ...found, ...(codeCoverage && { codeCoverage }), ...changed };
   const completed = {
     report: request.completeReport?.(whole) ?? whole,
     exitCode: codeCoverage === null ? worstExit([ended.exitCode, EXIT.nothingMatched]) : ended.exitCode,
@@ -238,7 +246,7 @@ async function runAndShrink(
   await onStep?.({ type: "reported", folder, report });
   const budgetMs = shrinkMs(running.timeLimitMs, shrinkBudgetMs, performance.now() - startMs);
   const shrinking = await shrinkAfterwards(request, kinds.open(), chosen.selected, { executor, budgetMs });
-  return { exitCode, ...shrinking, stored: { folder, report, scenarios: chosen.selected.map(({ ref }) => ref) } };
+  return { exitCode, ...shrinking, stored: { folder, report, scenarios: refs } };
 }
 
 /** Executes the campaign's own runs, and then any runs needed to compare costs with the baseline. */

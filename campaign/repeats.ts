@@ -3,7 +3,7 @@
  * determinism.
  */
 import { originIn, ORIGINS } from "../runtime/engine/event-hooks.ts";
-import type { CampaignOptions, ConductedOptions } from "./campaign-options.ts";
+import type { ConductedOptions } from "./campaign-options.ts";
 import type { Executor, Task } from "./workers/executor.ts";
 import type { Records } from "./store/records.ts";
 import { shownRun } from "./store/run-line.ts";
@@ -24,7 +24,7 @@ export class Repeats {
   hasBug = false;
   /** True while `verify` is in progress. */
   isVerifying = false;
-  readonly #options: Pick<CampaignOptions, "workers" | "onEvent" | "isVerifyingAll">;
+  readonly #options: Pick<ConductedOptions, "workers" | "onEvent" | "isVerifyingAll" | "change">;
   readonly #executor: Executor;
   readonly #determinism: { checked: number; differed: number };
   readonly #noted: Set<string> = new Set();
@@ -53,6 +53,7 @@ export class Repeats {
     await verify(tasks, {
       executor: this.#executor,
       workers: this.#options.workers,
+      change: this.#options.change,
       onChecked: () => this.#determinism.checked++,
       onError: () => {
         this.hasBug = true;

@@ -3,7 +3,7 @@ import { isSampled } from "../run/execute.ts";
 import { nameOf } from "./runs/run-plan.ts";
 import { SYSTEM_PROPERTY } from "../run/verdict/run-error.ts";
 import { SHARED_STATE_MARK } from "../runtime/engine/event-hooks.ts";
-import type { Executor, Task } from "./workers/executor.ts";
+import type { Executor, Runners, Task } from "./workers/executor.ts";
 import { firstDifference } from "./divergence.ts";
 import type { PoolResult } from "./workers/pool.ts";
 import type { RunSummary } from "./workers/protocol.ts";
@@ -17,6 +17,8 @@ export type Repeated = Task & Programs & { readonly digest: string | null };
 export type Verification = {
   readonly executor: Executor;
   readonly workers: number;
+  /** With `--changed`, the repeats get the same probes, which a program could see in the text of its functions. */
+  readonly change?: Runners["change"];
   /** Called for each run that was executed again. */
   readonly onChecked: () => void;
   readonly onError: (task: Task, result: Extract<PoolResult, { type: "error" }>) => void;
@@ -33,7 +35,7 @@ export type Verification = {
 };
 
 export async function verify(tasks: readonly Repeated[], verification: Verification): Promise<void> {
-  const { executor, workers, onChecked, onError, onDiverged, onSharedState } = verification;
+  const { executor, workers, change, onChecked, onError, onDiverged, onSharedState } = verification;
   const differing = new Map<Repeated, Programs>();
   const shared = new Set<string>();
   // Use few workers: each new process must compile the systems that it runs, which pays off only for distinct systems
@@ -42,15 +44,19 @@ export async function verify(tasks: readonly Repeated[], verification: Verificat
   const few = Math.min(workers, Math.max(1, families, Math.floor(tasks.length / 8)));
   const sampled = tasks.map((task) => ({ ...task, job: { ...task.job, isSampling: true } }));
   const sharing = new Map<string, Repeated>();
-  await executor.runRounds<Repeated>({ workers: few, sentMax: 1, use: "repeats" }, [sampled], (task, result) => {
-    if (result.type === "error") onError(task, result);
-    if (result.type !== "done") return;
-    onChecked();
-    for (const line of sharedStateOf(result.summary)) if (!sharing.has(line)) sharing.set(line, task);
-    const leak = result.summary.properties.find(({ name }) => name === SYSTEM_PROPERTY);
-    if (leak !== undefined) onDiverged(task, `The second execution ended with ${leak.name}: ${leak.reason}`);
-    else if (result.summary.digest !== task.digest) differing.set(task, result.summary);
-  });
+  await executor.runRounds<Repeated>(
+    { workers: few, sentMax: 1, use: "repeats", change },
+    [sampled],
+    (task, result) => {
+      if (result.type === "error") onError(task, result);
+      if (result.type !== "done") return;
+      onChecked();
+      for (const line of sharedStateOf(result.summary)) if (!sharing.has(line)) sharing.set(line, task);
+      const leak = result.summary.properties.find(({ name }) => name === SYSTEM_PROPERTY);
+      if (leak !== undefined) onDiverged(task, `The second execution ended with ${leak.name}: ${leak.reason}`);
+      else if (result.summary.digest !== task.digest) differing.set(task, result.summary);
+    },
+  );
   for (const [task, second] of differing) onDiverged(task, await explain(task, executor), second);
   // State shared between guests may explain a difference. Repeat with a comparison after each event, to find which
   // guest changed it.

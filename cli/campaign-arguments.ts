@@ -62,6 +62,7 @@ export type CampaignArguments = BudgetFlags & {
   readonly dashboard?: boolean | undefined;
   readonly coverage?: boolean | undefined;
   readonly coverageFiles?: readonly string[] | undefined;
+  readonly changed?: string | undefined;
   readonly reporter?: string | undefined;
   readonly out?: string | undefined;
   readonly resume?: string | undefined;
@@ -244,7 +245,10 @@ export function demandFitting(args: CampaignArguments): void {
         "--shard: every shard needs the same seeds. Give all of them the same --base, --seeds A..B or --seed.",
       );
   }
-  if (coverageOf(args) !== undefined) demandMeasurable(args);
+  if (coverageOf(args) !== undefined) demandMeasurable("--coverage", args);
+  if (args.changed !== undefined) demandMeasurable("--changed", args);
+  if (args.changed !== undefined && coverageOf(args) !== undefined)
+    throw new UsageError("--changed cannot be given with --coverage, which would count its probes. Run two campaigns.");
   if (args.watch === true) demandWatchable(args);
   if (args.bail && args.maxFailures !== undefined)
     throw new UsageError("--bail and --max-failures cannot be given together.");
@@ -259,13 +263,13 @@ export function coverageOf({ coverage, coverageFiles = [] }: CampaignArguments):
   return coverage === true || coverageFiles.length > 0 ? coverageFiles : undefined;
 }
 
-function demandMeasurable({ resume, queue }: CampaignArguments): void {
+function demandMeasurable(flag: string, { resume, queue }: CampaignArguments): void {
   if (resume !== undefined)
     throw new UsageError(
-      "--coverage cannot be given with --resume: it would miss the finished runs. Start a new campaign with the same --base.",
+      `${flag} cannot be given with --resume: it would miss the finished runs. Start a new campaign with the same --base.`,
     );
   if (queue !== undefined)
-    throw new UsageError("--coverage cannot be given with --queue: only local workers measure coverage.");
+    throw new UsageError(`${flag} cannot be given with --queue: only local workers measure coverage.`);
 }
 
 function demandWatchable(args: CampaignArguments): void {

@@ -90,7 +90,8 @@ function placesOf({ folder, report, isUnlisted }: CampaignEnd, { isVerbose }: Te
   const shown = shortPath(folder) || ".";
   return [
     ...(report.codeCoverage === undefined ? [] : [`code coverage: ${path.join(shown, COVERAGE_FOLDER, "index.html")}`]),
-    ...(report.interrupted === true
+    // A campaign that tests a change cannot be resumed.
+    ...(report.interrupted === true && report.changed === undefined
       ? [`to continue, repeat the command with ${shellFlag("--resume", shown)}`]
       : isVerbose || isUnlisted
         ? [`results are in ${shown}`]

@@ -35,10 +35,14 @@ export function writeGithub(
   env: NodeJS.ProcessEnv = process.env,
 ): void {
   const { replayCommand, command } = terminal;
+  // GitHub expects paths relative to the repository's root, but the campaign may have been started in a subfolder.
+  const workspace = env["GITHUB_WORKSPACE"];
+  const pathOf = (file: string): string => (workspace ? portable(path.relative(workspace, path.resolve(file))) : file);
   const options: GithubTextOptions = {
     command,
     replayCommand: (repro, ...run) => replayCommand(smallestFile(repro), ...run),
-    placeOf: (name) => placeIn(scenarios, name, env["GITHUB_WORKSPACE"]),
+    placeOf: (name) => placeIn(scenarios, name, pathOf),
+    pathOf,
     smallestOf: (repro) => {
       const found = examples.find(({ kinds: [first], run }) => run !== null && first.repro === repro);
       const nextOf = ({ scenario, seed }: FailureKindReport): string[] => [
@@ -66,13 +70,13 @@ export function isOnGithub(): boolean {
   return process.env["GITHUB_ACTIONS"] === "true";
 }
 
-/**
- * Returns where a scenario is defined, with the path relative to the repository's root as GitHub expects. The campaign
- * may have been started in a subfolder.
- */
-function placeIn(scenarios: readonly ScenarioRef[], name: string, workspace: string | undefined): ScenarioPlace | null {
+/** Returns where a scenario is defined. */
+function placeIn(
+  scenarios: readonly ScenarioRef[],
+  name: string,
+  pathOf: GithubTextOptions["pathOf"],
+): ScenarioPlace | null {
   const ref = scenarios.find((each) => each.name === name);
   const place = ref === undefined ? null : scenarioPlace(ref);
-  if (place === null || workspace === undefined || workspace === "") return place;
-  return { ...place, file: portable(path.relative(workspace, path.resolve(place.file))) };
+  return place && { ...place, file: pathOf(place.file) };
 }

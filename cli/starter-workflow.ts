@@ -114,8 +114,11 @@ jobs:
       # A commit is searched for five minutes. Each night searches for longer, with seeds of its own.
       NIGHT_LIMIT: \${{ github.event.schedule && '30m' || '' }}
       NIGHT_BASE: \${{ github.event.schedule && github.run_id || '' }}
+      # A push or pull request is tested with --changed, unless the clone lacks this commit.
+      SINCE: \${{ github.event.pull_request.base.sha || github.event.before }}
     steps:
       - uses: actions/checkout@v7
+        with: { fetch-depth: 0 }
       - uses: actions/setup-node@v7
         # Runs of unmodified Node programs replay only on the exact version, so keep this one equal to yours.
         with: { node-version: ${process.versions.node}, package-manager-cache: false, cache: "\${{ hashFiles('${lock}') != '' && 'npm' || '' }}"${lockPath} }
@@ -123,7 +126,7 @@ jobs:
       - run: ${install}${within(project)}
       # Repros in corpus/${name}.jsonl run first. To add one: ${seedbed} keep path/to/repro.json [--known "reason"]
       # To compare costs, commit a baseline: ${seedbed} campaign ${scenario} --base main --save-baseline ${name}.baseline.json
-      - run: ${installed} campaign ${scenario} --seeds unlimited --time-limit "\${NIGHT_LIMIT:-5m}" --base "\${NIGHT_BASE:-$GITHUB_SHA}" --max-failures 100 --out seedbed-results $([ -f ${name}.baseline.json ] && echo --baseline ${name}.baseline.json)${within(folder)}
+      - run: ${installed} campaign ${scenario} --seeds unlimited --time-limit "\${NIGHT_LIMIT:-5m}" --base "\${NIGHT_BASE:-$GITHUB_SHA}" --max-failures 100 --out seedbed-results $(git cat-file -e "$SINCE" 2>/dev/null && echo --changed "$SINCE") $([ -f ${name}.baseline.json ] && echo --baseline ${name}.baseline.json)${within(folder)}
       # Each night, bring each fixed bug back, and check that its regression test still fails.
       - run: test ! -d corpus/bugs || ${installed} corpus verify${within(folder)}
         if: \${{ github.event.schedule && !cancelled() }}

@@ -12,12 +12,16 @@ const PROGRAM = /(?<=["'`])\.\.?\/[^"'`\n]+\.[cm]?[jt]sx?(?=["'`])/g;
 
 /** Returns the text of a scenario's file, of the programs that it names, and of the files that these import. */
 export function userCodeOf(file: string | null): string {
-  const textOf = (each: string): string =>
-    fs.statSync(each, { throwIfNoEntry: false })?.isFile() ? fs.readFileSync(each, "utf8") : "";
-  const programsIn = (each: string): string[] =>
-    (textOf(each).match(PROGRAM) ?? []).map((name) => path.resolve(each, "..", name));
-  const starts = file === null ? [] : [file, ...programsIn(file)];
-  return [...new Set(starts.flatMap((each) => importsOf(each).files))].map(textOf).join("\n");
+  return file === null ? "" : userFilesOf(file).map(textOf).join("\n");
+}
+
+export function userFilesOf(file: string): string[] {
+  const programs = (textOf(file).match(PROGRAM) ?? []).map((name) => path.resolve(file, "..", name));
+  return [...new Set([file, ...programs].flatMap((each) => importsOf(each).files))];
+}
+
+function textOf(file: string): string {
+  return fs.statSync(file, { throwIfNoEntry: false })?.isFile() ? fs.readFileSync(file, "utf8") : "";
 }
 
 /** Returns the messages and marks among `reached` whose name is a string literal in `code`. */

@@ -89,6 +89,10 @@ export class CorpusSearch {
       });
   }
 
+  get hasKnown(): boolean {
+    return this.#searches.some(isKnownEntry);
+  }
+
   /** Yields the corpus runs in rounds. The caller must wait for all results of a round before it requests the next. */
   *rounds(): Generator<Iterable<Task>> {
     const known = this.#searches.filter(isKnownEntry);

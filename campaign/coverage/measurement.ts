@@ -8,10 +8,8 @@ import { addCounts, coverageOf, emptyCoverage } from "./convert.ts";
 import { Counts } from "./counts.ts";
 import { type FileCoverage, type Libraries, loadLibraries } from "./libraries.ts";
 import type { Script, ScriptCounts } from "./script.ts";
-import { isCode, type Selection } from "./selection.ts";
+import { isCode, isTest, type Selection } from "./selection.ts";
 import { type CodeCoverage, summarize } from "./summary.ts";
-
-const TEST = /\.(?:test|spec|fixture)\.[^./]+$/;
 
 export class Measurement {
   readonly selection: Selection;
@@ -118,7 +116,7 @@ async function filesOf(globs: readonly string[], { glob }: Libraries): Promise<s
   for (const pattern of included) {
     const ignore = pattern.includes("node_modules") ? [] : ["**/node_modules/**"];
     const found = await glob([pattern, ...excluded], { absolute: true, ignore });
-    const code = found.filter((file) => isCode(file) && (TEST.test(pattern) || !TEST.test(file)));
+    const code = found.filter((file) => isCode(file) && (isTest(pattern) || !isTest(file)));
     if (code.length === 0)
       throw new UsageError(`--coverage-files ${quoted(pattern)} matches no JavaScript or TypeScript source file.`);
     files.push(...code.map((file) => fs.realpathSync(file)));

@@ -27,9 +27,18 @@ export function isSelected(selection: Selection, file: string): boolean {
   if ("files" in selection) return selection.files.includes(file);
   if (!isCode(file)) return false;
   const inTool = pathInTool(file);
-  if (inTool === "index.ts" || layerOf(inTool) !== undefined)
-    return selection.hasBuiltIn && BUILT_IN.some((folder) => inTool.startsWith(folder)) && !isInPackage(inTool);
+  if (inTool === "index.ts" || layerOf(inTool) !== undefined) return selection.hasBuiltIn && isBuiltIn(file);
   return !isInPackage(file);
+}
+
+/** True for a file of a built-in system or guest program. */
+export function isBuiltIn(file: string): boolean {
+  const inTool = pathInTool(file);
+  return BUILT_IN.some((folder) => inTool.startsWith(folder)) && !isInPackage(inTool);
+}
+
+export function isTest(name: string): boolean {
+  return /\.(?:test|spec|fixture)\.[^./]+$/.test(name);
 }
 
 function pathInTool(file: string): string {

@@ -12,7 +12,10 @@ export type CoverageFigures = {
   readonly functions: CoveredCount;
 };
 
-export type FileFigures = CoverageFigures & {
+export type FileFigures = CoverageFigures & FileGaps;
+
+/** The lines of a file that were not executed, or only in part. */
+export type FileGaps = Pick<CoverageFigures, "lines"> & {
   /** The file's path, relative to the working directory. */
   readonly file: string;
   /** Ranges of lines on which statements start, none of which was executed. A range contains no executed line. */
@@ -34,25 +37,42 @@ export function summarize(coverages: readonly FileCoverage[], runs: number): Cod
 }
 
 function figuresOf(coverage: FileCoverage): FileFigures {
-  const lines = new Map<number, number>();
-  for (const [id, { start }] of Object.entries(coverage.statementMap))
-    lines.set(start.line, Math.max(lines.get(start.line) ?? 0, coverage.s[id]!));
-  const uncoveredLines: [number, number][] = [];
-  let isInRange = false;
-  for (const [line, count] of [...lines].sort(([a], [b]) => a - b)) {
-    if (count === 0 && isInRange) uncoveredLines.at(-1)![1] = line;
-    else if (count === 0) uncoveredLines.push([line, line]);
-    isInRange = count === 0;
-  }
+  const statements = Object.entries(coverage.statementMap).map(
+    ([id, { start }]) => [start.line, coverage.s[id]!] as const,
+  );
   // An implicit else has no position of its own, so use the line of its `if`.
   const untaken = Object.entries(coverage.branchMap).flatMap(([id, { loc, locations }]) =>
     coverage.b[id]!.flatMap((count, arm) => (count === 0 ? [locations[arm]?.start.line ?? loc.start.line] : [])),
   );
   return {
-    file: portable(path.relative(process.cwd(), coverage.path)),
-    lines: countOf([...lines.values()]),
+    ...gapsOf(coverage.path, statements, untaken),
     branches: countOf(Object.values(coverage.b).flat()),
     functions: countOf(Object.values(coverage.f)),
+  };
+}
+
+/**
+ * `statements` has the line and count of each statement, and `untaken` the lines of the branches that were not taken.
+ * A range continues only to a statement that is at most `gapMax` lines further down.
+ */
+export function gapsOf(
+  file: string,
+  statements: readonly (readonly [line: number, count: number])[],
+  untaken: readonly number[],
+  gapMax: number = Number.POSITIVE_INFINITY,
+): FileGaps {
+  const lines = new Map<number, number>();
+  for (const [line, count] of statements) lines.set(line, Math.max(lines.get(line) ?? 0, count));
+  const uncoveredLines: [number, number][] = [];
+  let isInRange = false;
+  for (const [line, count] of [...lines].sort(([a], [b]) => a - b)) {
+    if (count === 0 && isInRange && line - uncoveredLines.at(-1)![1] <= gapMax) uncoveredLines.at(-1)![1] = line;
+    else if (count === 0) uncoveredLines.push([line, line]);
+    isInRange = count === 0;
+  }
+  return {
+    file: portable(path.relative(process.cwd(), file)),
+    lines: countOf([...lines.values()]),
     uncoveredLines,
     partialLines: [...new Set(untaken)]
       .filter((line) => !uncoveredLines.some(([first, last]) => first <= line && line <= last))

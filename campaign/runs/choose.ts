@@ -32,7 +32,7 @@ import {
 } from "./run-plan.ts";
 import type { GuidedSelection } from "../search/guided-plan.ts";
 import { aimedSeeds, isAimable } from "../search/aimed.ts";
-import { scheduleRuns } from "../search/schedule.ts";
+import { scheduleRuns, type TestedChange } from "../search/schedule.ts";
 import { type GuidedStrategy, isGuided, type SearchStrategy } from "../search/strategy.ts";
 import { type WantedFaults, withWantedFaults } from "./wanted-faults.ts";
 import type { Shard } from "./shard.ts";
@@ -90,6 +90,8 @@ export type RunChoice = {
   readonly wantedFaults?: readonly WantedFaults[];
   /** Restricts the campaign to the runs of this shard. */
   readonly shard?: Shard;
+  /** With `--changed`, the change to test. The scenarios that load a changed file run first. */
+  readonly change?: TestedChange | undefined;
   /** In `--watch`, the repros of the failures of the previous round. They run first. */
   readonly lastFailures?: readonly Repro[] | undefined;
 };
@@ -177,7 +179,7 @@ export async function chooseRuns(given: RunChoice, base: string | null, notice: 
     ? await guidedRuns({ ...choice, strategy }, usedBase, { first, scenarios: selected, runCount: seedList.length })
     : usedBase === null
       ? planRuns(selection)
-      : scheduleRuns(selection, usedBase, mayAim);
+      : scheduleRuns(selection, usedBase, mayAim, choice.change);
   const wanted = mayAim ? choice.wantedFaults : undefined;
   const mayAdd = (usedBase !== null || wanted !== undefined) && plan === undefined && rows.length > 0;
   const extended = mayAdd ? withAddedSeeds(planned, usedBase ?? rows.at(0), selection) : planned;

@@ -10,7 +10,7 @@ import { PLAN_FACTOR, type TimeLimit } from "./time-limit.ts";
 
 export type OrderParts = {
   readonly plan: RunPlan;
-  readonly search: Pick<CorpusSearch, "rounds" | "mayWait" | "roundRuns">;
+  readonly search: Pick<CorpusSearch, "rounds" | "mayWait" | "roundRuns" | "hasKnown">;
   readonly timeLimit: TimeLimit;
   readonly isStopped: () => boolean;
   /** Whether new runs must pause, because too many finished ones are waiting for their second execution. */
@@ -49,9 +49,16 @@ export class RunOrder {
    * end early if the campaign stops, or if too many runs wait to be repeated.
    */
   *rounds(): Generator<Iterable<Task>> {
+    const { plan, search, timeLimit, isStopped } = this.#parts;
+    // Known failures must run first, because they decide which failures of the other runs are tolerated.
+    const leads = (): boolean =>
+      !search.hasKnown && !isStopped() && plan.schedule?.leads?.(timeLimit.isHalfOver) === true;
+    while (leads() && this.#advance()) yield this.#tasks(Number.POSITIVE_INFINITY);
+    // The lead is waiting for runs that the caller must repeat first.
+    if (leads()) return;
     yield* this.#turns();
     while (this.#advance()) yield this.#tasks(Number.POSITIVE_INFINITY);
-    while (this.#next >= this.#parts.plan.length && !this.#parts.isStopped()) {
+    while (this.#next >= plan.length && !isStopped()) {
       const indexes = this.#toAdd();
       if (indexes.length === 0) return;
       for (const index of indexes) this.#added.add(index);
@@ -95,7 +102,7 @@ export class RunOrder {
   #advance(): boolean {
     const { plan, timeLimit, isStopped, isAbandoned } = this.#parts;
     this.#next += plan.schedule?.skip?.(isAbandoned) ?? 0;
-    plan.schedule?.advance(timeLimit.isSet);
+    plan.schedule?.advance(timeLimit.isSet, timeLimit.isHalfOver);
     return !isStopped() && this.#mayHandOut;
   }
 

@@ -93,9 +93,14 @@ export type RunPlan = Iterable<PlannedRun> & {
 export type Schedule = Rounds & {
   /**
    * Plans the next round if all runs of the current round were dispatched. `end` then counts the runs of all rounds so
-   * far.
+   * far. `isLate` ends the lead.
    */
-  advance(hasTimeLimit: boolean): void;
+  advance(hasTimeLimit: boolean, isLate?: boolean): void;
+  /**
+   * Returns true while only the scenarios that load a changed file are to run, even before the corpus. `isLate` ends
+   * that lead.
+   */
+  leads?(isLate: boolean): boolean;
   /** Between two rounds, skips all remaining runs of the abandoned scenarios, and returns their number. */
   skip?(isAbandoned: (scenario: string) => boolean): number;
   /** Returns the index of the next run of the current round. */

@@ -42,6 +42,7 @@ export class TimeLimit {
   readonly isSet: boolean;
   isOver = false;
   readonly #endMs: number;
+  readonly #halfMs: number;
   readonly #searchMsMax: number;
   readonly #onSearchEnd: () => void;
   readonly #onEnd: () => void;
@@ -57,6 +58,7 @@ export class TimeLimit {
   constructor(limitMs: number | undefined, onSearchEnd: () => void, onEnd: () => void) {
     this.isSet = limitMs !== undefined;
     this.#endMs = performance.now() + (limitMs ?? Number.POSITIVE_INFINITY);
+    this.#halfMs = this.#endMs - (limitMs ?? 0) / 2;
     this.#searchMsMax = (limitMs ?? 0) * SEARCH_SHARE;
     this.#onSearchEnd = onSearchEnd;
     this.#onEnd = () => {
@@ -64,6 +66,10 @@ export class TimeLimit {
       onEnd();
     };
     if (limitMs !== undefined) this.#timers.push(setTimeout(this.#onEnd, limitMs));
+  }
+
+  get isHalfOver(): boolean {
+    return performance.now() > this.#halfMs;
   }
 
   /**

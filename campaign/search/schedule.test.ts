@@ -57,6 +57,28 @@ test("every third run is aimed, and knows the hits of the generations before its
   expect(of("plain")).toEqual(Array.from({ length: 100 }, (_, i) => ({ seed: `b/${i}` })));
 });
 
+test("with a change, the scenarios that load it precede the corpus and get most runs, and none is dropped", () => {
+  const first = [{ entry: scenarios[0]!, input: { seed: "old" }, origin: "corpus" }];
+  const selection = { first, seeds: numberedSeeds("b/", 0, 100), scenarios, inputOf: (_entry, seed) => ({ seed }) };
+  const change = { isLoadedBy: ({ name }) => name === "plain", weightsOf: (names) => names.map(() => 0) };
+  const names = handOut(scheduleRuns(selection, "b", true, change)).map(({ entry }) => entry.ref.name);
+  expect(new Set(names.slice(0, 24))).toEqual(new Set(["plain"]));
+  expect(new Set(names.slice(0, 50)).size).toBe(3);
+  expect(names.slice(0, 100).filter((name) => name === "plain").length).toBeGreaterThan(75);
+  expect(names).toHaveLength(301);
+  const late = scheduleRuns(selection, "b", true, change).schedule!;
+  late.advance(true, true);
+  expect([late.leads!(false), late.next()]).toEqual([false, 0]);
+});
+
+test("with a change, the scenario that executes it gets most runs, and no run changes", () => {
+  const selection = { first: [], seeds: numberedSeeds("b/", 0, 100), scenarios, inputOf: (_entry, seed) => ({ seed }) };
+  const change = { isLoadedBy: () => true, weightsOf: (names) => names.map((name) => Number(name === "spent")) };
+  const runs = handOut(scheduleRuns(selection, "b", true, change));
+  expect(runs.slice(0, 100).filter(({ entry }) => entry.ref.name === "spent").length).toBeGreaterThan(75);
+  expect(inputsOf(runs)).toEqual(inputsOf(handOut(scheduleRuns(selection, "b", true))));
+});
+
 test("a time limit runs first the scenario that still finds something, and changes no run", () => {
   const limited = handOut(planOf(), { hasTimeLimit: true });
   const early = (name: string) => limited.slice(0, 100).filter(({ entry: { ref } }) => ref.name === name).length;

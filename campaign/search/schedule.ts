@@ -5,14 +5,30 @@
  * generations. Its input therefore depends neither on timing nor on the order within a generation. With a time limit,
  * each scenario's share of a round follows its recent discoveries. That changes only the order, and counts events, not
  * time. The retries of missed goals (retries.ts) depend on the earlier generations in the same way.
+ *
+ * With `--changed`, the scenarios that load a changed file have a lead: all other runs wait for their first ones. The
+ * shares of the rounds then follow the changed code that each scenario executes. That too changes only the order.
  */
 import type { PairHits } from "../../nemesis/index.ts";
-import type { Cataloged } from "../catalog.ts";
+import type { Cataloged, ScenarioRef } from "../catalog.ts";
 import { Novelty } from "../summary/novelty.ts";
 import type { RunLine } from "../store/run-line.ts";
-import { planRuns, type RunPlan, type RunSelection, type Schedule, type SeedList } from "../runs/run-plan.ts";
+import {
+  isFromCorpus,
+  planRuns,
+  type RunPlan,
+  type RunSelection,
+  type Schedule,
+  type SeedList,
+} from "../runs/run-plan.ts";
 import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "./aimed.ts";
 import { Retries } from "./retries.ts";
+
+/** What the schedule needs to know of the change that `--changed` tests (coverage/changed/change.ts). */
+export type TestedChange = {
+  isLoadedBy(scenario: ScenarioRef): boolean;
+  weightsOf(scenarios: readonly string[]): number[];
+};
 
 /** The scheduling state of one scenario. Its runs are called rows, and are numbered from 0. */
 type Lane = {
@@ -23,6 +39,8 @@ type Lane = {
   /** Null if the campaign has no runs that depend on earlier ones. */
   readonly retries: Retries | null;
   readonly novelty: Novelty;
+  readonly loadsChange: boolean;
+  runs: number;
   events: number;
   /** How often each fault kind was injected at each point, summed over the completed generations of runs. */
   hits: PairHits;
@@ -46,14 +64,19 @@ const RETRY_SEEDS_MAX = 200;
 const FIRST_ROUND_RUNS = 6;
 /** The fraction of a round that is divided equally among the scenarios, so that one that seems exhausted still runs. */
 const EQUAL_SHARE = 0.25;
+/**
+ * With `--changed`: the number of runs in the lead, the events of a round relative to all earlier ones, and the values
+ * that replace `FIRST_ROUND_RUNS` and `EQUAL_SHARE`.
+ */
+const CHANGED = { leadRuns: 24, growth: 0.3, firstRoundRuns: 2, equalShare: 0.15 };
 
 /**
  * Returns a run plan with a schedule. If the schedule's `learn` is never called, as in a mutation test, every aimed run
  * gets the empty hit counts of the first generation.
  */
-export function scheduleRuns(selection: RunSelection, base: string, mayAim: boolean): RunPlan {
-  const { first, seeds, scenarios, inputOf } = selection;
-  const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(entry, selection, base, mayAim)]));
+export function scheduleRuns(selection: RunSelection, base: string, mayAim: boolean, change?: TestedChange): RunPlan {
+  const { scenarios, inputOf } = selection;
+  const lanes = new Map(scenarios.map((entry) => [entry, emptyLane(entry, selection, { base, mayAim, change })]));
   const plan = planRuns({
     ...selection,
     seedsOf: (entry) => lanes.get(entry)!.seeds,
@@ -63,10 +86,14 @@ export function scheduleRuns(selection: RunSelection, base: string, mayAim: bool
       return inputOf(entry, lane.retries?.seedFor(seed) ?? seed);
     },
   });
-  return { ...plan, schedule: new Generations(plan, [...lanes.values()], first.length, seeds.length) };
+  return { ...plan, schedule: new Generations(plan, [...lanes.values()], selection, change) };
 }
 
-function emptyLane(entry: Cataloged, { seeds, inputOf }: RunSelection, base: string, mayAim: boolean): Lane {
+function emptyLane(
+  entry: Cataloged,
+  { seeds, inputOf }: RunSelection,
+  { base, mayAim, change }: { base: string; mayAim: boolean; change: TestedChange | undefined },
+): Lane {
   const { scenario } = entry;
   const isAimed = mayAim && isAimable(scenario);
   return {
@@ -74,8 +101,9 @@ function emptyLane(entry: Cataloged, { seeds, inputOf }: RunSelection, base: str
     isAimed,
     seeds: isAimed ? aimedSeeds(base, seeds.length) : seeds,
     retries: mayAim ? new Retries(scenario, inputOf(entry, base).settings) : null,
+    loadsChange: change?.isLoadedBy(entry.ref) === true,
     ...{ pairs: new PairCoverage(), novelty: new Novelty(), hits: {} },
-    ...{ events: 0, nextRow: 0, endRow: 0, missing: 0 },
+    ...{ runs: 0, events: 0, nextRow: 0, endRow: 0, missing: 0 },
   };
 }
 
@@ -85,15 +113,25 @@ class Generations implements Schedule {
   /** The number of fully specified runs before the seeds. `#rowCount` is the number of seeds per scenario. */
   readonly #firstCount: number;
   readonly #rowCount: number;
+  readonly #change: TestedChange | undefined;
+  /** The indexes of the fully specified runs that no round has yet. The lead holds back those in `#late`. */
+  readonly #early: number[] = [];
+  readonly #late: number[] = [];
+  #isLeading: boolean;
   #round: Iterator<number> = [].values();
   #handedOut = 0;
   #end = 0;
 
-  constructor(plan: RunPlan, lanes: readonly Lane[], firstCount: number, rowCount: number) {
+  constructor(plan: RunPlan, lanes: readonly Lane[], { first, seeds }: RunSelection, change?: TestedChange) {
     this.#plan = plan;
     this.#lanes = lanes;
-    this.#firstCount = firstCount;
-    this.#rowCount = rowCount;
+    this.#firstCount = first.length;
+    this.#rowCount = seeds.length;
+    this.#change = change;
+    const loading = lanes.filter(({ loadsChange }) => loadsChange).map(({ scenario }) => scenario);
+    this.#isLeading = loading.length > 0;
+    for (const [index, run] of first.entries())
+      (!isFromCorpus(run) && loading.includes(run.entry.scenario.name) ? this.#early : this.#late).push(index);
     for (const column of lanes.keys()) this.#nextGeneration(column);
   }
 
@@ -102,8 +140,13 @@ class Generations implements Schedule {
   }
 
   next(): number {
-    const position = this.#handedOut++;
-    return position < this.#firstCount ? position : this.#round.next().value;
+    this.#handedOut++;
+    return this.#round.next().value;
+  }
+
+  leads(isLate: boolean): boolean {
+    const isOpen = this.#lanes.some(({ loadsChange, nextRow }) => loadsChange && nextRow < this.#rowCount);
+    return (this.#isLeading &&= isOpen && !isLate && sum(this.#lanes.map(({ runs }) => runs)) < CHANGED.leadRuns);
   }
 
   skip(isAbandoned: (scenario: string) => boolean): number {
@@ -115,23 +158,28 @@ class Generations implements Schedule {
       lane.nextRow = lane.endRow = this.#rowCount;
     }
     this.#handedOut += skipped;
+    this.#end += skipped;
     return skipped;
   }
 
-  advance(hasTimeLimit: boolean): void {
+  advance(hasTimeLimit: boolean, isLate = false): void {
     if (this.#handedOut < this.#end) return;
-    const open = this.#lanes.filter(({ nextRow }) => nextRow < this.#rowCount);
+    const isLeading = this.leads(isLate);
+    const open = this.#lanes.filter((lane) => lane.nextRow < this.#rowCount && (lane.loadsChange || !isLeading));
     // Scenarios without aimed runs go no further than the current generation of those with aimed runs.
     const paceRow = Math.min(...open.map(({ endRow }) => endRow));
-    const wanted = hasTimeLimit && open.length > 1 ? sharesOf(open) : open.map(({ nextRow }) => paceRow - nextRow);
+    let wanted = open.map(({ nextRow }) => paceRow - nextRow);
+    if (this.#change !== undefined && (isLeading || open.length > 1)) wanted = changeSharesOf(open, this.#change);
+    else if (hasTimeLimit && open.length > 1) wanted = sharesOf(open);
     const parts = open.map((lane, i) => {
       const { nextRow: row, endRow } = lane;
       const count = Math.max(0, Math.min(wanted[i]!, endRow - row));
       lane.nextRow += count;
       return { index: this.#indexOf(this.#lanes.indexOf(lane), row), count };
     });
-    this.#round = interleaved(parts, this.#lanes.length);
-    this.#end = this.#lanes.reduce((sum, { nextRow }) => sum + nextRow, this.#firstCount);
+    const first = [...this.#early.splice(0), ...(isLeading ? [] : this.#late.splice(0))];
+    this.#round = interleaved(first, parts, this.#lanes.length);
+    this.#end += first.length + sum(parts.map(({ count }) => count));
   }
 
   learn(index: number, line: RunLine): void {
@@ -139,6 +187,7 @@ class Generations implements Schedule {
     const column = (index - this.#firstCount) % this.#lanes.length;
     const lane = this.#lanes[column]!;
     if (this.#lanes.length > 1) lane.novelty.add(line);
+    lane.runs++;
     lane.events += line.events;
     if (lane.missing === 0) return;
     lane.pairs.add(line);
@@ -182,7 +231,6 @@ class Generations implements Schedule {
  * together.
  */
 function sharesOf(lanes: readonly Lane[]): number[] {
-  const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
   // The number of things seen in exactly one run estimates what the next run will discover (summary/novelty.ts).
   const rates = lanes.map(({ novelty, events }) => (events === 0 ? 0 : Math.max(1, novelty.once) / events));
   const budget = sum(lanes.map(({ events }) => events)) / 2;
@@ -193,11 +241,33 @@ function sharesOf(lanes: readonly Lane[]): number[] {
   });
 }
 
+/** Like `sharesOf`, for `--changed`. A scenario that has used more than its share of all events so far pauses. */
+function changeSharesOf(lanes: readonly Lane[], change: TestedChange): number[] {
+  const weights = change.weightsOf(lanes.map(({ scenario }) => scenario));
+  // The added amounts decide only if no run has executed changed code, as after a change of a constant.
+  const rates = lanes.map(({ loadsChange }, i) => weights[i]! + (loadsChange ? 0.01 : 1e-6));
+  const budget = (1 + CHANGED.growth) * sum(lanes.map(({ events }) => events));
+  return lanes.map(({ runs, events }, i) => {
+    if (events === 0) return CHANGED.firstRoundRuns;
+    const share = CHANGED.equalShare / lanes.length + ((1 - CHANGED.equalShare) * rates[i]!) / sum(rates);
+    return Math.ceil(((share * budget - events) * runs) / events);
+  });
+}
+
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
 /**
- * Yields a round's run indexes with each scenario's part spread evenly, so that a round cut short keeps its
- * proportions.
+ * Yields a round's run indexes: `first`, and then each scenario's part spread evenly, so that a round cut short keeps
+ * its proportions.
  */
-function* interleaved(parts: readonly { index: number; count: number }[], stride: number): Generator<number> {
+function* interleaved(
+  first: readonly number[],
+  parts: readonly { index: number; count: number }[],
+  stride: number,
+): Generator<number> {
+  yield* first;
   const turns = Math.max(...parts.map(({ count }) => count));
   const taken = parts.map(() => 0);
   for (let turn = 0; turn < turns; turn++)

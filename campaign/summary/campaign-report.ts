@@ -1,6 +1,7 @@
 import type { CampaignTotals, ScenarioReport } from "./aggregate.ts";
 import type { ControlFinding } from "../failures/control-findings.ts";
 import type { CorpusReport } from "../corpus/report.ts";
+import type { ChangeCoverage } from "../coverage/changed/change.ts";
 import type { CodeCoverage } from "../coverage/summary.ts";
 import type { FailureKindReport } from "../failures/kinds.ts";
 import type { Unreached } from "./reachability.ts";
@@ -52,6 +53,8 @@ export type CampaignReport = {
   readonly residentMbPeak: number;
   /** The code coverage of the runs. Present only with `--coverage` (docs/campaigns/coverage.md). */
   readonly codeCoverage?: CodeCoverage;
+  /** What the runs have executed of the changed lines. Present only with `--changed`. */
+  readonly changed?: ChangeCoverage;
 };
 
 /**

@@ -73,7 +73,8 @@ export class Executor {
    * Opens a pool with the executor's limits, for a caller that dispatches jobs itself. The caller must close the pool.
    */
   open(runners: Runners, onResult: PoolOptions["onResult"]): Pool {
-    const { runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath, entry, overlay, signal } = this.#options;
+    const { runMsMax, residentMbMax = RESIDENT_MB_MAX, execPath, entry, signal } = this.#options;
+    const overlay = runners.change?.overlay ?? this.#options.overlay;
     const signals = [this.#closing.signal, signal, ...(runners.signals ?? [])];
     const profiles = this.#profiles;
     return new Pool({ ...runners, runMsMax, residentMbMax, execPath, entry, overlay, profiles, signals, onResult });

@@ -14,7 +14,7 @@ const WAITING_MAX = 1_000;
 
 type KilledRun = Task & { readonly killed: Killed };
 
-type Parts = Pick<ConductedOptions, "onEvent" | "measurement" | "elsewhere"> & {
+type Parts = Pick<ConductedOptions, "onEvent" | "measurement" | "change" | "elsewhere"> & {
   readonly executor: Executor;
   /** Returns the reason why no further run may be repeated, or null if repeating is allowed. */
   readonly refusal: () => string | null;
@@ -61,7 +61,7 @@ export class KilledRuns {
   }
 
   async #repeat(run: KilledRun): Promise<void> {
-    const { executor, measurement, refusal, onResult } = this.#parts;
+    const { executor, measurement, change, refusal, onResult } = this.#parts;
     const take = (result: PoolResult, how: string): void => {
       this.waiting.delete(run);
       this.#hasFoundLoop ||= result.type === "done" && hasHung(result.summary);
@@ -70,7 +70,7 @@ export class KilledRuns {
     const refused = refusal();
     if (refused !== null) return take({ ...run.killed, type: "killed", id: run.job.id }, refused);
     const loop = maybeLoops(run.killed) ? "likely" : run === this.#first ? "first" : "possible";
-    const alone = { workers: 1, measurement, loop } as const;
+    const alone = { workers: 1, measurement, change, loop } as const;
     await executor.runRounds(alone, [[run]], (_, result) => take(result, "twice, the second time alone"));
   }
 }

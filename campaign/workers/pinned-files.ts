@@ -46,6 +46,11 @@ export function savedFiles(): string[] {
   return saved.map(([file]) => path.relative(".", file));
 }
 
+/** Returns the snapshotted text of each file of the running campaigns. */
+export function pinnedTexts(): Map<string, string> {
+  return new Map([...open].flatMap(({ texts }) => [...texts]));
+}
+
 /**
  * Returns the environment variables that make a new worker load the snapshotted files. Empty if no file has changed, or
  * if several campaigns are running, since the worker's campaign is then unknown.

@@ -5,6 +5,7 @@
 import { EPISODES_TIME_FACTOR } from "../../run/episodes/episodes.ts";
 import { hasHung } from "../../run/stuck/hangs.ts";
 import { residentBytes } from "../../runtime/processes/spawn.ts";
+import type { Change } from "../coverage/changed/change.ts";
 import type { Measurement } from "../coverage/measurement.ts";
 import { type FromRunner, type Job, scenarioKeyOf, type ToRunner } from "./protocol.ts";
 import { RUN_MS_MAX, RunClock } from "./run-clock.ts";
@@ -52,6 +53,8 @@ export type PoolOptions = RunnerLimits & {
   readonly profiles?: SharedProfiles;
   /** Gets the code coverage of each run. */
   readonly measurement?: Measurement | undefined;
+  /** Gets the probes that the runners execute. */
+  readonly change?: Change | undefined;
   /** Aborting any of these signals closes the pool. */
   readonly signals?: readonly (AbortSignal | undefined)[];
   readonly onResult: (job: Job, result: PoolResult) => void;
@@ -254,6 +257,10 @@ export class Pool {
     }
     if (message.type === "coverage") {
       this.#options.measurement?.add(message.scripts);
+      return;
+    }
+    if (message.type === "probes") {
+      this.#options.change?.add(message.scenario, message.executed);
       return;
     }
     if (message.type === "needs-profile") {

@@ -126,6 +126,8 @@ export type FromRunner =
   | { readonly type: "postponed"; readonly id: number }
   /** The code coverage counts of a run. The run's "done" message follows. */
   | { readonly type: "coverage"; readonly scripts: readonly ScriptCounts[] }
+  /** The probes of `--changed` that a run of `scenario` has executed, or with null, the loading of modules. */
+  | { readonly type: "probes"; readonly scenario: string | null; readonly executed: readonly number[] }
   | {
       readonly type: "done";
       readonly id: number;

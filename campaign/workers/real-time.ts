@@ -25,6 +25,7 @@ export function realTimeChoice(choice: RunChoice, selected: readonly Cataloged[]
   demandSimulated(real, {
     "A count of seeds, as in --seeds N or mutate,": choice.seeds?.kind === "counted",
     "--watch": choice.lastFailures,
+    "--changed": choice.change,
     "--plan": choice.plan,
     "--nemesis": choice.kinds,
     "--strategy": choice.strategy,

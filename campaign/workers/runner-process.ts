@@ -20,8 +20,9 @@ export type Use = "seeds" | "repeats" | "any";
 /**
  * An overlay is a `folder` of patched files that a worker loads instead of the real ones (runtime/loader/overlay.mjs).
  * `changesSeedbed` is true if it patches Seedbed itself, so that the worker cannot load Seedbed from its bundle.
+ * `bundle` is the URL of a patched copy of that bundle.
  */
-export type Overlay = { readonly folder: string; readonly changesSeedbed: boolean };
+export type Overlay = { readonly folder: string; readonly changesSeedbed: boolean; readonly bundle?: string };
 
 /** The fields of PoolOptions that determine how a worker process is started, and whether it can be reused. */
 type RunnerKind = Pick<RunnerLimits, "loop"> & {
@@ -157,7 +158,7 @@ function keep(child: ChildProcess): void {
 function spawn({ execPath, entry, overlay, measurement, loop, isLongLived = false }: RunnerKind): ChildProcess {
   const own = measurement === undefined ? "../runner" : "../coverage/runner";
   const pinned = overlay === undefined ? pinnedEnvironment() : { [OVERLAY_VARIABLE]: overlay.folder };
-  const bundle = overlay?.changesSeedbed ? null : bundleUrl;
+  const bundle = overlay?.changesSeedbed ? null : (overlay?.bundle ?? bundleUrl);
   const child = spawnRunner({
     entry: entry ?? new URL(`${own}.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
     heapMbMax: loop === undefined ? HEAP_MB_MAX : LOOP_MB,

@@ -130,6 +130,7 @@ export async function campaignWithShrinking(
       running,
       realTime: { isIsolated: args.isolation, prepared, onProgress: (text) => phases.show(done + text) },
       coverage: coverageOf(args),
+      changed: args.changed,
       shrinking: shrinking && { ...shrinking, earlier: round?.earlier },
       reportFiles: REPORT_FILES,
       signal: round?.signal ?? interrupt.signal,

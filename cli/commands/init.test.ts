@@ -51,6 +51,8 @@ test("the workflow installs what is locked, is bounded in time, may only read, a
     "--baseline register.baseline.json",
     // biome-ignore lint/suspicious/noTemplateCurlyInString: The shell expands it.
     '--seeds unlimited --time-limit "${NIGHT_LIMIT:-5m}"',
+    "fetch-depth: 0",
+    '$(git cat-file -e "$SINCE" 2>/dev/null && echo --changed "$SINCE")',
     "schedule: ",
     "contents: read",
     "corpus/register.jsonl",

@@ -48,6 +48,15 @@ export const VALIDATE: Flag<string | false | undefined> = {
   parse: (value, name) => (value === false ? false : oneValue(value, name)),
 };
 
+/** Without a value, the flag is an empty string. */
+export const CHANGED: TextFlag = {
+  options: {
+    type: "string",
+    describe: "test the lines that differ from this git commit (default: uncommitted changes)",
+  },
+  parse: (value, name) => (value === false ? undefined : value === "" ? value : oneValue(value, name)),
+};
+
 export const OUTPUT: Readonly<Record<"json" | "quiet" | "verbose", Flag<boolean>>> = {
   json: JSON_OUTPUT,
   quiet: QUIET,

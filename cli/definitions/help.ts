@@ -14,7 +14,7 @@ export type Help = {
 
 const CAMPAIGN_GROUPS = {
   "Common options": "seeds base time-limit bail set plan out verbose",
-  "Which runs": "seed grep all corpus-runs last-failed shard resume",
+  "Which runs": "seed grep all corpus-runs last-failed changed shard resume",
   Faults: "nemesis strategy",
   "When to stop": "max-failures until run-timeout",
   Checks: "monitors design-rules validate verify-determinism coverage coverage-files",

@@ -1,7 +1,7 @@
 /**
  * Formats a campaign for GitHub Actions: annotations on the commit, and the job summary.
  *
- * GitHub keeps the first 10 errors and the first 10 warnings of a step, and 4096 characters of each; it silently drops
+ * GitHub keeps the first 10 errors, 10 warnings and 10 notices of a step, and 4096 characters of each; it silently drops
  * the rest. It drops a summary above 1 MiB entirely. An annotation therefore represents a kind of failure rather than a
  * run, and the last annotation says how many more there are.
  */
@@ -9,6 +9,7 @@ import type { CampaignReport } from "../../campaign/summary/campaign-report.ts";
 import type { ScenarioPlace } from "../../campaign/scenario-place.ts";
 import { controlText } from "../../campaign/failures/control-findings.ts";
 import { printable } from "../../runtime/text/printable.ts";
+import { changedLines } from "./code-coverage.ts";
 import { corpusConcerns, corpusLine } from "./corpus.ts";
 import { costLines, costTable, limitText } from "./costs.ts";
 import { baselineLines, failureKinds, remarksOf, shareText } from "./kinds.ts";
@@ -24,6 +25,8 @@ export type GithubTextOptions = {
   readonly command: (words: string) => string;
   /** Returns the file and line at which a scenario is defined in the repository, or null for a built-in scenario. */
   readonly placeOf: (scenario: string) => ScenarioPlace | null;
+  /** Converts a path that is relative to the working directory to one that is relative to the repository's root. */
+  readonly pathOf: (file: string) => string;
   /** Returns the full text of the shrunk failure for a repro, or null if it is not available. */
   readonly smallestOf: (repro: string | null) => readonly string[] | null;
   readonly replayCommand: (repro: string | null, scenario: string, seed: string) => string;
@@ -52,7 +55,30 @@ type Finding = {
  */
 export function githubAnnotations(report: CampaignReport, options: GithubTextOptions): string[] {
   const warnings = concernsOf(report, options).map((text) => finding("seedbed", text));
-  return [...annotations("error", errorsOf(report, options)), ...annotations("warning", warnings)];
+  return [
+    ...annotations("error", errorsOf(report, options)),
+    ...annotations("warning", warnings),
+    ...annotations("notice", unexecutedOf(report, options)),
+  ];
+}
+
+/** Returns the changed lines that no run executed, and then those with a branch that none took. */
+function unexecutedOf({ changed }: CampaignReport, { pathOf }: GithubTextOptions): Finding[] {
+  const at = (file: string, line: number, text: string): Finding => ({
+    ...finding("seedbed: untested change", text),
+    place: { file: pathOf(file), line },
+  });
+  const { files = [] } = changed ?? {};
+  return [
+    ...files.flatMap(({ file, uncoveredLines }) =>
+      uncoveredLines.map(([first, last]) =>
+        at(file, first, `No run executed ${first === last ? "this line" : `lines ${first} to ${last}`}.`),
+      ),
+    ),
+    ...files.flatMap(({ file, partialLines }) =>
+      partialLines.map((line) => at(file, line, "This line has a branch that no run took.")),
+    ),
+  ];
 }
 
 function errorsOf(report: CampaignReport, options: GithubTextOptions): Finding[] {
@@ -91,6 +117,7 @@ export function githubSummary(report: CampaignReport, options: GithubTextOptions
     ...[...corpusLine(report), ...baselineLines(report), ...costLines(report), ...concernsOf(report, options)].map(
       (text) => `- ${plainMarkdown(text.trim())}`,
     ),
+    ...(report.changed === undefined ? [] : [fenced(changedLines(report.changed, false))]),
     ...costRows(report),
   ];
   const findings = errorsOf(report, options).map(
@@ -176,7 +203,7 @@ function finding(title: string, text: string): Finding {
   return { title, lines: [text], place: null };
 }
 
-function annotations(level: "error" | "warning", findings: readonly Finding[]): string[] {
+function annotations(level: "error" | "warning" | "notice", findings: readonly Finding[]): string[] {
   if (findings.length <= ANNOTATIONS_MAX) return findings.map((found) => annotation(level, found));
   const shown = findings.slice(0, ANNOTATIONS_MAX - 1);
   const more = finding("seedbed", `${findings.length - shown.length} more are listed in the job summary`);

@@ -12,7 +12,7 @@ import type { MissCode } from "../../nemesis/index.ts";
 import { isServerKind } from "../../nemesis/kinds/servers.ts";
 import { limitWarnings } from "../../run/production-limits.ts";
 import { accountLines } from "./account.ts";
-import { codeCoverageLines } from "./code-coverage.ts";
+import { changedLines, codeCoverageLines } from "./code-coverage.ts";
 import { corpusLine, decayLines, entryConcerns } from "./corpus.ts";
 import { placeIn } from "../../checkers/design-rule.ts";
 import { costLines } from "./costs.ts";
@@ -73,6 +73,7 @@ export function formatSummary(report: CampaignReport, style: ChalkInstance, opti
     ...(report.verdict === "failed" ? [] : [...faultsLine(scenarios), ...checkedLine(report, options)]),
     ...(report.verdict === "held" ? uncalledLine(scenarios, isVerbose) : []),
     ...codeCoverageLines(report.codeCoverage, isVerbose),
+    ...changedLines(report.changed, isVerbose),
     ...together([...(hasCorpus ? corpusLine(report) : []), ...entryConcerns(report, options.command)]),
     ...decayLines(report, options.command),
     ...together(knownLines(report)),

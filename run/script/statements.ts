@@ -12,6 +12,7 @@ import { INSIGNIFICANT, tokensOf } from "../../runtime/user-code/imports-lexer.t
  * each bracket that is still open.
  */
 type Statement = { readonly words: string[]; readonly closers: string[] };
+import { withoutProbes } from "../../runtime/loader/probes.mjs";
 
 const LENGTH_MAX = 100;
 const WORD = /^[\p{L}\d_$"'`]/u;
@@ -31,7 +32,7 @@ export function statementAt({ file, line, column }: Frame): string {
     return "";
   }
   const offset = source.split("\n", Number(line) - 1).reduce((sum, each) => sum + each.length + 1, Number(column) - 1);
-  const texts = statementsUpTo(source, offset).map(({ words }) =>
+  const texts = statementsUpTo(withoutProbes(source), withoutProbes(source.slice(0, offset)).length).map(({ words }) =>
     words
       .filter(Boolean)
       .reduce((text, word) => text + (/\w\0[\w"`{]|[,:=]\0|=>\0|\0!?=/.test(`${text}\0${word}`) ? " " : "") + word, ""),

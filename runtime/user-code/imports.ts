@@ -34,7 +34,8 @@ const WRITTEN_AS: { readonly [extension: string]: readonly string[] } = {
   ".cjs": [".cts"],
 };
 
-export function importsOf(file: string): ImportClosure {
+/** `isFollowed` can exclude imported files, together with their own imports. */
+export function importsOf(file: string, isFollowed: (file: string) => boolean = () => true): ImportClosure {
   const files = new Set<string>();
   const packages = new Map<string, string>();
   const unknown = new Set<string>();
@@ -45,7 +46,7 @@ export function importsOf(file: string): ImportClosure {
     for (const specifier of specifiersIn(next)) {
       const found = follow(specifier, next);
       if (found === null) unknown.add(specifier);
-      else if (found.kind === "files") waiting.push(...[...found.files].reverse());
+      else if (found.kind === "files") waiting.push(...found.files.filter(isFollowed).reverse());
       else if (found.kind === "package") packages.set(found.name, found.manifest);
     }
   }

@@ -86,6 +86,7 @@ export type FeatureName =
   | "kv"
   | "busiest"
   | "coverage"
+  | "changed"
   | "entries"
   | "library"
   | "blink"
@@ -255,6 +256,15 @@ export const FEATURES: { readonly [name in FeatureName]: Feature } = {
       "seedbed campaign lesson-stale-read --seed 1 --workers 1 --coverage --json; true",
     );
     expect(builtIn).toMatch(/"file": ".*seedbed\/dist\/systems\/lessons\//);
+  },
+  changed: async (project) => {
+    const own = project.at("changed");
+    own.write(PROJECT);
+    const campaign = "git init -q && seedbed campaign measured.scenario.mjs --seeds 1..2 --workers 1 --changed";
+    const output = await own.expect(campaign);
+    expect(output).toContain(`src/shared.ts: ${markedGaps("src/shared.ts").never}\n`);
+    expect(output).toContain(`src/late.mjs: ${markedGaps("src/late.mjs").never.join(" ")}\n`);
+    expect(output).toContain("loaded by no scenario: src/orphan.ts");
   },
   entries: async (project) => {
     // Vitest 3 cannot be imported outside of a test run.

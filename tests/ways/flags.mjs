@@ -43,6 +43,7 @@ export const CROSSED = {
 export const NOT_CROSSED = {
   "changes only the output": ["out", "reporter", "dashboard", "json", "quiet"],
   "chooses only among built-in scenarios": ["all"],
+  "needs a git repository": ["changed"],
   "needs a service or real processes": ["episodes", "exhaustive", "isolation"],
 };
 

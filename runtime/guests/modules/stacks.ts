@@ -98,15 +98,17 @@ function withSourcePlace(stack: string, site: NodeJS.CallSite, boot: Frames | un
   const found = mapOf(source);
   const inCode = source.columnAt(line, column);
   const entry = found?.map.findEntry(line - 1, inCode - 1);
+  // Frames are replaced from the top down. The NUL, which is removed later, keeps a replaced frame from matching again.
+  const movedTo = (shown: string, toLine: number, toColumn: number): string =>
+    stack.replace(`${name}:${line}:${column}`, () => `${shown}:\0${toLine}:${source.writtenColumn(toLine, toColumn)}`);
   if (entry === undefined || !("originalSource" in entry) || entry.originalSource === undefined)
-    return inCode === column ? stack : stack.replace(`${name}:1:${column}`, () => `${name}:\u00001:${inCode}`);
+    return movedTo(name, line, inCode);
   const { originalSource, originalLine, originalColumn } = entry;
   const file = originalSource.startsWith("file:")
     ? fileURLToPath(originalSource)
     : path.resolve(found!.folder, originalSource);
   const shown = (file === source.file ? name : project.guestPath(file)) ?? name;
-  // Frames are replaced from the top down. The NUL, which is removed later, keeps a replaced frame from matching again.
-  return stack.replace(`${name}:${line}:${column}`, () => `${shown}:\0${originalLine + 1}:${originalColumn + 1}`);
+  return movedTo(shown, originalLine + 1, originalColumn + 1);
 }
 
 function mapOf(source: Source): Parsed {

@@ -1,13 +1,13 @@
 /**
  * Exports a git revision into the user's cache directory, without modifying the checkout, its index or its repository.
  */
-import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { quoted } from "../../command/errors.ts";
 import { PackageError } from "../../packages/packages.ts";
+import { readGit } from "../../sources/git.ts";
 
 /**
  * Thrown when an old version cannot be run. Like a missing package, it is a problem of the project and not of one seed.
@@ -19,13 +19,6 @@ export type Exported = { readonly repository: string; readonly commit: string; r
 
 /** Time after which an unused export of a git revision is deleted, when the next export is created. */
 const UNUSED_MS_MAX = 14 * 86_400_000;
-/** Git settings that turn off the features which would write to the repository or run its hooks and programs. */
-const SETTINGS = [
-  "core.splitIndex=false",
-  "core.sparseCheckout=false",
-  "core.fsmonitor=",
-  `core.hooksPath=${os.devNull}`,
-];
 
 /**
  * Exports a revision of the git repository that contains the directory `within`, or reuses an earlier export. Throws
@@ -103,14 +96,8 @@ function write({ repository, commit, folder }: Exported): void {
 }
 
 function git(cwd: string, words: readonly string[], failure: string, variables: NodeJS.ProcessEnv = {}): string {
-  // Drop these variables, because inside a git hook they would point git at the hook's repository.
-  const { GIT_DIR: _directory, GIT_WORK_TREE: _tree, GIT_INDEX_FILE: _index, ...env } = process.env;
-  const all = [...SETTINGS.flatMap((setting) => ["-c", setting]), ...words];
-  try {
-    return execFileSync("git", all, { cwd, env: { ...env, ...variables }, encoding: "utf8", stdio: "pipe" }).trimEnd();
-  } catch (error) {
-    const { code, stderr } = error as { code?: string; stderr?: string };
-    const why = code === "ENOENT" ? "git is not installed" : stderr?.trim().split("\n")[0];
-    throw new VersionError(`${failure}${why ? ` (${why})` : ""}.`);
-  }
+  const fail = (reason: string): never => {
+    throw new VersionError(`${failure}${reason}.`);
+  };
+  return readGit(cwd, words, fail, variables);
 }

@@ -1,0 +1,6 @@
+export function probeCall(number: number): string;
+export function asInsertion(code: string): string;
+export function withoutProbes(text: string): string;
+export function originalColumn(text: string, line: number, column: number): number;
+export function installProbes(): void;
+export function takeExecutedProbes(): number[] | undefined;
