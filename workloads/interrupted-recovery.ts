@@ -13,10 +13,7 @@ export function interruptedRecovery(definition: Definition<never>, { medium, ful
   const quiet = { hasUnreliableNetwork: [false], hasBulk: [false], hasNoise: [false], hasLostReplies: [false] };
   return {
     settings: { hasInterruptedRecovery: { kind: "boolean", truePerMillion: 250_000, inOlderRepros: false, about } },
-    // The node must miss many writes, or it needs no snapshot.
-    goals: [
-      { settings, prefers: { ...quiet, runSize: [full], healing: ["all"] }, fromRuns: [9] },
-      { settings, prefers: { ...quiet, runSize: [medium] }, fromRuns: [16] },
-    ],
+    // In a small run, the node misses too few writes to need a snapshot.
+    goals: [{ settings, prefers: { ...quiet, runSize: [medium, full] }, fromRuns: [9, 16] }],
   };
 }

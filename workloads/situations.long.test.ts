@@ -1,7 +1,8 @@
-/** The first runs of a campaign reach a torn append and a reader that is cut off, and find the bugs that need them. */
+/** Ready workloads reach a torn append, a reader that is cut off, and an interrupted recovery. */
 import { expect, test } from "vitest";
 import { learnTiming, run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
+import { createKvClient, kvServer } from "../systems/kv/index.ts";
 import { counter, keyValue, set, transactions, workload } from "./index.ts";
 import { leaderCache, logStore } from "./stores.fixture.ts";
 
@@ -65,4 +66,24 @@ test.each([
 test("a single server has no reader that is cut off, and a test without power losses no torn write", () => {
   const { settings } = keyValue({ ...layout, servers: 1, faults: { except: ["kill"] } });
   expect(Object.keys(settings).filter((name) => /CutOff|Torn/.test(name))).toEqual([]);
+});
+
+test("a recovery is interrupted at the messages that only a failover has, after the outage has ended", async () => {
+  const members = ["n1", "n2", "n3"];
+  const store = { members, raftPort: 7000, clientPort: 7001, raft: { transport: "datagrams" } };
+  const participant = (host) => {
+    const client = createKvClient(host, store);
+    const read = async (key) => (await client.invoke({ f: "get", key })).value;
+    return { read, write: (key, value) => client.invoke({ f: "put", key, value }) };
+  };
+  const scenario = keyValue({ server: kvServer(store), servers: 3, participant, durable: members });
+  const settings = { hasInterruptedRecovery: true, storm: "restarts", hasFaults: true, runSize: 40 };
+  const { plan } = resolveInput(await learnTiming(scenario), { seed: "a/9", settings });
+  const faults = plan.faults.filter(({ layer }) => layer === "restarts");
+  const outages = faults.filter(({ when }) => when === undefined);
+  const triggers = faults.flatMap(({ when }) => when ?? []);
+  expect(outages).toHaveLength(1);
+  expect(triggers.map(({ name }) => name)).toContain("vote");
+  expect(triggers.map(({ name }) => name)).not.toContain("heartbeat");
+  expect(new Set(triggers.map(({ afterUs }) => afterUs))).toEqual(new Set([outages[0].atUs + outages[0].forUs]));
 });

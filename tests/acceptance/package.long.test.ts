@@ -200,6 +200,11 @@ test("a document erases an item, and undoes a register's first write", () => FEA
 
 test("the README's store holds on an unreliable network", () => FEATURES.unreliableNetwork(project));
 
+test("the short tests of the core systems hold, and check their invariants", async () => {
+  const output = await project.expect("seedbed campaign kv-basic crdt-basic membership-basic --seeds 2 --base demo");
+  expect(output).toMatch(/checked: .*agree/);
+});
+
 test("examples/settings fails with a race between processes, and its fix holds", () => FEATURES.machines(project));
 
 test("a pool that forgets the task of a killed child fails, and the kill is explained", () =>

@@ -1,8 +1,6 @@
 /** Draws the storms in which hosts crash repeatedly, at trigger points from their profile or soon after them. */
 import type { Random } from "../../../sim/random.ts";
-import { BUSIEST } from "../../execute/busiest.ts";
 import { interrupt } from "../chains.ts";
-import { MINORITY_LAYER } from "../fitted/late.ts";
 import { profileOf } from "../fitted/hosts.ts";
 import { CLIENTS } from "../fitted/profile.ts";
 import type { Fault, When } from "../../plan.ts";
@@ -135,8 +133,8 @@ export const restarts: Layer = (random, stage) => {
 };
 
 /**
- * Draws a long outage of one node, and crashes at the points that only a recovery reaches, such as the messages of an
- * election or a transfer. The rest of the run is calm, because a later failover would repair a recovery that is stuck.
+ * Draws a long outage of one node, and crashes at the points that only a recovery reaches, such as the messages of a
+ * transfer. The rest of the run is calm, because a later failover would repair a recovery that is stuck.
  * Returns no faults if the profile has no such points.
  */
 export const interruptedRecovery: Layer = (random, stage) => {
@@ -150,24 +148,21 @@ export const interruptedRecovery: Layer = (random, stage) => {
   const mayCut = hostsFor(stage, "partition", nodes).length === nodes.length;
   // Most outages end late, because further writes can start a transfer again, and so repair it.
   const away = partOf(random, throughout(stage), random.pick([40, 95, 95]), 100);
-  const atPoint = ({ on, name }: Point, when: Pick<When, "afterUs" | "count" | "target">, forUs: number): Fault => ({
-    kind: random.pick(victims.kinds),
-    hosts: ["trigger"],
-    when: { on, name, ...when, ...(on !== "disk" && on !== "message" && { delayUs: 0 }) },
-    forUs,
-  });
-  if (mayCut && stage.keepsMinorityDown && random.chance(HALF)) {
-    // The leader is cut off with a write in progress, and a node is lost for good in the middle of the failover.
-    const when = { on: "disk", name: "sync", target: BUSIEST, count: 1, afterUs: away.atUs } as const;
-    const lost = atPoint(points[0]!, { afterUs: away.atUs, count: 1 }, 2 * throughout(stage).forUs);
-    return [interrupt("partition", BUSIEST, { when, forUs: away.forUs }), { ...lost, layer: MINORITY_LAYER }];
-  }
   const host = random.pick(nodes);
   // Without a target, the crashes also hit the peers that help the node to catch up.
   const after = { afterUs: away.atUs + away.forUs, ...(random.chance(2 * THIRD) && { target: host }) };
-  const crashes = points.map((point) =>
-    atPoint(point, { ...after, count: random.between(1, 3) }, random.logarithmic(DOWN_US.min, DOWN_US.max)),
-  );
+  const crashes = points.map(({ on, name }): Fault => {
+    // Only disk and message triggers may interrupt an event.
+    const when = {
+      on,
+      name,
+      ...after,
+      count: random.between(1, 3),
+      ...(on !== "disk" && on !== "message" && { delayUs: 0 }),
+    };
+    const forUs = random.logarithmic(DOWN_US.min, DOWN_US.max);
+    return { kind: random.pick(victims.kinds), hosts: ["trigger"], when, forUs };
+  });
   return [
     interrupt(random.pick([...victims.kinds, ...(mayCut ? ["partition" as const] : [])]), host, away),
     ...crashes,

@@ -84,13 +84,13 @@ export const isReplacedByStorm = ({ kind }: Fault): boolean => REPLACED.includes
 
 /**
  * Wraps the draw function of a storm component. The wrapper gives it a `StormStage`, and labels its faults with the
- * name `layer`, unless they have a label. Components that use the same random stream get the same `timeScaleUs`.
+ * name `layer`. Components that use the same random stream get the same `timeScaleUs`.
  */
 export function drawLayer(layer: string, draw: Layer): Draw {
   return (random, stage) =>
     draw(random.fork(layer), stormStageOf(random.fork("beat"), stage)).map((fault) => ({
       ...fault,
-      layer: fault.layer ?? layer,
+      layer,
     }));
 }
 
