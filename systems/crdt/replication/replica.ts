@@ -287,6 +287,9 @@ export class Replica<S, O> {
     // Count the report as a confirmation only if this replica has all updates of its earlier boots that the peer has.
     // The peer must also know the same boots as this replica, or it might still accept updates from earlier ones.
     if (!report.boots.equals(this.#peers.boots()) || !succession.covers(this.seen, report.seen)) return;
+    // A takeover is sent as a delta, without the updates that justify it. If the peer lacked those and this disk were
+    // then lost, the peers could hold states that together overspend, and refuse each other forever.
+    if (!succession.covers(report.seen, this.seen)) return;
     succession.confirm(peer, WHOLE);
     this.#inherit();
   }

@@ -1,5 +1,5 @@
 /** A restarted replica gets the unspent rights of its earlier boots, and never those that they have spent. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { withNodeEngine } from "../../../runtime/engine/engine.ts";
 import { Control } from "../../../sim/control.ts";
 import type { Host } from "../../../sim/host.ts";
@@ -9,6 +9,7 @@ import { makeFolder, replaceFile } from "../../kit/files.ts";
 import { Journal } from "../../kit/journal.ts";
 import * as crdt from "../index.ts";
 import { NAMES, type OpenStage, runFor, simulate } from "./cluster.fixture.ts";
+import { Deltas } from "./deltas.ts";
 import { encodeRecord, JOURNAL } from "./record.ts";
 
 const openStage: OpenStage = (seed, use) =>
@@ -167,6 +168,26 @@ describe.each(Object.entries(MODES))("a bounded counter (%s)", (_name, mode) => 
     },
   );
 });
+
+it("converges if a boot loses its disk before the peers have the updates that it would take over", () =>
+  withCluster({ mode: MODES.deltas }, async ({ call, restart, values, cut, cluster }) => {
+    // The peers get unequal parts of the first boot's updates, and only its own disk has the last one.
+    await call("n1", add(5));
+    for (const name of ["n1", "n3"]) cut("n2", name, true);
+    await call("n1", spend(3));
+    cut("n1", "n3", true);
+    await call("n1", add(3));
+    // While the digests are lost, no peer asks for the state that has those updates.
+    const lostDigests = vi.spyOn(Deltas.prototype, "sendSummary").mockImplementation(() => {});
+    await restart("n1");
+    for (const name of ["n2", "n3"]) cut("n1", name, false);
+    await runFor(cluster, 500_000);
+    await restart("n1", []);
+    lostDigests.mockRestore();
+    cut("n2", "n3", false);
+    await runFor(cluster, 2_000_000);
+    expect(values()).toEqual([2, 2, 2]);
+  }));
 
 it("finds the rights in records, tables and movable lists", () => {
   const items = crdt.movableList(crdt.boundedCounter);
