@@ -3,7 +3,9 @@ import { counterSpec, extremumSpec } from "../../checkers/crdt/counters.ts";
 import { keyedSpec } from "../../checkers/crdt/keyed.ts";
 import { COUNTER_KINDS, KEYED_COUNTER_KINDS } from "../../systems/crdt-store/counters.ts";
 import { type CrdtType, crdtScenario } from "./base.ts";
+import type { Goal } from "../../run/goals/goal.ts";
 import type { Scenario } from "../../run/scenario.ts";
+import type { Combination } from "../../run/settings.ts";
 import { listed } from "./index.ts";
 import { restartGoal } from "./restarts.ts";
 
@@ -36,8 +38,8 @@ const SETTINGS = {
 } as const;
 
 /**
- * Returns the calls on bounded counters with these keys, or on a single one. If all replicas are healed, each must take
- * over the rights of its earlier boots, without which its store refuses "reclaim".
+ * Returns the calls on bounded counters with these keys, or on a single one. If all replicas are healed, each must
+ * accept "reclaim", an increment that a store refuses until it has taken over the rights of its earlier boots.
  */
 function bounded(keys: readonly string[]): Pick<CrdtType<typeof SETTINGS>, "call" | "always"> {
   const keyOf = (serial: number): { key?: string } => (keys.length === 0 ? {} : { key: keys[serial % keys.length]! });
@@ -50,22 +52,16 @@ function bounded(keys: readonly string[]): Pick<CrdtType<typeof SETTINGS>, "call
   };
 }
 
+const takeover = (what: string, settings: Combination): Goal => restartGoal(what, settings, "inheritances");
+
 export const crdtCounters: Scenario = crdtScenario({
   ...listed("crdt-counters"),
   settings: SETTINGS,
   goals: [
     // With one peer, its confirmation can arrive before its state.
-    restartGoal(
-      "a takeover of rights, with deltas",
-      { type: ["bounded-counter"], mode: ["deltas"], nodes: [2] },
-      "inheritances",
-    ),
-    restartGoal("a takeover of rights, by key", { type: ["keyed-bounded-counters"] }, "inheritances"),
-    restartGoal(
-      "a takeover of rights, with operations",
-      { type: ["bounded-counter"], mode: ["operations"] },
-      "inheritances",
-    ),
+    takeover("a takeover of rights, with deltas", { type: ["bounded-counter"], mode: ["deltas"], nodes: [2] }),
+    takeover("a takeover of rights, by key", { type: ["keyed-bounded-counters"] }),
+    takeover("a takeover of rights, with operations", { type: ["bounded-counter"], mode: ["operations"] }),
   ],
   // After a restart, updates of a bounded counter wait for the peers' confirmations, for up to 60 rounds. A replica
   // looks for rights that were transferred to an earlier boot only when its number of rounds has doubled.

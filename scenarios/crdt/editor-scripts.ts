@@ -49,11 +49,7 @@ export function writeTogether({ own, peer, exchange }: Pair, { random }: Target)
 
 /** Checks that of two users who move a new card concurrently, the one who has moved it more often wins. */
 export function moveTogether({ own, peer, exchange }: Pair): void {
-  const ids = update(own, "push three cards", null, ({ cards }) => [
-    cards.push(),
-    cards.push(),
-    cards.push(),
-  ]) as string[];
+  const ids = update(own, "push three cards", null, ({ cards }) => [0, 1, 2].map(() => cards.push())) as string[];
   exchange();
   const last = own.value.cards.length - 1;
   const move = (user: CheckedDocument, position: number): unknown =>

@@ -40,12 +40,7 @@ export const repeatedRestarts: CrdtExtension = {
   ],
 };
 
-/** Returns the goal that a replica with these settings is in one of those phases, which `reachedBy` shows. */
+/** Returns a goal whose run has these settings and repeated restarts. `reachedBy` counts the wanted refusal or wait. */
 export function restartGoal(what: string, settings: Combination, reachedBy: string): Goal {
-  return {
-    what,
-    settings: { ...settings, restartsRepeatedly: [true] },
-    reachedBy,
-    sharesRun: true,
-  };
+  return { what, settings: { ...settings, restartsRepeatedly: [true] }, reachedBy, sharesRun: true };
 }

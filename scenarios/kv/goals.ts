@@ -11,8 +11,9 @@ export const briefRuns: KvExtension = {
 };
 
 /**
- * Returns a goal that gets a short run with faults, on three nodes unless its features need more. The run also has those
- * of `others` that the scenario knows, so that few runs reach many mechanisms. `event` is a mark or a count.
+ * Returns a goal that gets a short run with faults, on three nodes unless its features need more. The run also has each
+ * setting of `others` that the scenario can draw, so that few runs reach many mechanisms. The goal is reached by a run
+ * with `settings` in which the mark or count `event` occurs.
  */
 export function briefGoal(what: string, event: string, settings: Combination, others: Combination = {}): Goal {
   const isChanging = (settings["changesReplicas"] ?? settings["hasMembershipChanges"])?.[0] === true;

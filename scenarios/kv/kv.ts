@@ -59,7 +59,7 @@ const EXTENSIONS: readonly KvExtension[] = [
   drills,
   growingTimeouts,
   briefRuns,
-  // A last loss suits any run, so these goals join the runs of those above.
+  // A crash at the end of the chaos phase suits any run, so these goals share the runs of the goals above.
   { goals: CRASHES.map((settings) => ({ settings, sharesRun: true, fromRuns: [2], addedFromSeeds: 8 })) },
 ];
 

@@ -36,6 +36,7 @@ export type State = {
 export type Command =
   | { readonly founder: string; readonly generation: number; readonly padding?: string }
   | { readonly id: Id };
+/** The limits on a client's records, on what a stored result may be, on a command's size, and on concurrent calls. */
 type Limit = "records" | "results" | "bytes" | "calls";
 export type Counter = Replica<State, Command, unknown>;
 
@@ -55,6 +56,7 @@ const RESULTS: readonly { readonly of: (count: number) => Outcome; readonly isSt
   { of: (count) => ({ error: Object.assign(new RangeError("On purpose.", { cause: count }), { count }) }) },
   { of: (count) => ({ error: Object.assign(new Error("On purpose."), { name: "Custom", code: count }) }) },
   { of: (count) => ({ result: Float64Array.of(count) }), isStored: false },
+  // A few of these results take a backup of crowd.ts over the limit on the total length of stored results.
   { of: (count) => ({ result: String(count).padEnd(LENGTH_KEPT.value / 210) }) },
   { of: (count) => ({ result: String(count).padEnd(1_048_577) }), isStored: false },
   { of: (count) => ({ result: JSON.parse(`${"[".repeat(102)}${count}${"]".repeat(102)}`) }), isStored: false },

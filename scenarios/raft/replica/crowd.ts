@@ -34,6 +34,7 @@ export function clientsMax(): number {
 
 /** Returns a set of synthetic clients that is just below one of the two limits at which old records expire. */
 export function crowdNear(limit: Crowd["limit"]): Crowd {
+  // Results are dropped above `SLACK`, or 100/88.9, times `LENGTH_KEPT`.
   if (limit === "results") return { limit, clients: 100, keptFrom: 70, result: " ".repeat(LENGTH_KEPT.value / 89) };
   return { limit, clients: clientsMax() - 1, keptFrom: clientsMax() - COUNT_KEPT.value + RUN_COMMANDS, result: "" };
 }

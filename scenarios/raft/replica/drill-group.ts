@@ -29,6 +29,7 @@ type Process = {
   readonly result: Counter | raft.ReplicaError;
   readonly kill: () => Promise<void>;
 };
+/** The options with which the drill wants a member to run. A new object restarts the member. */
 type Order = { readonly options: Options; isFirst: boolean };
 type Member = {
   order: Order | null;
@@ -40,6 +41,11 @@ type Member = {
 
 export const PROPERTY = "replica-drills";
 const POLL_US = 25_000;
+
+/** Returns the code of a ReplicaError, and throws any other error. */
+export function codeOf(error: raft.ReplicaError): raft.ReplicaErrorCode {
+  return ignoreReplicaError(error) ?? error.code;
+}
 
 export class DrillGroup {
   readonly names: readonly string[];
@@ -78,13 +84,9 @@ export class DrillGroup {
     const { order } = member;
     if (order !== null && member.process === null) {
       const nested = stoppableHost(host, { incarnation: ++member.starts, isClusterFirst: order.isFirst });
-      const starting: Promise<Counter> = raft.startReplica(
-        hiddenHosts(nested.host, folder)(order.isFirst),
-        order.options,
-      );
-      const result = await orExit(host, () =>
-        starting.catch((error: raft.ReplicaError) => ignoreReplicaError(error) ?? error),
-      );
+      const hidden = hiddenHosts(nested.host, folder)(order.isFirst);
+      const starting: Promise<Counter> = raft.startReplica(hidden, order.options);
+      const result = await orExit(host, () => starting.catch((error) => ignoreReplicaError(error) ?? error));
       order.isFirst = false;
       member.process = { order, boot: host.boot.incarnation, result, kill: nested.end };
     }
@@ -152,7 +154,7 @@ export class DrillGroup {
   /** Makes a call at one of these members, and resolves with its result, or with the code of its error. */
   call<T>(names: readonly string[], call: (counter: Counter) => Promise<T>): Promise<T | raft.ReplicaErrorCode> {
     return this.on(this.host.random.pick(names), async (_, counter) =>
-      counter === null ? "unavailable" : call(counter).catch((error) => ignoreReplicaError(error) ?? error.code),
+      counter === null ? "unavailable" : call(counter).catch(codeOf),
     );
   }
 

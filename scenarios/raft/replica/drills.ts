@@ -10,9 +10,8 @@ import { segmentOf } from "../../../systems/raft/recovery.ts";
 import type { Request } from "../../../systems/raft/replica/decision.ts";
 import { recordFounders } from "../../../systems/raft/replica/founders.ts";
 import { HEADER_BYTES } from "../../../systems/raft/snapshot-file.ts";
-import { type Counter, type DrillGroup, type Files, PROPERTY, type Start, type State } from "./drill-group.ts";
+import { type Counter, codeOf, type DrillGroup, type Files, PROPERTY, type Start, type State } from "./drill-group.ts";
 import { expectEqual } from "./history.ts";
-import { ignoreReplicaError } from "./ledger.ts";
 
 /** What the manual promises for a member that serves no calls. */
 type Refusal = {
@@ -28,6 +27,7 @@ type Refusal = {
 /** One more than the number of changes that may wait at a member. */
 const CHANGES_AT_ONCE = 65;
 
+/** Each public method is one drill. The victim is the member that must serve no calls. */
 export class Drill {
   readonly #group: DrillGroup;
   readonly #victim: string;
@@ -44,26 +44,20 @@ export class Drill {
   }
 
   async olderCopy(): Promise<void> {
-    await this.#found({ canChange: this.#group.host.random.chance(500_000) });
+    await this.#found({ canChange: this.#tossCoin() });
     await this.#untilDetected(/older copy/, false, () => this.#group.filesOf(this.#victim));
   }
 
   /** A founder that has lost its disk is started with `isClusterFirst`, although the manual forbids that. */
   async foundsAgain(): Promise<void> {
-    await this.#found({ canChange: this.#group.host.random.chance(500_000) });
+    await this.#found({ canChange: this.#tossCoin() });
     await this.#untilDetected(/disk is new|holds no member|older copy/, true, () => []);
   }
 
   async damagedFolder(): Promise<void> {
-    const group = this.#group;
-    const { random } = group.host;
-    await this.#found({ canChange: random.chance(500_000) });
-    const withoutLog = (files: Files): Files => files.filter(({ name }) => segmentOf(name) === null);
-    await group.changeFiles(
-      this.#victim,
-      random.pick([() => [], flipping(/^identity/, 5), flipping(/^founders/, 5), withoutLog]),
-    );
-    await this.#startVictim();
+    const { random } = this.#group.host;
+    await this.#found({ canChange: this.#tossCoin() });
+    await this.#restartWith(random.pick([erased, flipping(/^identity/, 5), flipping(/^founders/, 5), withoutLog]));
     await this.#linger({ role: this.#roleWithoutFolder(), problem: /./, isImmediate: true, changesNoFile: true });
     await this.#replaceIfAllowed();
   }
@@ -87,8 +81,7 @@ export class Drill {
       await starting;
       if (isRepaired) continue;
       // No repair is safe if a crash has also torn the end of the log. Undo the damage, and try again.
-      await group.changeFiles(this.#victim, flip);
-      await this.#startVictim();
+      await this.#restartWith(flip);
       await group.allServe();
     }
   }
@@ -96,33 +89,33 @@ export class Drill {
   async wrongOptions(): Promise<void> {
     const group = this.#group;
     const { names, host } = group;
-    await this.#found({ canChange: host.random.chance(500_000) });
+    await this.#found({ canChange: this.#tossCoin() });
     const lists = [names.toReversed(), [...names, "n9"], names.filter((name) => name !== this.#others[1])];
     const wrong = host.random.pick<Start>([
       ...lists.map((members) => ({ members })),
       { restore: await this.#backUp() },
     ]);
-    await group.changeFiles(this.#victim, (files) => files);
-    await this.#startVictim(wrong);
+    await this.#restartWith(unchanged, wrong);
     const problem = wrong.restore ? /needs an empty folder/ : /was founded by/;
     await this.#linger({ role: "refused", problem, isImmediate: true, changesNoFile: true });
     await this.#startVictim();
     await group.allServe();
   }
 
+  /** The victim's folder names another group. */
   async otherGroup(): Promise<void> {
     const group = this.#group;
     await this.#found({ canChange: true });
     await group.stop(this.#victim);
-    const replace = (counter: Counter): Promise<void> => counter.replaceMember(this.#victim).catch(ignoreReplicaError);
+    // These calls wait for the stopped victim, so the last one exceeds the limit. All of them must end.
+    const replace = (counter: Counter): Promise<unknown> => counter.replaceMember(this.#victim).catch(codeOf);
     await group.call(this.#others, (it) => Promise.all(Array.from({ length: CHANGES_AT_ONCE }, () => replace(it))));
     const file = { founders: group.names, group: { origin: FROM_INITIAL, nonce: 1 }, ballot: null };
     await group.on(this.#victim, (host) => recordFounders(host, group.options.folder, file));
     await this.#startVictim();
     await this.#linger({ role: "refused", problem: /another group/ });
     await this.#isRefused({ kind: "replace", name: this.#victim });
-    await group.changeFiles(this.#victim, () => []);
-    await this.#startVictim();
+    await this.#restartWith(erased);
     await this.#admit("replace");
   }
 
@@ -132,14 +125,14 @@ export class Drill {
     await this.#remove(this.#victim, this.#others);
     await this.#linger({ role: "removed", problem: /has been removed/ });
     await this.#isRefused({ kind: "add", name: this.#victim });
-    await group.changeFiles(this.#victim, () => []);
-    await this.#startVictim();
+    await this.#restartWith(erased);
     await this.#admit("add");
     for (const name of this.#others) await this.#remove(name, [this.#victim]);
     await this.#isRefused({ kind: "remove", name: this.#victim }, [this.#victim]);
     await group.write([this.#victim]);
   }
 
+  /** A group is restored, and the victim gets an older backup than the other founders. */
   async otherBackup(): Promise<void> {
     const group = this.#group;
     await this.#found({});
@@ -153,12 +146,11 @@ export class Drill {
       return typeof applied === "number" && typeof backup !== "string" && backup.index >= applied ? backup.bytes : null;
     });
     this.#common = { restore };
-    for (const name of group.names) await group.changeFiles(name, () => []);
+    for (const name of group.names) await group.changeFiles(name, erased);
     await this.#startVictim({ restore: older, isFirst: true });
     await group.start(this.#others, { ...this.#common, isFirst: true });
     await this.#linger({ role: "refused", problem: /first state differs/ });
-    await group.changeFiles(this.#victim, () => []);
-    await this.#startVictim({ isFirst: true });
+    await this.#restartWith(erased, { isFirst: true });
     await group.allServe();
   }
 
@@ -171,9 +163,8 @@ export class Drill {
     await group.until("the group must move to version 1", () => group.statusOf(this.#victim)?.version === 1);
     await this.#startVictim();
     await this.#linger({ role: "refused", problem: /version 1/ });
-    if (group.host.random.chance(500_000)) {
-      await group.changeFiles(this.#victim, () => []);
-      await this.#startVictim();
+    if (this.#tossCoin()) {
+      await this.#restartWith(erased);
       await this.#isRefused({ kind: "replace", name: this.#victim });
     }
     await this.#startVictim(NEXT_VERSION);
@@ -205,21 +196,23 @@ export class Drill {
     await group.allServe();
   }
 
+  /** A new command throws only on the victim. */
   async diverges(): Promise<void> {
     const group = this.#group;
     // The manual has two remedies: a restart with the right code, or a replacement.
-    const isReplaced = group.host.random.chance(500_000);
+    const isReplaced = this.#tossCoin();
     await this.#found({ ...this.#withoutSnapshots(), canChange: isReplaced });
     await this.#startVictim(this.#throwingAt(group.total + 1));
     await group.write(this.#others);
     await this.#linger({ role: "refused", problem: /differs from that of a quorum|share its state/, mayVote: true });
-    if (isReplaced) await group.changeFiles(this.#victim, () => []);
+    if (isReplaced) await group.changeFiles(this.#victim, erased);
     await this.#startVictim();
     await this.#admit("replace");
     const agrees = (name: string): boolean => group.statusOf(name)?.divergence === null;
     await group.until("no member may report a divergence any more", () => group.names.every(agrees));
   }
 
+  /** A command that has succeeded throws when the restarted victim applies it again. */
   async replayThrows(): Promise<void> {
     const group = this.#group;
     await this.#found(this.#withoutSnapshots());
@@ -228,7 +221,7 @@ export class Drill {
     await group.until("backUpFolder must refuse an apply that throws in the replay", async () => {
       await this.#startVictim();
       await group.allServe([this.#victim]);
-      await group.changeFiles(this.#victim, (files) => files);
+      await group.changeFiles(this.#victim, unchanged);
       return (await this.#backUpFolder(wrong)) === "refused";
     });
     await this.#startVictim(wrong);
@@ -237,6 +230,7 @@ export class Drill {
     await group.allServe();
   }
 
+  /** Founds the group with these options. */
   async #found(common: Start): Promise<void> {
     const group = this.#group;
     this.#common = common;
@@ -247,6 +241,15 @@ export class Drill {
 
   #startVictim(start: Start = {}): Promise<void> {
     return this.#group.start([this.#victim], { ...this.#common, ...start });
+  }
+
+  async #restartWith(change: (files: Files) => Files, start: Start = {}): Promise<void> {
+    await this.#group.changeFiles(this.#victim, change);
+    await this.#startVictim(start);
+  }
+
+  #tossCoin(): boolean {
+    return this.#group.host.random.chance(500_000);
   }
 
   /** Keeps the victim in its phase for as long as the faults last, and at least through each disturbance. */
@@ -284,7 +287,7 @@ export class Drill {
       if (counter.status().role !== role) return [];
       const local = async (): Promise<unknown> => counter.readLocal(() => "served");
       const calls = [counter.submit(0), counter.read(() => "served"), counter.backup(), local()];
-      return await Promise.all(calls.map((call) => call.catch((error) => ignoreReplicaError(error) ?? error.code)));
+      return await Promise.all(calls.map((call) => call.catch(codeOf)));
     });
     for (const code of [codes].flat()) this.#expect(`a call at a member with the role ${role}`, code, "unavailable");
   }
@@ -292,7 +295,7 @@ export class Drill {
   /** Checks that the victim and one other member are no quorum. */
   async #countsAsDown(): Promise<void> {
     const group = this.#group;
-    const [stopped, left] = group.host.random.chance(500_000) ? this.#others : this.#others.toReversed();
+    const [stopped, left] = this.#tossCoin() ? this.#others : this.#others.toReversed();
     const process = group.processOf(this.#victim);
     const isOut = process !== null && group.statusOf(this.#victim)!.problem !== null;
     const resume = await group.stop(stopped!);
@@ -350,6 +353,7 @@ export class Drill {
     await group.allServe();
   }
 
+  /** The code "refused" means that an earlier attempt, whose outcome was unknown, has removed the member. */
   async #remove(name: string, callers: readonly string[]): Promise<void> {
     await this.#group.until(`${name} must be removed`, async () => {
       const code = await this.#change({ kind: "remove", name }, callers);
@@ -382,9 +386,7 @@ export class Drill {
   async #backUpFolder(code: Start): Promise<ReplicaBackup | string> {
     const group = this.#group;
     await group.stop(this.#victim);
-    return await group.on(this.#victim, (host) =>
-      backUpFolder(host, { ...group.options, ...code }).catch((error) => ignoreReplicaError(error) ?? error.code),
-    );
+    return await group.on(this.#victim, (host) => backUpFolder(host, { ...group.options, ...code }).catch(codeOf));
   }
 
   async #staysAtFirstVersion(): Promise<void> {
@@ -397,9 +399,8 @@ export class Drill {
 
   /** With these options, a restarted member applies all commands again. */
   #withoutSnapshots(): Start {
-    return {
-      raft: { ...this.#group.options.raft, snapshotThresholdEntries: REPLICA_DEFAULTS.snapshotThresholdEntries },
-    };
+    const { snapshotThresholdEntries } = REPLICA_DEFAULTS;
+    return { raft: { ...this.#group.options.raft, snapshotThresholdEntries } };
   }
 
   #throwingAt(unknown: number): Start {
@@ -414,6 +415,11 @@ export class Drill {
     expectEqual(this.#group.host, PROPERTY, `${about} in ${this.#group.options.folder}`, actual, expected);
   }
 }
+
+const erased = (): Files => [];
+/** Writing the same files again makes all of them durable. */
+const unchanged = (files: Files): Files => files;
+const withoutLog = (files: Files): Files => files.filter(({ name }) => segmentOf(name) === null);
 
 /** Returns a change that flips one bit at `offset` of each file whose name matches. */
 function flipping(damaged: RegExp, offset: number): (files: Files) => Files {
