@@ -4,15 +4,15 @@ import { extended } from "../run/scenario-extension.ts";
 import { scenario } from "../run/scenario.ts";
 import { olderSettings, resolveSettings } from "../run/settings.ts";
 import type { Knob } from "../systems/kit/knob.ts";
-import { lowering } from "./knobs.ts";
+import { low, lowering } from "./knobs.ts";
 
 const QUEUE_MAX: Knob = { value: 1_000 };
 const CACHE_MAX: Knob = { value: 64 };
 
 function subject(onBoot: () => void = () => {}) {
   const knobs = lowering({
-    queueMax: { knob: QUEUE_MAX, to: [1, 3], about: "length of the queue" },
-    cacheMax: { knob: CACHE_MAX, to: [2], oneIn: 0, about: "size of the cache" },
+    queueMax: low(QUEUE_MAX, [1, 3], "length of the queue"),
+    cacheMax: low(CACHE_MAX, [2], "size of the cache", 1),
   });
   return scenario(extended({ name: "knobs", title: "knobs", node: () => onBoot, faults: { kinds: [] } }, [knobs]));
 }
@@ -25,7 +25,7 @@ describe("lowering", () => {
       { seed: "1", settings: { queueMax: 3 } },
     );
     expect([...seen]).toEqual([3]);
-    expect(result.input.settings).toMatchObject({ queueMax: 3, cacheMax: 64 });
+    expect(result.input.settings).toMatchObject({ queueMax: 3, cacheMax: 2 });
     expect(QUEUE_MAX.value).toBe(1_000);
   });
 
@@ -37,10 +37,29 @@ describe("lowering", () => {
     expect(CACHE_MAX.value).toBe(64);
   });
 
-  it("draws each value, but none for a knob that only goals lower", () => {
+  it("gives each of several runs that are started at once its own value", async () => {
+    const seen: number[] = [];
+    const one = subject(() => seen.push(QUEUE_MAX.value));
+    const values = [3, 1, 1_000];
+    await Promise.all(values.map((queueMax) => run(one, { seed: "1", settings: { queueMax, nodes: 1 } })));
+    expect(seen).toEqual(values);
+  });
+
+  it.each([
+    [subject().settings, 2],
+    [{}, 64],
+  ])("restores the production value after a scenario that borrows only `watch`", async (settings, value) => {
+    const seen = new Set<number>();
+    const node = () => () => void seen.add(CACHE_MAX.value);
+    const { watch, faults } = subject();
+    await run(scenario({ name: "borrower", title: "borrower", settings, node, watch, faults }), { seed: "1" });
+    expect([...seen, CACHE_MAX.value]).toEqual([value, 64]);
+  });
+
+  it("draws each value, but never the production value of a knob that every run lowers", () => {
     const drawn = Array.from({ length: 40 }, (_, seed) => resolveSettings(subject(), String(seed), {}));
     expect(new Set(drawn.map((each) => each["queueMax"]))).toEqual(new Set([1, 3, 1_000]));
-    expect(new Set(drawn.map((each) => each["cacheMax"]))).toEqual(new Set([64]));
+    expect(new Set(drawn.map((each) => each["cacheMax"]))).toEqual(new Set([2]));
   });
 
   it("runs a repro that is older than the knob with the production value", () => {

@@ -35,14 +35,17 @@ export async function withNodeEngine<T>(options: NodeEngineOptions, use: (engine
   await before;
   let removeGuards = (): void => {};
   let jobs: ReturnType<typeof startJobCount> | null = null;
+  const cleanUps: (() => void)[] = [];
+  const atEnd = (cleanUp: () => void): void => void cleanUps.push(cleanUp);
   try {
     removeGuards = installGuards();
     jobs = options.isCheckingClaims === true ? startJobCount() : null;
     const { isDisturbed = false, isSampling = false, isTracingContents = false } = options;
     startRun({ isDisturbed, isSampling, isTracingContents, isDeepChecking: jobs !== null });
     const drive = makeDrive(options.yieldPolicy);
-    return await use({ drive, setCurrent, jobCount: jobs?.count ?? null, bindContext, usesContexts, noteTime });
+    return await use({ drive, setCurrent, jobCount: jobs?.count ?? null, bindContext, usesContexts, noteTime, atEnd });
   } finally {
+    for (const cleanUp of cleanUps) cleanUp();
     jobs?.stop();
     finishRun();
     removeGuards();

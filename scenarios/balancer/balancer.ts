@@ -19,7 +19,7 @@ import { TURNS_MAX } from "../../systems/balancer/sweeper.ts";
 import { listed } from "./index.ts";
 import { balancerTcp } from "./tcp.ts";
 import { CORE_DISK_POINTS, feature, lastingChains, withOtherProgram, withStorms } from "../features.ts";
-import { lowering } from "../knobs.ts";
+import { low, lowering } from "../knobs.ts";
 import { turnoverGoal, withTurnover } from "../membership/turnover.ts";
 import { withOldClocks } from "../untidy.ts";
 import { floorsOf } from "../floors.ts";
@@ -51,9 +51,7 @@ const withAllFeatures = withOtherProgram(
   },
 );
 
-const KNOBS = {
-  sweeperTurnsMax: { knob: TURNS_MAX, to: [0, 1], about: "turns that a node waits to remove stale backends" },
-};
+const KNOBS = { sweeperTurnsMax: low(TURNS_MAX, [0, 1], "turns that a node waits to remove stale backends") };
 
 const OWN_PROGRAM = { hasTurnover: [false], isProxy: [false] };
 const GOALS: readonly Goal[] = [

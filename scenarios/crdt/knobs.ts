@@ -15,53 +15,42 @@ import { HASHED_BYTES_MAX, QUIET_SUMMARIES } from "../../systems/crdt/replicatio
 import { UNCACHED_MAX as UNCACHED_MEMBERS_MAX } from "../../systems/crdt/types/member-order.ts";
 import { FEW } from "../../systems/crdt/types/mv-store.ts";
 import { UNCACHED_MAX as UNCACHED_KEYS_MAX } from "../../systems/crdt/types/sorted-keys.ts";
-import type { Lowerings } from "../knobs.ts";
+import { type Lowerings, low, productionValueOf } from "../knobs.ts";
 
 const OF_TYPES: Lowerings = {
-  scannedActorsMax: { knob: SCANNED_ACTORS_MAX, to: [1, 2], about: "actors of a clock that is searched linearly" },
-  scannedEntriesMax: {
-    knob: SCANNED_ENTRIES_MAX,
-    to: [0, 1],
-    about: "entries of a set or map without an index of dots",
-  },
-  scannedWritesMax: { knob: FEW, to: [0, 1], about: "writes of a register that a merge always scans" },
-  uncachedKeysMax: { knob: UNCACHED_KEYS_MAX, to: [1, 2], about: "keys of a collection whose order is not cached" },
-  chunkRunsMax: { knob: CHUNK_MAX, to: [2, 4], about: "runs in a chunk of a list's index" },
-  fanoutMax: { knob: FANOUT_MAX, to: [3, 5], about: "children of a node in a list's tree" },
+  scannedActorsMax: low(SCANNED_ACTORS_MAX, [1, 2], "actors of a clock that is searched linearly"),
+  scannedEntriesMax: low(SCANNED_ENTRIES_MAX, [0, 1], "entries of a set or map without an index of dots"),
+  scannedWritesMax: low(FEW, [0, 1], "writes of a register that a merge always scans"),
+  uncachedKeysMax: low(UNCACHED_KEYS_MAX, [1, 2], "keys of a collection whose order is not cached"),
+  chunkRunsMax: low(CHUNK_MAX, [2, 4], "runs in a chunk of a list's index"),
+  fanoutMax: low(FANOUT_MAX, [3, 5], "children of a node in a list's tree"),
 };
 
 export const REPLICA_KNOBS: Lowerings = {
   ...OF_TYPES,
-  hashedBytesMax: { knob: HASHED_BYTES_MAX, to: [32, 200], oneIn: 4, about: "bytes of a state that is always hashed" },
-  quietSummaries: { knob: QUIET_SUMMARIES, to: [3, 10], about: "summaries after which a large state is hashed" },
+  hashedBytesMax: low(HASHED_BYTES_MAX, [32, 200], "bytes of a state that is always hashed", 4),
+  quietSummaries: low(QUIET_SUMMARIES, [3, 10], "summaries after which a large state is hashed"),
 };
 
 export const DOCUMENT_KNOBS: Lowerings = {
   ...OF_TYPES,
-  uncachedMembersMax: { knob: UNCACHED_MEMBERS_MAX, to: [1, 3], about: "members of a set whose ranks are not cached" },
-  eagerKeysMax: { knob: EAGER_MAX, to: [0, 2], about: "keys of a collection that a draft copies at once" },
-  scannedChangesMax: { knob: SCANNED_CHANGES_MAX, to: [1, 2], about: "changed keys that a catch-up scans" },
-  recentKeysSlack: { knob: SLACK, to: [1, 4], about: "extra entries in a log of changed keys" },
-  scannedDotsMax: { knob: SCANNED_DOTS_MAX, to: [2, 8], about: "dots of a collection that is scanned for removals" },
-  removalsJoinedEvery: { knob: JOINED_EVERY, to: [2, 8], about: "batches of removed dots between two joins" },
-  looseRangesMax: { knob: LOOSE_RANGES, to: [0, 2], about: "extra ranges in a batch of removed dots" },
-  splicesMax: { knob: SPLICES_MAX, to: [0, 2], oneIn: 4, about: "splices that are applied to a snapshot" },
-  pendingPatchesMax: { knob: PATCHES_MAX, to: [1, 4], oneIn: 4, about: "patches that wait for the next snapshot" },
+  uncachedMembersMax: low(UNCACHED_MEMBERS_MAX, [1, 3], "members of a set whose ranks are not cached"),
+  eagerKeysMax: low(EAGER_MAX, [0, 2], "keys of a collection that a draft copies at once"),
+  scannedChangesMax: low(SCANNED_CHANGES_MAX, [1, 2], "changed keys that a catch-up scans"),
+  recentKeysSlack: low(SLACK, [1, 4], "extra entries in a log of changed keys"),
+  scannedDotsMax: low(SCANNED_DOTS_MAX, [2, 8], "dots of a collection that is scanned for removals"),
+  removalsJoinedEvery: low(JOINED_EVERY, [2, 8], "batches of removed dots between two joins"),
+  looseRangesMax: low(LOOSE_RANGES, [0, 2], "extra ranges in a batch of removed dots"),
+  splicesMax: low(SPLICES_MAX, [0, 2], "splices that are applied to a snapshot", 4),
+  pendingPatchesMax: low(PATCHES_MAX, [1, 4], "patches that wait for the next snapshot", 4),
 };
 
-const FEW_WAITING = [1, 4];
-
-/** `crdt-document` keeps this limit, because it checks that a document accepts all of a run's events in any order. */
+/** Only `crdt-editors` lowers this limit. `crdt-document` requires that all of a run's changes can wait at once. */
 export const EDITOR_KNOBS: Lowerings = {
-  waitingMax: {
-    knob: WAITING_MAX,
-    to: FEW_WAITING,
-    oneIn: 6,
-    about: "received changes that may wait for earlier ones",
-  },
+  waitingMax: low(WAITING_MAX, [1, 4], "received changes that may wait for earlier ones", 6),
 };
 
 /** True if a document may drop early changes in this run, so that only an exchange of versions delivers them. */
 export function dropsWaiting(): boolean {
-  return FEW_WAITING.includes(WAITING_MAX.value);
+  return WAITING_MAX.value < productionValueOf(WAITING_MAX);
 }

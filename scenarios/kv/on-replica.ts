@@ -12,6 +12,7 @@ import { refuseOperation } from "../../systems/kv/operation.ts";
 import { ReplicaError } from "../../systems/raft/index.ts";
 import { PIECE_BYTES } from "../../systems/raft/pieces.ts";
 import { feature, has } from "../features.ts";
+import { productionValueOf } from "../knobs.ts";
 import { generationsOf, founderOf, lastGenerationServes, operateGenerations } from "../raft/replica/generations.ts";
 import { HealthCheck } from "../raft/replica/health.ts";
 import { openLedger } from "../raft/replica/ledger.ts";
@@ -74,7 +75,7 @@ export const onReplica: KvExtension = {
     hasCrowd: feature(
       200_000,
       "with hasGenerations: the counter begins just below a limit of its deduplication records",
-      { pieceBytes: [PIECE_BYTES.value] },
+      { pieceBytes: [productionValueOf(PIECE_BYTES)] },
     ),
     crowd: { kind: "choice", of: ["clients", "results"], about: "with hasCrowd: which limit that is" },
   },
@@ -86,17 +87,13 @@ export const onReplica: KvExtension = {
     briefGoal(
       "a deploy in a changing group",
       "kv.state-migrated",
-      {
-        ...{ changesReplicas: [true], hasVersions: [true], hasProbes: [true], hasSnapshotLimit: [true] },
-      },
+      { changesReplicas: [true], hasVersions: [true], hasProbes: [true], hasSnapshotLimit: [true] },
       { hasGrowingThreshold: [true], hasGenerations: [true], hasCrowd: [true], crowd: ["results"] },
     ),
     briefGoal(
       "more clients and calls than a replica keeps",
       "kv.calls-flood",
-      {
-        ...{ isReplica: [true], hasGenerations: [true], hasCrowd: [true], crowd: ["clients"], floodsCounter: [true] },
-      },
+      { isReplica: [true], hasGenerations: [true], hasCrowd: [true], crowd: ["clients"], floodsCounter: [true] },
       { hasMembershipChanges: [false] },
     ),
   ],
@@ -157,7 +154,7 @@ function replicaNode(run: Operated, onStarted: (host: Host) => void): Program {
   return async (host) => {
     const timeoutUs = 2 * settings.attemptTimeoutUs;
     const apply = (state: State, command: Command): Outcome => {
-      // A snapshot must keep what JSON would lose: these values, and the identity of the two objects.
+      // A snapshot must keep what JSON would lose: -0, undefined, and that both elements are the same object.
       const [one, other] = (state.twins ??= Array(2).fill({ zero: -0, absent: undefined }));
       host.always(one === other && Object.is(one!.zero, -0) && "absent" in one!, "replica-keeps-state");
       return deliver(write(state, command), command);

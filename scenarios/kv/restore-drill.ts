@@ -24,6 +24,7 @@ import { settingsOf } from "../../systems/kv/options.ts";
 import type { ReplicaBackup } from "../../systems/raft/index.ts";
 import { PIECE_BYTES } from "../../systems/raft/pieces.ts";
 import { feature, has } from "../features.ts";
+import { productionValueOf } from "../knobs.ts";
 import { clientsMax, withCrowd } from "../raft/replica/crowd.ts";
 import { ignoreReplicaError } from "../raft/replica/ledger.ts";
 import { briefGoal } from "./goals.ts";
@@ -68,7 +69,7 @@ export const restores: KvExtension = {
         hasLeaseReads: [true],
         hasOldLog: [true],
         hasStrays: [true],
-        pieceBytes: [PIECE_BYTES.value],
+        pieceBytes: [productionValueOf(PIECE_BYTES)],
       },
     ),
   ],
