@@ -93,12 +93,12 @@ export type RunPlan = Iterable<PlannedRun> & {
 export type Schedule = Rounds & {
   /**
    * Plans the next round if all runs of the current round were dispatched. `end` then counts the runs of all rounds so
-   * far. `isLate` ends the lead.
+   * far. `isLate` is passed to `leads`.
    */
   advance(hasTimeLimit: boolean, isLate?: boolean): void;
   /**
-   * Returns true while only the scenarios that load a changed file are to run, even before the corpus. `isLate` ends
-   * that lead.
+   * Returns true while only the scenarios that load a changed file are to run, even before the corpus. `isLate` is true
+   * once half of the time limit has passed, and ends that lead.
    */
   leads?(isLate: boolean): boolean;
   /** Between two rounds, skips all remaining runs of the abandoned scenarios, and returns their number. */

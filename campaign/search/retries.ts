@@ -12,10 +12,13 @@ import { followUpName } from "../runs/run-name.ts";
 import type { RunLine } from "../store/run-line.ts";
 
 type OpenGoal = ReportedGoal & {
-  /** The number of the goal's first run, and the number of generations that may still retry it. */
+  /** The number of the goal's first run. */
   readonly run: number;
+  /** The number of generations (schedule.ts) that may still retry the goal. */
   attemptsLeft: number;
+  /** True once a run with this goal has ended. */
   hasHadRun: boolean;
+  /** True once the goal has had a meaning in some run (`Goal.applies`). */
   hasApplied: boolean;
 };
 
@@ -72,7 +75,8 @@ export class Retries {
     // The number at the end of a seed selects its goals.
     for (const [i, { run }] of retried.entries()) this.#seeds.set(free[i]!, `${followUpName(free[i]!)}/${run}`);
     for (const goal of new Set(retried)) goal.attemptsLeft--;
-    // Give up a goal that has not even applied to its own run. Only a campaign without open goals never has to wait.
+    // Also give up a goal that did not apply to its own run, because an open goal makes each generation wait for the
+    // results of the previous one.
     this.#open = this.#open.filter((goal) => goal.attemptsLeft > 0 && (goal.hasApplied || !goal.hasHadRun));
   }
 

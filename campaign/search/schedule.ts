@@ -64,11 +64,15 @@ const RETRY_SEEDS_MAX = 200;
 const FIRST_ROUND_RUNS = 6;
 /** The fraction of a round that is divided equally among the scenarios, so that one that seems exhausted still runs. */
 const EQUAL_SHARE = 0.25;
-/**
- * With `--changed`: the number of runs in the lead, the events of a round relative to all earlier ones, and the values
- * that replace `FIRST_ROUND_RUNS` and `EQUAL_SHARE`.
- */
-const CHANGED = { leadRuns: 24, growth: 0.3, firstRoundRuns: 2, equalShare: 0.15 };
+const CHANGED = {
+  /** The lead ends after this many runs of all scenarios together. */
+  leadRuns: 24,
+  /** The events of a round, as a fraction of the events of all earlier rounds. */
+  growth: 0.3,
+  // These two replace `FIRST_ROUND_RUNS` and `EQUAL_SHARE`.
+  firstRoundRuns: 2,
+  equalShare: 0.15,
+};
 
 /**
  * Returns a run plan with a schedule. If the schedule's `learn` is never called, as in a mutation test, every aimed run
@@ -114,7 +118,7 @@ class Generations implements Schedule {
   readonly #firstCount: number;
   readonly #rowCount: number;
   readonly #change: TestedChange | undefined;
-  /** The indexes of the fully specified runs that no round has yet. The lead holds back those in `#late`. */
+  /** The indexes of the fully specified runs that are not scheduled yet. Those in `#late` wait until the lead ends. */
   readonly #early: number[] = [];
   readonly #late: number[] = [];
   #isLeading: boolean;

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Frame } from "../../runtime/user-code/caller.ts";
+import { withoutProbes } from "../../runtime/loader/probes.mjs";
 import { INSIGNIFICANT, tokensOf } from "../../runtime/user-code/imports-lexer.ts";
 
 /**
@@ -12,7 +13,6 @@ import { INSIGNIFICANT, tokensOf } from "../../runtime/user-code/imports-lexer.t
  * each bracket that is still open.
  */
 type Statement = { readonly words: string[]; readonly closers: string[] };
-import { withoutProbes } from "../../runtime/loader/probes.mjs";
 
 const LENGTH_MAX = 100;
 const WORD = /^[\p{L}\d_$"'`]/u;
