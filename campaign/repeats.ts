@@ -17,6 +17,8 @@ import { referenceTo } from "./runs/run-name.ts";
  * Determinism checks normally run at the end of a campaign, but start early once this many runs are waiting for them.
  */
 const WAITING_MAX = 10_000;
+const PROBES_DIFFER =
+  "--changed adds calls to the text of changed functions. If your program reads that text, run it without the flag.";
 
 export class Repeats {
   readonly traces: Traces;
@@ -77,7 +79,8 @@ export class Repeats {
     return this.#executor.runRounds<Repeated>({ workers: 1, sentMax: 1, use: "repeats" }, [tasks], (task, result) => {
       if (result.type !== "done" || result.details === null) return;
       records.writeTrace(task, result.details);
-      if (result.summary.digest !== task.digest) this.diverged(task, null, result.summary);
+      const hasDiverged = result.summary.digest !== task.digest && this.diverged(task, null, result.summary);
+      if (hasDiverged && this.#options.change?.overlay !== undefined) this.noteOnce([PROBES_DIFFER]);
       // Report where an unhandled rejection's promise was created. Only a traced run records that, and the failure has
       // already been printed.
       const lines = result.summary.properties.map(({ reason }) => reason.split("\n")).find(hasOrigin);

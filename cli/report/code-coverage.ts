@@ -33,7 +33,7 @@ export function changedLines(change: ChangeCoverage | undefined, isVerbose: bool
   if (change === undefined) return [];
   const { lines, files, unloaded } = change;
   const ran = `changed: ${grouped(lines.covered)} of ${counted(lines.total, "line")} ran`;
-  const none = `changed: no JavaScript or TypeScript code${unloaded.length === 0 ? "" : " that a scenario loads"}`;
+  const none = `changed: no JavaScript or TypeScript statement${unloaded.length === 0 ? "" : " that a scenario loads"}`;
   const rows = files.map(
     (file) => `  ${file.file}: ${cut(placesOf(file), isVerbose || files.length <= FILES_IN_FULL_MAX)}`,
   );

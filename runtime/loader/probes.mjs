@@ -6,8 +6,9 @@
 const NAME = "seedbedProbe";
 const INSERTION = /\/\*probe<\*\/.*?\/\*>\*\//g;
 
-export function probeCall(number) {
-  return `Reflect.${NAME}?.(${number})`;
+/** `mayHideReflect` is true for a file that may declare its own `Reflect`. */
+export function probeCall(number, mayHideReflect) {
+  return `${mayHideReflect ? "globalThis." : ""}Reflect.${NAME}?.(${number})`;
 }
 
 export function asInsertion(code) {

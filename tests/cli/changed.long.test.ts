@@ -35,7 +35,12 @@ test("Host programs and guests: the unexecuted lines are listed and annotated, a
   // The stack of an error enters the digest, with the columns of a changed line.
   const stack =
     'if (Date.now() > 0) process.stdout.write(new Error().stack); require("fs").writeFileSync("/s", new Error().stack);\n';
-  const files = { ...PROJECT, "src/worker.cjs": PROJECT["src/worker.cjs"] + stack };
+  const computed = 'require("./com" + "puted.cjs");\n';
+  const files = {
+    ...PROJECT,
+    "src/worker.cjs": PROJECT["src/worker.cjs"] + stack + computed,
+    "src/computed.cjs": "// No statement runs when this file loads.\nfunction unused() {\n  return Reflect;\n}\n",
+  };
   const { "measured.scenario.mjs": scenario, ...sources } = files;
   const { top, run, linesOf } = project({ "measured.scenario.mjs": scenario! }, sources);
   const campaign = "campaign measured.scenario.mjs --seeds 1..3 --workers 1";
@@ -48,6 +53,7 @@ test("Host programs and guests: the unexecuted lines are listed and annotated, a
     expect(gapsIn(name).uncoveredLines, name).toEqual(markedGaps(name).never.map((line) => [line, line]));
     expect(gapsIn(name).partialLines, name).toEqual(markedGaps(name).partly);
   }
+  expect(gapsIn("src/computed.cjs").uncoveredLines).toEqual([[3, 3]]);
   expect(changed.unloaded).toEqual(["src/orphan.ts"]);
   expect(stderr).toContain("::notice file=my app é/src/host.ts,line=16,");
   await run(`${campaign} --out off`);

@@ -37,7 +37,7 @@ export class Change {
   readonly #changed: ReadonlyMap<string, ChangedLines>;
   /** The folder of Seedbed's bundle if a built-in system has changed, and otherwise null. */
   readonly #bundle: string | null;
-  /** The file and lines of each probe, by its number. */
+  /** The file and lines of each probe, by its number. A probe without lines only shows that its file was loaded. */
   readonly #probes: { readonly file: string; readonly lines: readonly number[] }[] = [];
   readonly #executed: Set<number> = new Set();
   /** For each scenario, its number of runs, and how many of them have executed each probe. */
@@ -73,13 +73,14 @@ export class Change {
     for (const probe of probes) this.#executed.add(probe);
     if (scenario === null) return;
     const tally = this.#tallies.get(scenario) ?? { runs: 0, probes: new Map<number, number>() };
-    for (const probe of probes) tally.probes.set(probe, (tally.probes.get(probe) ?? 0) + 1);
+    for (const probe of probes.filter((number) => this.#probes[number]!.lines.length > 0))
+      tally.probes.set(probe, (tally.probes.get(probe) ?? 0) + 1);
     this.#tallies.set(scenario, { ...tally, runs: tally.runs + 1 });
   }
 
   /**
-   * Returns how much each scenario has done for the change so far. Each probe is divided among the scenarios by the
-   * share of their runs that execute it, and a rarely executed probe weighs more.
+   * Returns a weight for each scenario, which grows with the changed code that its runs execute. The weight of a probe
+   * is divided among the scenarios by the share of their runs that execute it. A rarely executed probe weighs more.
    */
   weightsOf(scenarios: readonly string[]): number[] {
     const shares = scenarios.map((name) => {
@@ -114,7 +115,7 @@ export class Change {
   }
 
   #writeOverlay(folder: string, notice: (message: string) => void): Overlay | undefined {
-    const edit = (file: string, text: string, lineAt: Instrumenting["changedLineAt"]): string => {
+    const edit = (file: string, text: string, lineAt: Instrumenting["changedLineAt"] = (n) => n + 1): string => {
       const changedLineAt: typeof lineAt = (...position) => {
         const line = lineAt(...position);
         return line !== undefined && this.#changed.get(file)!.has(line) ? line : undefined;
@@ -133,11 +134,7 @@ export class Change {
     const texts = pinnedTexts();
     for (const file of files.filter((each) => !bundled?.has(each))) {
       const text = fs.readFileSync(file, "utf8");
-      if (!GENERATED.test(text))
-        texts.set(
-          file,
-          edit(file, text, (line) => line + 1),
-        );
+      if (!GENERATED.test(text)) texts.set(file, edit(file, text));
     }
     if (this.#probes.length === 0) return undefined;
     writeOverlay(folder, texts);

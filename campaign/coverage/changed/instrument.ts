@@ -1,6 +1,7 @@
 /**
  * Inserts probes (runtime/loader/probes.mjs) into the changed code of a module. Each statement and each branch that has
- * code on a changed line gets one, and so do both outcomes of a changed condition.
+ * code on a changed line gets one, and so do both outcomes of a changed condition. A line gets no probe, and is not
+ * counted, where one would change a function's name or an error's message. Only a function's `toString` shows probes.
  *
  * V8's counters, which `--coverage` reads, would slow down all code, and not only the changed lines.
  */
@@ -28,9 +29,10 @@ const IN_LIST: Form = (call) => [`${call};`, ""];
 const AS_BLOCK: Form = (call) => [`{${call};`, "}"];
 const AS_VALUE: Form = (call) => [`(${call},`, ")"];
 
-const STATEMENT = /^(?!Empty|Block)\w+Statement$|^(?:Variable|Using)Declaration$|^ExportDefaultExpression$/;
+const STATEMENT = /^(?!Empty|Block)\w+Statement$|^(?:Variable|Using|TsEnum)Declaration$|^ExportDefaultExpression$/;
 const LOOP = /^(?:For|ForIn|ForOf|While)Statement$/;
 const FUNCTION = /^(?:Arrow)?FunctionExpression$|^ClassExpression$/;
+const PARENTHESES_OR_CAST = /^(?:Parenthesis|Ts\w+)Expression$|^Ts(?:TypeAssertion|Instantiation)$/;
 const SHORT_CIRCUIT = /^(?:&&|\|\||\?\?)=?$/;
 const TYPES = /^(?:type[A-Z]\w+|returnType|superTypeParams|implements|span)$/;
 
@@ -41,9 +43,12 @@ export function instrument(given: string, { name, changedLineAt, addProbe }: Ins
   const starts = [0];
   for (let at = bytes.indexOf(10); at >= 0; at = bytes.indexOf(10, at + 1)) starts.push(at + 1);
   const lineOf = bytesToLines(starts, bytes.length);
+  const mayHideReflect = /\bReflect\b(?!\.)/.test(text);
+  const callFor = (lines: Lines): string => probeCall(addProbe([...lines]), mayHideReflect);
   // Insertions at the same offset keep their order in this list: an outer node opens first and closes last.
   const insertions: Insertion[] = [];
 
+  /** Adds the line of this byte to `owner`, if that line has changed. */
   const note = (offset: number, owner: Lines | null): void => {
     const changed = owner === null ? undefined : changedLineAt(lineOf[offset]!, offset - starts[lineOf[offset]!]!);
     if (changed !== undefined) owner?.add(changed);
@@ -51,12 +56,14 @@ export function instrument(given: string, { name, changedLineAt, addProbe }: Ins
 
   /** Visits a statement or a branch, and gives it a probe if it has changed lines. It also inherits those of `cause`. */
   const probe = (node: Node, form: Form, cause: Lines = new Set()): void => {
-    const [lines, position] = [new Set(cause), insertions.length];
+    const [lines, position, last] = [new Set(cause), insertions.length, node.span.end - 2];
     visit(node, lines);
-    // The last line counts too, because it may be the only neighbour of removed code.
-    if (lines.size === 0 && node.type !== "BlockStatement") note(node.span.end - 2, lines);
+    // A closing bracket counts if nothing else in the node has changed, because it may be the only neighbour of removed
+    // code. A semicolon at the start of a line does not, because that line holds the next statement.
+    const isUnchanged = lines.size === 0 && insertions.length === position && node.type !== "BlockStatement";
+    if (isUnchanged && bytes.toString("utf8", starts[lineOf[last]!], last + 1).trim() !== ";") note(last, lines);
     if (lines.size === 0) return;
-    const [before, after] = form(probeCall(addProbe([...lines])));
+    const [before, after] = form(callFor(lines));
     insertions.splice(position, 0, [node.span.start - 1, before]);
     if (after !== "") insertions.push([node.span.end - 1, after]);
   };
@@ -67,44 +74,67 @@ export function instrument(given: string, { name, changedLineAt, addProbe }: Ins
     visit(node["test"], cause);
     for (const line of cause) owner?.add(line);
     for (const arm of [node["consequent"], node["alternate"]] as (Node | null)[]) {
-      if (arm) branch(arm, form, owner, cause);
-      else if (cause.size > 0) insertions.push([node.span.end - 1, ` else ${probeCall(addProbe([...cause]))};`]);
+      if (arm) branch(arm, form, cause);
+      else if (cause.size > 0) insertions.push([node.span.end - 1, ` else ${callFor(cause)};`]);
     }
   };
 
-  // A function is not wrapped, because it would lose the name that it gets from its place.
-  const branch = (node: Node, form: Form, owner: Lines | null, cause?: Lines): void =>
-    FUNCTION.test(node.type!) ? visit(node, owner) : probe(node, form, cause);
+  // A function is not wrapped, because it would lose the name that it gets from its place. Its body has probes.
+  const branch = (node: Node, form: Form, cause?: Lines): void =>
+    isFunction(node) ? visit(node, null) : probe(node, form, cause);
 
-  const visit = (value: unknown, owner: Lines | null): void => {
+  /** Visits a `case`, `default` or `catch`. Its heading counts as executed only if the clause is entered. */
+  const enter = (node: Node): void => {
+    const heading: Lines = new Set();
+    note(node.span.start - 1, heading);
+    visit(node["test"] ?? node["param"], heading);
+    const block = node["body"] as Node | undefined;
+    const stmts = (block?.["stmts"] ?? node["consequent"]) as Node[];
+    const start = block?.span.start ?? (stmts[0]?.span.start ?? node.span.end) - 1;
+    if (heading.size > 0) insertions.push([start, `${callFor(heading)};`]);
+    visit({ stmts }, null);
+  };
+
+  /** `isQuoted` is true inside an expression that V8 may print in an error message, which a probe would change. */
+  const visit = (value: unknown, owner: Lines | null, isQuoted = false): void => {
     if (typeof value !== "object" || value === null) return;
     const node = value as Node;
     const { type = "" } = node;
-    if (node["declare"] === true || /^Ts(?:Interface|TypeAlias|Enum)Declaration$/.test(type)) return;
-    if (type !== "" && !("stmts" in node) && node.span !== undefined) note(node.span.start - 1, owner);
+    if (node["declare"] === true || /^Ts(?:Interface|TypeAlias)Declaration$/.test(type)) return;
+    const isClause = type === "SwitchCase" || type === "CatchClause";
+    if (type !== "" && !isClause && !("stmts" in node) && node.span !== undefined) note(node.span.start - 1, owner);
+    if (type === "TemplateElement")
+      for (const start of starts.slice(lineOf[node.span.start - 1]! + 1, lineOf[node.span.end - 1]! + 1))
+        note(start, owner);
     const isIf = type === "IfStatement";
     if (isIf || type === "ConditionalExpression") choose(node, isIf ? AS_BLOCK : AS_VALUE, owner);
-    else visitChildren(node, owner);
+    else if (isClause) enter(node);
+    else visitChildren(type === "OptionalChainingExpression" ? withOptionalArguments(node) : node, owner, isQuoted);
   };
 
-  const visitChildren = (node: Node, owner: Lines | null): void => {
+  const visitChildren = (node: Node, owner: Lines | null, isInQuoted: boolean): void => {
     const { type = "" } = node;
     for (const [key, child] of Object.entries(node)) {
       if (TYPES.test(key) || typeof child !== "object" || child === null) continue;
+      const isQuoted = isQuotedChild(node, key) || (isInQuoted && key !== "arguments" && key !== "body");
       if (Array.isArray(child))
         for (const each of child) {
           if (isStatement(each)) probe(each, IN_LIST);
-          // The members of a class and the parameters of a function are not executed where they are declared.
-          else visit(each, key === "params" || type.startsWith("Class") ? null : owner);
+          // Declarations, the members of a class and parameters are not executed together with the code around them.
+          else visit(each, /^(?:params|stmts)$/.test(key) || type.startsWith("Class") ? null : owner, isQuoted);
         }
       else if (key === "body" && LOOP.test(type)) probe(child as Node, AS_BLOCK);
-      else if (isOptionalValue(node, key)) branch(child as Node, AS_VALUE, owner);
-      else visit(child, owner);
+      else if (!isOptionalValue(node, key)) visit(child, owner, isQuoted);
+      else if (isQuoted) visit(child, null, true);
+      else branch(child as Node, AS_VALUE);
     }
   };
 
-  visit(parse(text, name), null);
+  const program = parse(text, name);
+  visit(program, null);
   if (insertions.length === 0) return null;
+  // This probe has no lines. It shows that the file was loaded, even through a computed path.
+  insertions.push([(program["body"] as Node[]).at(-1)!.span.end - 1, `;${callFor(new Set())};`]);
   insertions.sort(([x], [y]) => x - y);
   const parts = insertions.map(
     ([at, code], i) => bytes.toString("utf8", insertions[i - 1]?.[0], at) + asInsertion(code),
@@ -121,11 +151,33 @@ function isDirective(node: Node): boolean {
   return node.type === "ExpressionStatement" && (node["expression"] as Node).type === "StringLiteral";
 }
 
+function isFunction(node: Node): boolean {
+  return PARENTHESES_OR_CAST.test(node.type!) ? isFunction(node["expression"] as Node) : FUNCTION.test(node.type!);
+}
+
 /** True if this child is an expression that is not evaluated each time that its parent is. */
 function isOptionalValue(parent: Node, key: string): boolean {
-  if (key === "right") return SHORT_CIRCUIT.test(String(parent["operator"])) || parent.type === "AssignmentPattern";
-  if (key === "value") return parent.type === "ClassProperty" || parent.type === "PrivateProperty";
-  return key === "body" && parent.type === "ArrowFunctionExpression" && !("stmts" in (parent[key] as Node));
+  const { type = "" } = parent;
+  if (key === "right") return SHORT_CIRCUIT.test(String(parent["operator"])) || type === "AssignmentPattern";
+  if (key === "value") return /^(?:Class|Private|AssignmentPattern)Property$/.test(type);
+  if (key === "body") return type === "ArrowFunctionExpression" && !("stmts" in (parent[key] as Node));
+  return key === "update" || (key === "expression" && parent["isOptional"] === true);
+}
+
+/** Marks the arguments of a call in an optional chain, such as `a?.b(c)`, for `isOptionalValue`. */
+function withOptionalArguments(chain: Node): Node {
+  const base = chain["base"] as Node;
+  const given = base["arguments"] as object[] | undefined;
+  return given ? { ...base, arguments: given.map((each) => ({ ...each, isOptional: true })) } : base;
+}
+
+/** True if this child is called, iterated or destructured. V8 then quotes it, as in "(a ?? b).c is not a function". */
+function isQuotedChild(parent: Node, key: string): boolean {
+  const isSpreadInList = parent["spread"] && parent.type !== "SpreadElement";
+  if (key === "callee" || key === "tag" || isSpreadInList || parent["delegate"]) return true;
+  const target = (parent["id"] ?? parent["left"]) as Node | undefined;
+  const isTakenApart = parent.type === "ForOfStatement" || /^(?:Array|Object)Pattern$/.test(target?.type ?? "");
+  return isTakenApart && (key === "init" || key === "right");
 }
 
 /** Returns the line of each byte, from the offsets at which the lines start. */
