@@ -10,6 +10,7 @@ import {
   declarationOf,
   hasPrivateModifier,
   isForeign,
+  isInternal,
   isPrivate,
   isRequired,
   isTypeOnly,
@@ -228,7 +229,7 @@ class ApiReader {
 
   #members(type: ts.Type): Members {
     const checker = this.#checker;
-    const all = byName(checker.getPropertiesOfType(type));
+    const all = byName(checker.getPropertiesOfType(type)).filter((symbol) => !isInternal(symbol));
     const visible = all.filter((symbol) => !isPrivate(symbol) && !(symbol.flags & ts.SymbolFlags.Prototype));
     const types = visible.length === 0 ? [] : checker.getTypeOfSymbol(visible);
     const props: Record<string, Shape> = {};

@@ -33,6 +33,12 @@ export function isPrivate(symbol: ts.Symbol): boolean {
   return symbol.name.includes("#") || (!isForeign(symbol) && hasPrivateModifier(declarationOf(symbol)));
 }
 
+/** True for a field that only Seedbed sets. It is not in the manual, so it and its types may change. */
+export function isInternal(symbol: ts.Symbol): boolean {
+  const node = isForeign(symbol) ? undefined : declarationOf(symbol);
+  return node?.getFullText().slice(0, node.getLeadingTriviaWidth()).includes("@internal") === true;
+}
+
 export function hasPrivateModifier(node: Declaration | undefined): boolean {
   return ((node?.modifierFlags ?? 0) & ModifierFlags.Private) !== 0;
 }
