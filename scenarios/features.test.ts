@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { run } from "../run/execute.ts";
 import { resolveInput } from "../run/resolve.ts";
 import { resolveSettings } from "../run/settings.ts";
+import * as containers from "../systems/crdt-store/containers.ts";
 import * as counters from "../systems/crdt-store/counters.ts";
 import * as lists from "../systems/crdt-store/lists.ts";
 import * as maps from "../systems/crdt-store/maps.ts";
@@ -59,8 +60,8 @@ test("fixed settings that contradict each other are refused", () => {
 });
 
 test("the crdt scenarios draw every type of the store in every mode", async () => {
-  const types = Object.entries({ ...counters, ...lists, ...maps, ...sets, ...tree }).flatMap(([name, kinds]) =>
-    name.endsWith("_KINDS") ? Object.keys(kinds) : [],
+  const types = Object.entries({ ...containers, ...counters, ...lists, ...maps, ...sets, ...tree }).flatMap(
+    ([name, kinds]) => (name.endsWith("_KINDS") ? Object.keys(kinds) : []),
   );
   const stores = CRDT.filter(({ name }) => !["crdt-document", "crdt-editors"].includes(name));
   const all = (await Promise.all(stores.map(({ load }) => load()))).map(({ settings }) => settings);

@@ -12,7 +12,7 @@ import { sweep } from "./sweep.ts";
 const SHORT = { chaosUs: 1_000_000, nodes: 3, ...sweep({ clients: 2 }, {}) };
 testNeutrality(
   [
-    ["kv", "neutral/1"],
+    ["kv", "neutral"],
     ["lesson-stale-read", "neutral/1"],
   ],
   SHORT,
