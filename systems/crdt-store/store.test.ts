@@ -78,7 +78,8 @@ describe("a store", { timeout: 60_000 }, () => {
       await control.run(control.nowUs + 100_000);
       expect(await ask(control, () => client().update("n1", INCREMENT, 0))).toEqual({ kind: "moved" });
       const answer = await ask(control, () => client().update("n1", INCREMENT, 0));
-      expect(answer).toMatchObject({ kind: "answer", reply: { id: ["n1#2", 1], held: { "n1#1": 1 } } });
+      // The first update of the new boot is its takeover of the rights.
+      expect(answer).toMatchObject({ kind: "answer", reply: { id: ["n1#2", 2], held: { "n1#1": 1 } } });
       expect(shown(await ask(control, () => client().read("n1")))).toBe(2);
     }));
 
