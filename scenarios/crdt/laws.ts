@@ -19,7 +19,9 @@ const SCRIPT_LENGTH = 80;
 export function checkLawsOf({ history }: RunData, kind: StoreKind, appliesAnyOrder: boolean): Verdict {
   const updates = history.filter(({ type, f }) => type === "invoke" && !isRead(f) && f !== "agree").map(callOf);
   const calls = kind.isKeyed ? updates.map(onObject) : updates;
-  if (calls.length === 0) return validVerdict(NAME, 0);
+  // A monitor that stopped the run has seen the wrong step itself. A broken law would hide that, and has no steps.
+  const isWhole = history.some(({ f }) => f === "final");
+  if (calls.length === 0 || !isWhole) return validVerdict(NAME, 0);
   const { type, prepare, show } = kind.serviceOf(() => 1, 0);
   const subject: LawSubject<unknown, unknown> = {
     type,

@@ -34,8 +34,8 @@ const STORAGE = `--- a/systems/crdt/lists/origin-encoding.ts
 --- a/systems/crdt/replication/object-store.ts
 +++ b/systems/crdt/replication/object-store.ts
 @@
--  type.merge(object.state, decodeState(type, record.bytes));
-+  if (!objects.has(record.key)) type.merge(object.state, decodeState(type, record.bytes));
+-  if (isGap(record, object.seen) || !mergeStored(type, object.state, record)) return false;
++  if (isGap(record, object.seen) || (!objects.has(record.key) && !mergeStored(type, object.state, record))) return false;
 `;
 /** The snapshots of a grow-only counter are empty. */
 const SNAPSHOT = `--- a/systems/crdt/replication/contents.ts
