@@ -76,3 +76,8 @@ test.for([kv, membership, balancer, stack])("a run of $name can begin with any d
     expect(events, JSON.stringify(settings)).toBeGreaterThan(0);
   }
 });
+
+test.for([kv, membership, balancer, stack])("the first runs of $name draw plans that it can execute", (main) => {
+  for (let number = 0; number < 60; number++)
+    expect(() => resolveInput(main, { seed: `reach/${number}`, workload: [] }), `run ${number}`).not.toThrow();
+});

@@ -20,7 +20,7 @@ export const repeatedRestarts: CrdtExtension = {
   patterns: [
     {
       name: "repeated-restarts",
-      draw: (random, { nodes, startUs, endUs }) => {
+      draw: (random, { nodes, kinds, startUs, endUs }) => {
         // The first part of the chaos phase is left for the updates that the restarted replica must recover.
         const partUs = Math.floor((endUs - startUs) / (RESTARTS + 1));
         const restart = (host: string, part: number) => ({
@@ -34,7 +34,8 @@ export const repeatedRestarts: CrdtExtension = {
         // After a rollback, the replica has some of its earlier updates, and must get the others before it goes on.
         const atUs = startUs + random.between(partUs >> 2, partUs);
         const rollback = { kind: "disk-rollback" as const, hosts: [nodes[0]!], atUs, forUs: 2 * partUs };
-        return random.chance(500_000) ? [rollback, ...all] : all;
+        // A composition allows only the kinds that all of its parts survive.
+        return (random.chance(500_000) ? [rollback, ...all] : all).filter(({ kind }) => kinds.includes(kind));
       },
     },
   ],
