@@ -114,7 +114,7 @@ test.each(["joint-appended", "final-committed"])("a leader that stops at %s alon
     hosts = control.hosts;
     return kv.watch(control, ...rest);
   };
-  for (const input of inputsOf(kv, { losesLeader: true }, isAtState)) {
+  for (const input of inputsOf(kv, { losesLeader: true }, isAtState, 200)) {
     const { result } = await execute({ ...kv, watch }, input);
     expect(result.verdict).toBe("held");
     const down = hosts.filter(({ isHeldDown }) => isHeldDown).map(({ name }) => name);
