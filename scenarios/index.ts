@@ -19,8 +19,8 @@ import * as stack from "./stack/index.ts";
 import * as txn from "./txn/index.ts";
 import * as organizer from "./organizer/index.ts";
 
-/** The scenario lists of all systems. `npm run layers` adds the entry of a new folder. */
-const SYSTEMS = [
+/** The scenario lists of all systems, by their folders. `npm run layers` adds the entry of a new folder. */
+export const SYSTEMS: { readonly [folder: string]: { readonly SCENARIOS: readonly Listed[] } } = {
   kv,
   etcd,
   crdt,
@@ -38,9 +38,9 @@ const SYSTEMS = [
   guests,
   lessons,
   organizer,
-];
+};
 
-export const LISTED: readonly Listed[] = SYSTEMS.flatMap(({ SCENARIOS }) => SCENARIOS);
+export const LISTED: readonly Listed[] = Object.values(SYSTEMS).flatMap(({ SCENARIOS }) => SCENARIOS);
 
 /** The short tests of the core systems. A name selects each, but it is loaded from its `file` like a user's test. */
 export const BASIC_TESTS: readonly (Listing & { readonly file: string })[] = ["kv", "crdt", "membership"].map(

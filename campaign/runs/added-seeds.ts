@@ -59,7 +59,7 @@ export function coveringRuns(entry: Cataloged, covering: Covering): PlannedRun[]
   const { seeds, prefix, isRange, fixed, given, inputOf } = covering;
   const { scenario } = entry;
   requireCoveredSettings(scenario);
-  const first = [...firstRunsOf(scenario, settingsSpec(scenario), "cover")].sort(([x], [y]) => x - y);
+  const first = [...firstRunsOf(scenario, settingsSpec(scenario), "cover")];
   const isDue = ({ settings = {}, addedFromSeeds = Infinity }: Goal): boolean =>
     seeds.length >= addedFromSeeds &&
     Object.keys(settings).every((name) => fixed[name] === undefined) &&

@@ -37,7 +37,7 @@ export class Retries {
   /** `fixed` has the settings of `--set`. A goal that they rule out is not retried. */
   constructor(scenario: Scenario, fixed: RunInput["settings"] = {}) {
     this.#scenario = scenario;
-    const first = [...firstRunsOf(scenario, settingsSpec(scenario))].sort(([x], [y]) => x - y);
+    const first = [...firstRunsOf(scenario, settingsSpec(scenario))];
     this.#open = (first.length === 0 ? [] : reportedGoals(scenario)).flatMap((goal) => {
       const [run] = first.find(([, { goals }]) => goals.some(({ what }) => what === goal.what)) ?? [];
       // A goal without `reachedBy` needs only its settings, so its run cannot miss it.

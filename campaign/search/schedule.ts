@@ -13,14 +13,7 @@ import type { PairHits } from "../../nemesis/index.ts";
 import type { Cataloged, ScenarioRef } from "../catalog.ts";
 import { Novelty } from "../summary/novelty.ts";
 import type { RunLine } from "../store/run-line.ts";
-import {
-  isFromCorpus,
-  planRuns,
-  type RunPlan,
-  type RunSelection,
-  type Schedule,
-  type SeedList,
-} from "../runs/run-plan.ts";
+import { planRuns, type RunPlan, type RunSelection, type Schedule, type SeedList } from "../runs/run-plan.ts";
 import { aimedSeeds, isAimable, isAimedAt, PairCoverage } from "./aimed.ts";
 import { Retries } from "./retries.ts";
 
@@ -64,15 +57,8 @@ const RETRY_SEEDS_MAX = 200;
 const FIRST_ROUND_RUNS = 6;
 /** The fraction of a round that is divided equally among the scenarios, so that one that seems exhausted still runs. */
 const EQUAL_SHARE = 0.25;
-const CHANGED = {
-  /** The lead ends after this many runs of all scenarios together. */
-  leadRuns: 24,
-  /** The events of a round, as a fraction of the events of all earlier rounds. */
-  growth: 0.3,
-  // These two replace `FIRST_ROUND_RUNS` and `EQUAL_SHARE`.
-  firstRoundRuns: 2,
-  equalShare: 0.15,
-};
+/** The lead of `--changed` ends after this many runs of all scenarios together. */
+const LEAD_RUNS = 24;
 
 /**
  * Returns a run plan with a schedule. If the schedule's `learn` is never called, as in a mutation test, every aimed run
@@ -118,9 +104,8 @@ class Generations implements Schedule {
   readonly #firstCount: number;
   readonly #rowCount: number;
   readonly #change: TestedChange | undefined;
-  /** The indexes of the fully specified runs that are not scheduled yet. Those in `#late` wait until the lead ends. */
-  readonly #early: number[] = [];
-  readonly #late: number[] = [];
+  /** The indexes of the fully specified runs that are not scheduled yet. They wait until the lead ends. */
+  readonly #first: number[];
   #isLeading: boolean;
   #round: Iterator<number> = [].values();
   #handedOut = 0;
@@ -132,10 +117,8 @@ class Generations implements Schedule {
     this.#firstCount = first.length;
     this.#rowCount = seeds.length;
     this.#change = change;
-    const loading = lanes.filter(({ loadsChange }) => loadsChange).map(({ scenario }) => scenario);
-    this.#isLeading = loading.length > 0;
-    for (const [index, run] of first.entries())
-      (!isFromCorpus(run) && loading.includes(run.entry.scenario.name) ? this.#early : this.#late).push(index);
+    this.#first = [...first.keys()];
+    this.#isLeading = change !== undefined;
     for (const column of lanes.keys()) this.#nextGeneration(column);
   }
 
@@ -150,7 +133,7 @@ class Generations implements Schedule {
 
   leads(isLate: boolean): boolean {
     const isOpen = this.#lanes.some(({ loadsChange, nextRow }) => loadsChange && nextRow < this.#rowCount);
-    return (this.#isLeading &&= isOpen && !isLate && sum(this.#lanes.map(({ runs }) => runs)) < CHANGED.leadRuns);
+    return (this.#isLeading &&= isOpen && !isLate && sum(this.#lanes.map(({ runs }) => runs)) < LEAD_RUNS);
   }
 
   skip(isAbandoned: (scenario: string) => boolean): number {
@@ -172,16 +155,15 @@ class Generations implements Schedule {
     const open = this.#lanes.filter((lane) => lane.nextRow < this.#rowCount && (lane.loadsChange || !isLeading));
     // Scenarios without aimed runs go no further than the current generation of those with aimed runs.
     const paceRow = Math.min(...open.map(({ endRow }) => endRow));
-    let wanted = open.map(({ nextRow }) => paceRow - nextRow);
-    if (this.#change !== undefined && (isLeading || open.length > 1)) wanted = changeSharesOf(open, this.#change);
-    else if (hasTimeLimit && open.length > 1) wanted = sharesOf(open);
+    const isShared = isLeading || (open.length > 1 && (hasTimeLimit || this.#change !== undefined));
+    const wanted = isShared ? sharesOf(open, this.#change) : open.map(({ nextRow }) => paceRow - nextRow);
     const parts = open.map((lane, i) => {
       const { nextRow: row, endRow } = lane;
       const count = Math.max(0, Math.min(wanted[i]!, endRow - row));
       lane.nextRow += count;
       return { index: this.#indexOf(this.#lanes.indexOf(lane), row), count };
     });
-    const first = [...this.#early.splice(0), ...(isLeading ? [] : this.#late.splice(0))];
+    const first = isLeading ? [] : this.#first.splice(0);
     this.#round = interleaved(first, parts, this.#lanes.length);
     this.#end += first.length + sum(parts.map(({ count }) => count));
   }
@@ -234,27 +216,20 @@ class Generations implements Schedule {
  * Returns each scenario's number of runs in the next round, which gets half as many events as all earlier rounds
  * together.
  */
-function sharesOf(lanes: readonly Lane[]): number[] {
-  // The number of things seen in exactly one run estimates what the next run will discover (summary/novelty.ts).
-  const rates = lanes.map(({ novelty, events }) => (events === 0 ? 0 : Math.max(1, novelty.once) / events));
-  const budget = sum(lanes.map(({ events }) => events)) / 2;
-  return lanes.map(({ novelty, events }, i) => {
-    if (events === 0) return FIRST_ROUND_RUNS;
-    const share = EQUAL_SHARE / lanes.length + ((1 - EQUAL_SHARE) * rates[i]!) / sum(rates);
-    return Math.ceil((share * budget * novelty.runs) / events);
+function sharesOf(lanes: readonly Lane[], change: TestedChange | undefined): number[] {
+  const weights = change?.weightsOf(lanes.map(({ scenario }) => scenario));
+  const rates = lanes.map(({ novelty, events, loadsChange }, i) => {
+    // The added amounts decide only if no run has executed changed code, as after a change of a constant.
+    if (weights !== undefined) return weights[i]! + (loadsChange ? 0.01 : 1e-6);
+    // The number of things seen in exactly one run estimates what the next run will discover (summary/novelty.ts).
+    return events === 0 ? 0 : Math.max(1, novelty.once) / events;
   });
-}
-
-/** Like `sharesOf`, for `--changed`. A scenario that has used more than its share of all events so far pauses. */
-function changeSharesOf(lanes: readonly Lane[], change: TestedChange): number[] {
-  const weights = change.weightsOf(lanes.map(({ scenario }) => scenario));
-  // The added amounts decide only if no run has executed changed code, as after a change of a constant.
-  const rates = lanes.map(({ loadsChange }, i) => weights[i]! + (loadsChange ? 0.01 : 1e-6));
-  const budget = (1 + CHANGED.growth) * sum(lanes.map(({ events }) => events));
-  return lanes.map(({ runs, events }, i) => {
-    if (events === 0) return CHANGED.firstRoundRuns;
-    const share = CHANGED.equalShare / lanes.length + ((1 - CHANGED.equalShare) * rates[i]!) / sum(rates);
-    return Math.ceil(((share * budget - events) * runs) / events);
+  const budget = sum(lanes.map(({ events }) => events)) / 2;
+  return lanes.map(({ runs, events, loadsChange }, i) => {
+    // A run or two show which changed code a scenario executes.
+    if (events === 0) return change === undefined ? FIRST_ROUND_RUNS : 1 + Number(loadsChange);
+    const share = EQUAL_SHARE / lanes.length + ((1 - EQUAL_SHARE) * rates[i]!) / sum(rates);
+    return Math.ceil((share * budget * runs) / events);
   });
 }
 

@@ -23,7 +23,7 @@ const TABLES: Record<"first" | "cover", WeakMap<GoalSources, FirstRuns>> = {
 };
 
 /**
- * Returns the runs that have goals, by their numbers. A goal whose settings contradict each other gets no run. The table
+ * Returns the runs that have goals, in the order of their numbers. A goal whose settings contradict each other gets no run. The table
  * "cover" is for the seeds `BASE/cover/N`, which a short campaign adds. It has only the goals with `addedFromSeeds`, so
  * that such a campaign does not pay for the others.
  */
@@ -43,8 +43,7 @@ export function firstRunsOf(
       runs.set(number, run);
     }
   }
-  TABLES[table].set(scenario, runs);
-  return runs;
+  return TABLES[table].set(scenario, new Map([...runs].sort(([x], [y]) => x - y))).get(scenario)!;
 }
 
 /** Returns the goals of the run with this seed. An aimed run has none. */

@@ -16,7 +16,7 @@ export const IMPORTANCES = ["guarantee", "usual", "minor"] as const;
 export type Goal = {
   /** The situation, as `untested:` names it. A goal without it only chooses settings, and is never reported. */
   readonly what?: string;
-  /** Orders the first runs and the summary, which names a "minor" goal only with `--verbose`. Default: "usual". */
+  /** Orders the first runs, and the lines under `untested:`. Default: "usual". */
   readonly importance?: (typeof IMPORTANCES)[number];
   /** The settings that lead to the situation. They switch on its faults. A goal without them gets no run of its own. */
   readonly settings?: Combination;

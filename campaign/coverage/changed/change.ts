@@ -123,7 +123,9 @@ export class Change {
       const addProbe = (lines: readonly number[]): number => this.#probes.push({ file, lines }) - 1;
       try {
         return instrument(text, { name: file, changedLineAt, addProbe }) ?? text;
-      } catch {
+      } catch (error) {
+        // This is swc's code for a syntax error.
+        if ((error as { code?: string }).code !== "GenericFailure") throw error;
         notice(`--changed leaves out ${portable(path.relative(".", file))}, because it cannot be parsed.`);
         return text;
       }
