@@ -3,6 +3,7 @@
  * writes soon notices that its node was replaced, so in these runs each client has its own mix of operations. A variant
  * of the storm "chase" draws the partitions.
  */
+import type { CallRecord } from "../run/clients/call-records.ts";
 import type { Goal } from "../run/goals/goal.ts";
 import type { FaultPolicy } from "../run/definition/fault-policy.ts";
 import { isOnInAnyPart } from "../run/definition/storm-settings.ts";
@@ -62,18 +63,26 @@ export function withOwnMixes(operations: Scenario["operations"], { readFor }: Re
   };
 }
 
-/** The goal is reached if, within one partition, a write has ended, and the reader has then read the same key. */
+/**
+ * The goal is reached if, within one partition, a write has begun, another client than the reader has then succeeded
+ * with a call on that key, and the reader has read it afterwards. That call may be the write itself, or a read that
+ * shows whether a write without an answer has taken effect. A history does not show which node a client has asked, so
+ * this trusts the storm to have cut off the reader's node.
+ */
 function hasReadAfterWrite(writes: readonly string[]): NonNullable<Goal["reachedBy"]> {
   return ({ context: { settings, clients }, workload }, { windows }) =>
     isOnInAnyPart(settings, "hasCutOffReader") &&
     windows.some(({ kind, startUs, endUs }) => {
       const calls = workload.callRecords.filter((call) => call.startUs >= startUs && call.startUs < endUs);
-      const written = calls.filter(
-        ({ operation: { f }, isOk }) => isOk !== undefined && writes.some((it) => f.endsWith(it)),
-      );
-      const reads = calls.filter(({ operation }) => operation.process === clients.length - 1);
-      const follows = (read: (typeof calls)[number]): boolean =>
-        written.some((write) => write.endUs <= read.startUs && write.operation.key === read.operation.key);
-      return kind === "partition" && reads.some(follows);
+      const written = new Set<unknown>();
+      const confirmedUs = new Map<unknown, number>();
+      const isLateRead = ({ operation: { f, key, process }, ...call }: CallRecord): boolean => {
+        const sinceUs = confirmedUs.get(key) ?? Infinity;
+        if (process === clients.length - 1) return sinceUs <= call.startUs;
+        if (writes.some((it) => f.endsWith(it))) written.add(key);
+        if (call.isOk && written.has(key)) confirmedUs.set(key, Math.min(sinceUs, call.endUs));
+        return false;
+      };
+      return kind === "partition" && calls.some(isLateRead);
     });
 }
