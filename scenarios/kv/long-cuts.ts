@@ -16,7 +16,7 @@ import type { FaultChains } from "../../nemesis/draw/chains.ts";
 import { listenTo } from "../../run/monitors.ts";
 import type { Watch, WatchOptions } from "../../run/scenario.ts";
 import type { Control } from "../../sim/control.ts";
-import { lastingChains } from "../features.ts";
+import { feature, lastingChains } from "../features.ts";
 import { outlasted } from "../floors.ts";
 import { raftOptions } from "../raft/options.ts";
 import type { KvContext, KvExtension } from "./settings.ts";
@@ -27,6 +27,22 @@ const ALMOST_QUORUM = "almost-quorum";
 const OPTIONAL = ["hasPreVote", "hasLeaseReads", "hasRepair", "hasFollowerReads", "isReplica", "transferEveryUs"];
 
 export const longCuts: KvExtension = {
+  settings: {
+    hasLongCut: feature(10_000, "a partition outlasts the time in which a leader must resign", {
+      ...{ hasFaults: [true], storm: ["none"], hasInputChecks: [true], hasCheckQuorum: [true] },
+      electionTimeoutUsMin: [60_000],
+    }),
+  },
+  goals: [
+    {
+      importance: "minor",
+      settings: { hasLongCut: [true], hasMembershipChanges: [true] },
+      // The operator replaces disks only among five voters, and needs a fast network to get that far.
+      prefers: { nodes: [5], latencyUs: [500], isReplica: [false], losesLeader: [false], hasSoleCandidates: [false] },
+      // About one such run in three has a leader that must resign in a joint configuration, which .ci/bounds requires.
+      fromRuns: Array.from({ length: 12 }, (_, i) => 20 + 25 * i),
+    },
+  ],
   targets: [ALMOST_QUORUM],
   episodes: chainsOf,
   start: (...run) => ({ watch: (earlier) => watchLongCuts(earlier, ...run) }),
@@ -42,6 +58,7 @@ function chainsOf(settings: KvContext["settings"]): FaultChains {
     side: ALMOST_QUORUM,
     states,
     ...(isChanging && { perMillion: 500_000 }),
+    ...(settings["hasLongCut"] === true && { perMillion: 1_000_000, ...(isChanging && { states: ["joint"] }) }),
   });
   const hasHandovers = settings.transferEveryUs > 0 && settings.transport === "datagrams";
   return hasHandovers ? { ...chains, handovers: ["timeout-now"] } : chains;
