@@ -4,7 +4,7 @@
  */
 import { KV } from "../../checkers/linearizability/registers.ts";
 import type { FaultChains } from "../../nemesis/draw/chains.ts";
-import type { FaultKind } from "../../nemesis/kinds/registry.ts";
+import { type FaultKind, isLasting } from "../../nemesis/kinds/registry.ts";
 import { durableWrites, linearizableAs } from "../../run/checks.ts";
 import { linkOf } from "../../run/environment.ts";
 import { extended } from "../../run/scenario-extension.ts";
@@ -208,12 +208,8 @@ function episodesOf(settings: KvContext["settings"], { proxyPort }: KvVariant): 
 /** Returns the kinds of fault that a run's features allow. */
 function kindsOf(settings: KvContext["settings"], kinds: readonly FaultKind[]): readonly FaultKind[] {
   const allowed = settings["hasLeaseReads"] === true ? leaseKinds(kinds) : kinds;
-  return settings["hasDrills"] === true ? allowed.filter(keepsFilesReadable) : allowed;
-}
-
-/** A drill puts a member's folder into a known state, which no fault may change or hide. */
-function keepsFilesReadable(kind: FaultKind): boolean {
-  return kind !== "wipe" && (!kind.startsWith("disk-") || /-(torn|full|slow|stall|short-read)$/.test(kind));
+  // A drill puts a member's folder into a known state, which no fault may change or hide.
+  return settings["hasDrills"] === true ? allowed.filter((it) => !isLasting(it) && it !== "disk-eio") : allowed;
 }
 
 /**

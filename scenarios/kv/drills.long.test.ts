@@ -1,6 +1,7 @@
 /** The drills of `kv` end on the sources, and notice a replica that breaks a promise of the manual. */
 import { afterEach, expect, test, vi } from "vitest";
 import { run } from "../../run/execute.ts";
+import { ImageSender } from "../../systems/raft/image-sender.ts";
 import { Acknowledgements } from "../../systems/raft/replica/acknowledgements.ts";
 import { Divergence } from "../../systems/raft/replica/divergence.ts";
 import { Group } from "../../systems/raft/replica/group.ts";
@@ -35,4 +36,9 @@ test.each([
 ])("the drills of %s notice a replica that %s", async (drills, _, plant) => {
   plant();
   expect((await brokenIn(drills, false)).broken).toEqual(["replica-drills"]);
+});
+
+test("the group with machines on disk notices a leader that never sends its stored state", async () => {
+  vi.spyOn(ImageSender.prototype, "offer").mockReturnValue();
+  expect((await brokenIn("code", false)).broken).toEqual(["stored-states-converge"]);
 });

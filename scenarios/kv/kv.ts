@@ -7,6 +7,7 @@ import { raftWork } from "../raft/work.ts";
 import { withOldClocks } from "../untidy.ts";
 import { kvScenario } from "./base.ts";
 import { drills } from "./drills.ts";
+import { durableGroup } from "./durable-group.ts";
 import { growingTimeouts, leaseReads, repairs } from "./features.ts";
 import { oldLog } from "./folders.ts";
 import { fullDisks } from "./full-disk.ts";
@@ -31,7 +32,7 @@ const CRASHES = lossesInModes(["kill", "power-loss"], [{ transport: ["datagrams"
  * in this order, so a new one goes at the end, where it changes no run without it.
  */
 const EXTENSIONS: readonly KvExtension[] = [
-  // It comes first, because other extensions read the lowered values when they start.
+  // The knobs come first, because other extensions read their values when they start.
   lowLimits,
   raftWork,
   lostLeader(120_000, {
@@ -59,6 +60,7 @@ const EXTENSIONS: readonly KvExtension[] = [
   drills,
   growingTimeouts,
   briefRuns,
+  durableGroup,
   // A crash at the end of the chaos phase suits any run, so these goals share the runs of the goals above.
   { goals: CRASHES.map((settings) => ({ settings, sharesRun: true, fromRuns: [2], addedFromSeeds: 8 })) },
 ];

@@ -2,78 +2,23 @@ import { expect, test } from "vitest";
 import { withNodeEngine } from "../../runtime/engine/engine.ts";
 import { Control } from "../../sim/control.ts";
 import type { Host } from "../../sim/host.ts";
-import { concatenate } from "../kit/bytes.ts";
-import { makeFolder, readFile, replaceFile } from "../kit/files.ts";
-import type { DurableMachine } from "./durable-machine.ts";
-import { type RaftNode, startRaftNode } from "./node.ts";
-import { RAFT_DEFAULTS, type RaftOptions } from "./options.ts";
-import type { StateMachine } from "./state-machine.ts";
-
-type State = { bytes: Uint8Array };
+import { type RaftNode, startRaftNode } from "../../systems/raft/node.ts";
+import { RAFT_DEFAULTS, type RaftOptions } from "../../systems/raft/options.ts";
+import { type ByteState, inMemory, onDisk } from "./byte-machines.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 const members = NAMES.map((host, i) => ({ id: i + 1, address: { host, port: 7000 } }));
-
-/** The state is all commands, one after the other. */
-function inMemory(state: State): StateMachine {
-  return {
-    apply: ({ data }) => (state.bytes = concatenate([state.bytes, data])).length,
-    snapshot: () => [state.bytes],
-    restore: (chunks) => void (state.bytes = concatenate(chunks)),
-  };
-}
-
-/** One file: the length of the position, the position, the state. */
-function onDisk(host: Host, state: State): DurableMachine {
-  let stored = state.bytes;
-  const save = async (position: Uint8Array): Promise<void> => {
-    stored = state.bytes;
-    await makeFolder(host, "/state");
-    await replaceFile(host, { folder: "/state", name: "all" }, [Uint8Array.of(position.length), position, stored]);
-  };
-  return {
-    apply: inMemory(state).apply,
-    open: async () => {
-      const file = await readFile(host, "/state/all");
-      if (file === null) return null;
-      stored = state.bytes = file.slice(1 + file[0]!);
-      return file.slice(1, 1 + file[0]!);
-    },
-    clear: async () => undefined,
-    save,
-    openImage: () => {
-      const image = stored;
-      return {
-        async *read() {
-          for (let at = 0; at < image.length; at += 100) yield image.slice(at, at + 100);
-        },
-        close: () => undefined,
-      };
-    },
-    receive: () => {
-      const parts: Uint8Array[] = [];
-      return {
-        write: (bytes) => host.timers.sleep(5_000).then(() => void parts.push(bytes)),
-        install: (position) => {
-          state.bytes = concatenate(parts);
-          return save(position);
-        },
-        discard: async () => undefined,
-      };
-    },
-  };
-}
 
 /** n3 is down for two seconds, while the others apply a command every 5 ms. The load goes on until the end. */
 function catchUp(durable: readonly string[], more: Partial<RaftOptions> = {}) {
   return withNodeEngine({}, async (engine) => {
     const control = new Control({ seed: "durable", engine });
     const options = { ...RAFT_DEFAULTS, snapshotThresholdEntries: 20, snapshotKeepEntries: 5, chunkBytes: 64, ...more };
-    const running = new Map<string, { readonly node: RaftNode; readonly state: State }>();
+    const running = new Map<string, { readonly node: RaftNode; readonly state: ByteState }>();
     for (const [i, name] of NAMES.entries()) {
       const program = async (host: Host): Promise<void> => {
         const state = { bytes: new Uint8Array(0) };
-        const stateMachine = durable.includes(name) ? onDisk(host, state) : inMemory(state);
+        const stateMachine = durable.includes(name) ? onDisk(host, state) : inMemory(host, state);
         const node = (await startRaftNode(host, { id: i + 1, members, options, stateMachine, directory: "/raft" }))!;
         running.set(name, { node, state });
         for (let count = 0; ; count++) {
