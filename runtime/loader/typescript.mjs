@@ -1,7 +1,7 @@
 // Lets this process import TypeScript, through tsx.
 //
 // tsx preserves the names of functions with a defineProperty call for each new closure, even in hot paths, which makes
-// a kv run a third slower. The hook in names.mjs removes that cost.
+// a kv run a third slower. The hook in names.mjs removes that cost from Seedbed's own code.
 import { registerHooks } from "./hooks.mjs";
 import { overlayFolder, overlayReads } from "./overlay.mjs";
 
