@@ -1,4 +1,5 @@
 /** Describes a scenario without executing any of its events. */
+import { withAddedKinds } from "../nemesis/added.ts";
 import type { FaultKind } from "../nemesis/index.ts";
 import type { DeclaredPoints } from "../nemesis/parse-plan.ts";
 import type { Profile } from "../nemesis/draw/fitted/profile.ts";
@@ -60,11 +61,12 @@ const PLANS = 200;
 export async function describeScenario(given: Scenario): Promise<ScenarioDescription> {
   demandSimulated(given, { "A list of hosts and faults": true });
   const scenario = await learnTiming(given);
-  const { clientKinds, spared, profile } = scenario.faults;
+  const { profile } = scenario.faults;
   const { monitors, recovery } = await watchedBy(scenario);
   const nodes = boundsOf(scenario, "nodes");
   const clients = boundsOf(scenario, "clients");
   const largest = contextOf(resolveSettings(scenario, "1", { nodes: nodes.at(-1), clients: clients.at(-1) }), scenario);
+  const { kinds, clientKinds, spared } = withAddedKinds(scenario.faults, largest.nodes);
   return {
     name: scenario.name,
     title: scenario.title,
@@ -76,7 +78,7 @@ export async function describeScenario(given: Scenario): Promise<ScenarioDescrip
     groups: [...new Set(Object.values(groupsOf(scenario, largest)).flat())],
     targets: [...(scenario.targets ?? []), ...BUILT_IN_TARGETS],
     settings: settingsSpec(scenario),
-    faults: scenario.faults.kinds,
+    faults: kinds,
     ...(clientKinds && { clientFaults: clientKinds }),
     ...(spared && { spared }),
     patterns: drawnPatterns(scenario),
@@ -95,9 +97,7 @@ function drawnPatterns(scenario: Scenario): string[] {
   const removeGuards = installGuards();
   try {
     const drawn = new Set(Array.from({ length: PLANS }, (_, seed) => patternsOf(scenario, String(seed))).flat());
-    return patternsFor(scenario)
-      .filter((pattern) => drawn.has(pattern))
-      .map(({ name }) => name);
+    return [...new Set(patternsFor(scenario).flatMap((pattern) => (drawn.has(pattern) ? pattern.name : [])))];
   } catch (error) {
     throw error instanceof ScenarioError
       ? new UsageError(`${scenario.name} cannot draw a plan: ${error.message}`)
