@@ -54,6 +54,7 @@ export function membership(definition: MembershipDefinition): Scenario {
     needsNoStorage: true,
     isSerial: true,
     runsWithoutCalls: true,
+    comparesBeforeKill: true,
     usualCalls: READS,
     invoker: (participant) => () => ask(participant),
     scenario: {

@@ -6,7 +6,7 @@ import { execute } from "../run/execute.ts";
 import type { Scenario } from "../run/scenario.ts";
 import type { Host } from "../sim/host.ts";
 import { rpc } from "../systems/kit/rpc.ts";
-import { election, keyValue, lock, replicas, set, transactions, uniqueIds, workload } from "./index.ts";
+import { election, keyValue, lock, membership, replicas, set, transactions, uniqueIds, workload } from "./index.ts";
 
 const SECOND = 1_000_000;
 const CALM = { chaosUs: 3 * SECOND, storm: "none" };
@@ -126,6 +126,24 @@ test.each<[RegExp, (host: Host) => unknown]>([
     { participant: (host: Host) => ids(host), server: replica, servers: 3 },
   ])
     expect((await outcomeOf(uniqueIds({ ...BRIEF, ...hosts }), { loadFactor: 1 })).said).toMatch(expected);
+});
+
+test.each([
+  [/^held/, false],
+  [/^states-converge: .*on n1.*on n2/s, true],
+])("members must agree before the kill, whose detection could repair them: %s", async (expected, isStale) => {
+  const beats = rpc(1, ["beat"]);
+  const participant = (host: Host, { peers }) => {
+    const heardUs = new Map<string, number>();
+    const view = () => [...heardUs].flatMap(([peer, us]) => (host.clock.monotonicUs() - us < SECOND ? peer : []));
+    beats.serve(host, { beat: (peer) => void heardUs.set(peer, host.clock.monotonicUs()) });
+    const clients = peers.map((peer) => beats.client(host, peer));
+    host.spawn("beat", async () => {
+      for (; ; await host.timers.sleep(SECOND / 4)) for (const each of clients) each.beat(host.name).catch(() => {});
+    });
+    return { view, state: () => (isStale && view().length === peers.length ? host.name : "repaired") };
+  };
+  expect((await outcomeOf(membership({ ...BRIEF, participant }))).said).toMatch(expected);
 });
 
 test("a replica that never starts has not recovered", async () => {
