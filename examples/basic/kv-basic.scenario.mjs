@@ -19,15 +19,23 @@ function participant(host) {
     if (outcome.type === "info") throw new Error(outcome.error);
     return outcome.type === "fail" ? "refused" : resultOf(outcome);
   }
+  let hasTransferred = host.name !== "c1";
   return {
     read: (key) => invoke({ f: "get", key }, ({ value }) => value),
     write: (key, value) => invoke({ f: "put", key, value }, () => {}),
     cas: (key, from, to) => invoke({ f: "cas", key, value: [from, to] }, ({ result }) => result),
-    // Without a further write, which could repair them, the running servers must catch up and serve reads.
+    // Without a further write, which could repair them, the running servers must catch up and serve reads. The client
+    // c1 then transfers the leadership, and the target must lead the very next term.
     async atRest() {
-      const running = (await Promise.all(members.map((name) => admin.health(name)))).filter(Boolean);
+      const running = (await Promise.all(members.map((name) => admin.status(name)))).filter(Boolean);
       if (running.some(({ applied }) => applied !== running[0].applied)) return "a server lags behind";
-      return (await client.invoke({ f: "get", key: "k0" })).type !== "ok" && "reads fail";
+      if ((await client.invoke({ f: "get", key: "k0" })).type !== "ok") return "reads fail";
+      if (hasTransferred) return;
+      const target = host.random.pick(members);
+      if (await admin.transferLeadership(target)) await host.timers.sleep(timers.electionTimeoutUsMax);
+      const status = await admin.status(target);
+      hasTransferred = status?.role === "leader" && status.term === running[0].term + 1;
+      return !hasTransferred && "a transfer of leadership fails";
     },
     actions: { transferLeadership: () => admin.transferLeadership(host.random.pick(members)) },
   };
@@ -46,7 +54,6 @@ const invariants = {
     servers(states).every((one) =>
       isQuorum(servers(states).filter((other) => other.durable.index >= one.commit && shares(other, one, one.commit))),
     ),
-
   "snapshots-agree": ({ states }) =>
     servers(states).every((one) =>
       servers(states).every((other) => other.commit < one.base || shares(other, one, one.base)),
@@ -86,7 +93,7 @@ export const kvBasic = keyValue({
   servers: members.length,
   participant,
   hasCas: true,
-  durable: ["n1", "n2", "n3"],
+  durable: members,
   survivesMinorityDown: true,
   withinUs: 30_000_000,
   invariants,
