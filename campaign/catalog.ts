@@ -10,7 +10,7 @@ import { withAbsoluteFolders } from "../run/specification/specification-files.ts
 import { quoted, UsageError } from "../runtime/command/errors.ts";
 import { PROGRAMS_FOLDER } from "../runtime/packages/package-table.ts";
 import { requirePackages } from "../runtime/packages/packages.ts";
-import { toolRoot } from "../runtime/sources/version.ts";
+import { packageRoot, toolRoot } from "../runtime/sources/version.ts";
 import { loadUserFile } from "./load-file.ts";
 import { isBareCluster } from "../run/definition/optional-parts.ts";
 
@@ -135,7 +135,7 @@ export async function loadScenario(ref: ScenarioRef): Promise<Scenario> {
 
 async function resolveArgument(argument: string, isAll: boolean): Promise<readonly Cataloged[]> {
   const basic = BASIC_TESTS.find(({ name }) => name === argument);
-  if (basic !== undefined) return loadFile(path.join(toolRoot(), basic.file));
+  if (basic !== undefined) return loadFile(path.join(packageRoot(), basic.file));
   const [, file, wanted] = SCENARIO_FILE.exec(argument) ?? [];
   if (file !== undefined) {
     const all = await loadFile(file);
