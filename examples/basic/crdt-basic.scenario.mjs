@@ -25,7 +25,7 @@ function followsLog({ state, seen }) {
 
 async function participant(host, { peers }) {
   // With these small limits, even a short run compacts the journal, and repairs a peer with the whole state.
-  const limits = { journalBytesMax: 1024, deltaCountMax: 4, roundBytesMax: 1000 };
+  const limits = { journalBytesMax: 1024, deltaCountMax: 16, roundBytesMax: 600 };
   const replica = await crdt.Replica.start(host, { type, peers, port: 7900, roundUs: 250_000, ...limits });
   const copied = {}; // This boot's last acknowledged update that asked for a copy on a peer.
   host.observe("state", () => ({ seen: countsOf(replica.seen), durable: countsOf(replica.durable), copied }));
