@@ -8,7 +8,7 @@ import { EXIT } from "../../runtime/command/errors.ts";
 import { prepareForUserFiles } from "../../runtime/user-code/user-files.ts";
 
 process.on("disconnect", () => process.exit(EXIT.interrupted));
-await prepareForUserFiles();
+await prepareForUserFiles(process.argv.at(-1));
 try {
   await import(pathToFileURL(process.argv.at(-1)!).href);
 } catch (error) {

@@ -19,6 +19,7 @@ import { runNode, type ToolContext } from "./tool.ts";
 import { workerState } from "../../runtime/user-code/vitest-worker.ts";
 import { isSeed } from "../../campaign/runs/run-name.ts";
 
+const LISTER = ownProgram("loaded-files", import.meta.url, { isBundled: true });
 const ADVICE =
   'Runs execute in child processes, which load the scenario without vitest. Use relative imports, "imports" of package.json, or settings of the scenario.';
 
@@ -32,7 +33,7 @@ export async function otherModule(file: string, context: ToolContext): Promise<s
   const imports = importsOf(file);
   const mocked = imports.find((id) => modules.has(`mock:${id}`));
   if (mocked !== undefined) return `${shown(file)} uses ${shown(mocked)}, which vi.mock replaces. ${ADVICE}`;
-  const { code, stdout, stderr } = await runNode([...ownProgram("loaded-files", import.meta.url), file], context);
+  const { code, stdout, stderr } = await runNode([...LISTER, file], context);
   if (code !== 0) return `${shown(file)} needs an alias, a global or a plugin of vitest: ${stderr.trim()}\n${ADVICE}`;
   const loaded = new Set((JSON.parse(stdout.slice(stdout.lastIndexOf("\n"))) as string[]).map(unitOf));
   // Skip JSON files, because the debugger's list of loaded files contains only scripts.
@@ -57,10 +58,9 @@ export async function otherDigest(
   if (importsOf(file).some((id) => isOwn(id) && /\/guests\/index\.[jt]s$/.test(id))) return null;
   const result = firstSeededResult(new StoredCampaign(folder));
   if (result === null) return null;
-  const { seed, digest } = result;
-  const here = await run(scenario, { seed, settings });
-  if (here.digest === digest && here.verdict === result.verdict) return null;
-  return `seed ${quoted(seed)} runs differently under vitest: a plugin, define, a spy or a setup file changes the code of ${quoted(scenario.name)}. ${ADVICE}`;
+  const here = await run(scenario, { seed: result.seed, settings });
+  if (here.digest === result.digest && here.verdict === result.verdict) return null;
+  return `seed ${quoted(result.seed)} runs differently under vitest: a plugin, define, a spy or a setup file changes the code of ${quoted(scenario.name)}. ${ADVICE}`;
 }
 
 /**
