@@ -302,8 +302,8 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   expect(await folder.expect("vitest run")).toContain("3 passed");
   folder.write({ "register.ts": folder.read("register.ts").replace("values.entries()", "[]") });
   const said = await folder.expect("vitest run register.test.ts", 1);
-  // The campaign adds three runs without faults to this range.
-  expect(said).toMatch(/SimulationFailure: \d+ of 53 runs fail\n/);
+  // The campaign adds runs to this range, such as one without faults.
+  expect(said).toMatch(/SimulationFailure: \d+ of 5\d runs fail\n/);
   expect(said).toMatch(/This run needs .*the (kill|power-loss) on n\d/);
   const [, file] = /replay: npx seedbed replay (\S+)/.exec(said)!;
   expect(said).toContain("register.test.ts:4:1");

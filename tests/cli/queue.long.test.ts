@@ -158,7 +158,9 @@ test.concurrent("a result that is too large stays out of Redis", async () => {
   const { cwd, campaign, work } = await rig(`watch: () => ({ counts: () => ({ ["x".repeat(70000)]: 1 }) })`);
   void seedbed(work, { cwd });
   expect((await seedbed([...campaign, "--seed", "1"], { cwd })).code).toBe(0);
-  expect(fs.statSync(path.join(cwd, "appendonlydir", "appendonly.aof.1.incr.aof")).size).toBeLessThan(70_000);
+  // The size of Redis's log would not show it, because the log also grows while the processes wait.
+  const log = fs.readFileSync(path.join(cwd, "appendonlydir", "appendonly.aof.1.incr.aof"), "latin1");
+  expect([log.includes("odd.ts"), log.includes("x".repeat(100))]).toEqual([true, false]);
 });
 
 test("a worker that starts while Redis restarts waits for it", async () => {
