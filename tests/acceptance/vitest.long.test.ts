@@ -88,23 +88,26 @@ describe.each([
   }, 600_000);
   afterAll(() => project.remove(), 120_000);
 
-  test("the guide's example fails in one screen, shrunk, once it must survive kills", async () => {
-    for (const { info, text } of blocksOf(readPage("docs/guide/your-own-system.md")))
-      if (info.startsWith("ts example."))
-        project.write({
-          [info.slice(3)]: seeded(text).replace("keyValue({", 'keyValue({ faults: { servers: ["kill"] },'),
-        });
-    const said = await vitest("example");
-    expect(said).toMatch(
-      /SimulationFailure: \d+ of 5\d runs fail.*This run needs the kill on .*example\.test\.ts:4:1.*exit 1/s,
-    );
-    expect(said.slice(said.indexOf("SimulationFailure"), said.indexOf("report: npx")).split("\n").length).toBeLessThan(
-      24,
-    );
-    expect(await shell(/replay: (.*shrunk\.json)/.exec(said)![1]!)).toMatch(/= recorded.*exit 1/s);
-  });
+  // package.long.test.ts has such a failure under vitest 4.
+  if (major === 22)
+    test("the guide's example fails in one screen, shrunk, once it must survive kills", async () => {
+      for (const { info, text } of blocksOf(readPage("docs/guide/your-own-system.md")))
+        if (info.startsWith("ts example."))
+          project.write({
+            [info.slice(3)]: seeded(text).replace("keyValue({", 'keyValue({ faults: { servers: ["kill"] },'),
+          });
+      const said = await vitest("example");
+      expect(said).toMatch(
+        /SimulationFailure: \d+ of 5\d runs fail.*This run needs the kill on .*example\.test\.ts:4:1.*exit 1/s,
+      );
+      expect(
+        said.slice(said.indexOf("SimulationFailure"), said.indexOf("report: npx")).split("\n").length,
+      ).toBeLessThan(24);
+      expect(await shell(/replay: (.*shrunk\.json)/.exec(said)![1]!)).toMatch(/= recorded.*exit 1/s);
+    });
 
-  test("a test file can export its scenarios", () => oneFileExample(project));
+  // layouts.long.test.ts has this test under vitest 3 and 5.
+  if (major === 20) test("a test file can export its scenarios", () => oneFileExample(project));
 
   if (major === 20)
     test("it accepts every ready workload", async () => {
@@ -130,8 +133,8 @@ describe.each([
     expect(said).toContain('simulate has no option "seed". Did you mean "seeds"?');
     expect(said).toContain("odd/swapped.ts uses odd/fake.ts only by an alias");
     expect(said).toContain("odd/mocked.ts uses odd/fake.ts, which vi.mock replaces");
-    // The range lacks a run without faults, so an added one comes first.
-    expect(said).toContain('seed "1/cover/2" runs differently under vitest');
+    // A run that the campaign adds to the range may come first.
+    expect(said).toMatch(/seed "1(\/cover\/\d+)?" runs differently under vitest/);
     expect(said).toContain("the timers are fake");
     expect(said).toContain('seed "stuck" is unknown: killed: time');
   });

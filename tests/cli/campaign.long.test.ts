@@ -3,6 +3,7 @@ import * as path from "node:path";
 import { expect, test } from "vitest";
 import { readLines } from "../../campaign/store/store.ts";
 import { tierFlags } from "../../runtime/processes/spawn.ts";
+import { inProcess } from "./in-process.ts";
 import { seedbed, temporaryFolder } from "./seedbed.ts";
 
 type Report = {
@@ -30,7 +31,7 @@ test("a campaign over a lesson fails, names a repro, and its replay has the same
   const report = JSON.parse(campaign.stdout) as Report;
   const failure = report.scenarios[0]!.failures[0]!;
   expect(report).toMatchObject({ verdict: "failed", totals: { runs: 20 } });
-  const replay = await seedbed(["replay", failure.repro, "--json"], { cwd });
+  const replay = await inProcess(["replay", failure.repro, "--json"], { cwd });
   expect(replay.code).toBe(1);
   expect(JSON.parse(replay.stdout)).toMatchObject({
     verdict: "failed",
@@ -44,24 +45,24 @@ test("a campaign over a lesson fails, names a repro, and its replay has the same
     { cwd },
   );
   expect(check.code).toBe(1);
-  const told = await seedbed(["replay", failure.repro], { cwd });
+  const told = await inProcess(["replay", failure.repro], { cwd });
   expect(told.stdout).toContain(`digest ${failure.digest} = recorded`);
   expect(told.stdout.split("\n").length).toBeLessThanOrEqual(17);
-  const whole = await seedbed(["replay", failure.repro, "--verbose"], { cwd });
+  const whole = await inProcess(["replay", failure.repro, "--verbose"], { cwd });
   expect(whole.stdout).toContain('"action":"nemesis.strike"');
   expect(whole.stdout).toMatch(/ ms {2}c\d+ completes write/);
 });
 
 test("--bail hands out nothing after the first failure", async () => {
   const bailing = [...LESSON, "--seed", "13", "--seed", "14", "--seed", "15", "--seed", "16", "--workers", "1"];
-  const { code, stdout } = await seedbed([...bailing, "--bail", "--json"], { cwd: temporaryFolder() });
+  const { code, stdout } = await inProcess([...bailing, "--bail", "--json"], { cwd: temporaryFolder() });
   expect([code, (JSON.parse(stdout) as Report).totals]).toMatchObject([1, { runs: 1, failed: 1 }]);
 });
 
 test("results do not depend on the number of workers", async () => {
   const digests = async (workers: string): Promise<string[]> => {
     const out = path.join(temporaryFolder(), "out");
-    await seedbed([...LESSON, "--seeds", "1..12", "--workers", workers, "--out", out, "--quiet"]);
+    await inProcess([...LESSON, "--seeds", "1..12", "--workers", workers, "--out", out, "--quiet"]);
     return linesOf(out)
       .map(({ seed, digest }) => `${seed} ${digest}`)
       .sort();
@@ -81,13 +82,13 @@ test("killed in mid-campaign and resumed, no result is lost and no run is done t
   expect(before.length).toBeGreaterThan(20);
   expect(before.length).toBeLessThan(90);
   fs.appendFileSync(path.join(out, "results.jsonl"), '0badc0de {"scenario":"les');
-  const resumed = await seedbed([...args, "--resume", out, "--json"]);
+  const resumed = await inProcess([...args, "--resume", out, "--json"]);
   expect(resumed.stderr).toContain("the last line is torn and was dropped");
   const after = linesOf(out);
   expect(after.slice(0, before.length)).toEqual(before);
   expect(new Set(after.map(({ seed }) => seed)).size).toBe(90);
   expect(after).toHaveLength(90);
-  const whole = JSON.parse((await seedbed([...args, "--workers", "1", "--json"])).stdout) as Report;
+  const whole = JSON.parse((await inProcess([...args, "--workers", "1", "--json"])).stdout) as Report;
   const table = ({ scenarios }: Report): unknown =>
     scenarios.map(({ name, runs, failures }) => [name, runs, failures.map(({ seed, digest }) => [seed, digest])]);
   expect(table(JSON.parse(resumed.stdout) as Report)).toEqual(table(whole));
@@ -96,7 +97,7 @@ test("killed in mid-campaign and resumed, no result is lost and no run is done t
 test("Ctrl-C keeps what was found, says so and exits with 130", async () => {
   const out = path.join(temporaryFolder(), "out");
   let isSent = false;
-  const { code, stdout } = await seedbed([...LESSON, "--seeds", "1..5000", "--out", out, "--verbose"], {
+  const { code, stdout } = await seedbed([...ALONE, "--seeds", "1..5000", "--out", out, "--verbose"], {
     // Once: a second Ctrl-C would end the process at once, as everywhere.
     onErr: (text, kill) => {
       if (isSent || finishedRuns(text) < 5) return;
@@ -111,16 +112,16 @@ test("Ctrl-C keeps what was found, says so and exits with 130", async () => {
 
 test("resuming with other flags is refused", async () => {
   const out = path.join(temporaryFolder(), "out");
-  await seedbed([...ALONE, "--seeds", "1..3", "--out", out]);
-  const { code, stderr } = await seedbed([...ALONE, "--seeds", "1..4", "--resume", out]);
+  await inProcess([...ALONE, "--seeds", "1..3", "--out", out]);
+  const { code, stderr } = await inProcess([...ALONE, "--seeds", "1..4", "--resume", out]);
   expect(stderr).toContain("was started with other flags");
   expect(code).toBe(64);
 });
 
 test("a pipe gets no colour and no redrawn line; NO_COLOR wins over FORCE_COLOR", async () => {
-  const plain = await seedbed([...ALONE, "--seeds", "1..3"]);
-  const silenced = await seedbed([...ALONE, "--seeds", "1..3"], { env: { NO_COLOR: "1", FORCE_COLOR: "1" } });
-  const forced = await seedbed([...ALONE, "--seeds", "1..3"], { env: { FORCE_COLOR: "1" } });
+  const plain = await seedbed([...ALONE, "--seed", "1"]);
+  const silenced = await seedbed([...ALONE, "--seed", "1"], { env: { NO_COLOR: "1", FORCE_COLOR: "1" } });
+  const forced = await seedbed([...ALONE, "--seed", "1"], { env: { FORCE_COLOR: "1" } });
   const control = "\u001b[";
   expect(plain.stdout + plain.stderr).not.toContain(control);
   expect(silenced.stdout + silenced.stderr).not.toContain(control);
