@@ -6,7 +6,12 @@ import type { FaultPolicy, RestartTrial } from "../definition/fault-policy.ts";
 import type { Part } from "./part.ts";
 
 type When = AddedKinds[string][FaultKind];
-type Composed = { readonly addedKinds: AddedKinds | undefined; readonly trials: readonly RestartTrial[] | undefined };
+type Composed = {
+  readonly addedKinds: AddedKinds | undefined;
+  readonly trials: readonly RestartTrial[] | undefined;
+  /** Returns the crashes that a part asks for with `durable`, and that none of these hosts gets. */
+  readonly refused: (role: "nodes" | "clients") => FaultKind[];
+};
 
 /** Merges the added kinds and the trials of the parts' `policies`. `declared` has the kinds that all parts declare. */
 export function composeAdded(
@@ -15,15 +20,17 @@ export function composeAdded(
   declared: Required<Pick<FaultPolicy, "kinds" | "clientKinds">>,
 ): Composed {
   const kinds = [...new Set(policies.flatMap((it) => allAddedKinds(it.addedKinds)))];
-  if (kinds.length === 0) return { addedKinds: undefined, trials: undefined };
+  if (kinds.length === 0) return { addedKinds: undefined, trials: undefined, refused: () => [] };
   // A part whose nodes are its clients runs its participants on the composition's clients, and nothing on the nodes.
   const roleIn = (i: number, host: string): string | null =>
     parts[i]!.scenario.nodesAreClients !== true ? host : host === CLIENTS ? "n1" : null;
-  const whenOf = (host: string, kind: FaultKind): When => {
-    const all = policies.flatMap((policy, i): When[] => {
+  const whensOf = (host: string, kind: FaultKind): When[] =>
+    policies.flatMap((policy, i) => {
       const role = roleIn(i, host);
       return role === null ? [] : [whenIn(policy, role, kind)];
     });
+  const whenOf = (host: string, kind: FaultKind): When => {
+    const all = whensOf(host, kind);
     const isDeclared = (host === CLIENTS ? declared.clientKinds : declared.kinds).includes(kind);
     if (isDeclared || all.includes(undefined)) return undefined;
     return (["learned", "durable", "always"] as const).find((when) => all.includes(when));
@@ -35,7 +42,12 @@ export function composeAdded(
   const ofParts = policies.flatMap(({ trials = [] }, i) =>
     parts[i]!.scenario.nodesAreClients ? trials.map((trial) => ({ ...trial, hosts: [CLIENTS] })) : trials,
   );
-  return { addedKinds, trials: joined(ofParts) };
+  const refused: Composed["refused"] = (role) => {
+    const own = hosts.filter((host) => (host === CLIENTS) === (role === "clients"));
+    const isAsked = (host: string, kind: FaultKind): boolean => whensOf(host, kind).includes("durable");
+    return kinds.filter((kind) => own.some((it) => isAsked(it, kind)) && !own.some((it) => addedKinds[it]![kind]));
+  };
+  return { addedKinds, trials: joined(ofParts), refused };
 }
 
 function whenIn({ kinds, clientKinds = [], spared, addedKinds }: FaultPolicy, role: string, kind: FaultKind): When {

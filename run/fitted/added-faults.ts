@@ -20,8 +20,6 @@ const REASONS: { readonly [kind in FaultKind]?: string } = {
 /** The words that every note on such a fault has. */
 export const BY_DEFAULT = "by default";
 
-const TO_DECIDE = "Give the test durable: true if the data must survive a restart, and otherwise durable: false";
-
 type Added = { readonly kind: FaultKind; readonly host: string; readonly isOfTest: boolean };
 
 /** Returns one entry for each fault kind that was enabled by default and has had an effect in the run. */
@@ -46,7 +44,9 @@ function noteOf({ service }: Scenario, { kind, host, isOfTest }: Added): string 
 /** Returns the remark by which a campaign learns that it must not pass (campaign/summary/gaps.ts), if there is a reason. */
 function undecidedIn({ scenario, context }: Run): Remark[] {
   const open = findingsOf(scenario.faults).filter(({ kind }) => kind !== "untested" && context.settings.hasFaults);
-  const remedy = open.some(({ kind }) => kind === "undecided") ? TO_DECIDE : "Run more seeds to repeat that failure";
+  const [whom, data] = scenario.faults.kindsOfParts ? ["each part", "its data"] : ["the test", "the data"];
+  const toDecide = `Give ${whom} durable: true if ${data} must survive a restart, and otherwise durable: false`;
+  const remedy = open.some(({ kind }) => kind === "undecided") ? toDecide : "Run more seeds to repeat that failure";
   const subject = open.map(({ text }) => text).join("; ");
   return open.length === 0 ? [] : [{ kind: "undecided-crashes", subject, remedy }];
 }

@@ -1,5 +1,6 @@
 /** The faults that a workload adds because of what its programs do. */
 import { expect, test } from "vitest";
+import { kindWarnings } from "../untestable-faults.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
 import { redisServer } from "../../runtime/guests/emulators.ts";
 import { postgres } from "../../servers/index.ts";
@@ -128,6 +129,19 @@ test("a composition gets the crashes that each of its parts would get", async ()
   const { kinds, found } = await seen({ one: keeping(), other: testOf(store("", LOG)) });
   expect(kinds).not.toContain("kill");
   expect(found).toEqual([expect.stringMatching(/^undecided: the participants wrote .*the data was gone/)]);
+});
+
+test("a composition says that a volatile part spares the hosts of a durable one", () => {
+  const keeping = (durable) => testOf(store(LOAD, replacing("{}")), { durable });
+  const both = (...all) =>
+    compose({ name: "both", title: "two stores", parts: { one: keeping(all[0]), other: keeping(all[1]) } });
+  expect(kindWarnings(both(true, false), {})).toEqual([expect.stringMatching(/^kill cannot be tested on the clients/)]);
+  expect([...kindWarnings(both(true, true), {}), ...kindWarnings(both(false, false), {})]).toEqual([]);
+  const accepted = (...all) => {
+    const parts = Object.fromEntries(all.map((acceptedGaps, i) => [`p${i}`, { ...keeping(true), acceptedGaps }]));
+    return compose({ name: "both", title: "two stores", parts }).acceptedGaps;
+  };
+  expect([accepted(["crashes: n1"], []), accepted(["crashes: n1"], ["crashes"])]).toEqual([[], ["crashes: n1"]]);
 });
 
 test("an exact list, an exception, declared clocks and a workload of leases leave faults out", async () => {
