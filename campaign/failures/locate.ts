@@ -81,9 +81,8 @@ export function changedCode(repro: Repro, tool: Sources, located: ScenarioLocati
   const others: string[] = [];
   for (const name of changedSources(repro.sources, { ...tool, ...located.sources })) {
     const isGone = !Object.hasOwn(located.sources, name) && !Object.hasOwn(tool, name);
-    // Another version of Seedbed may not have had this folder of its own sources. That is no change of the user's
-    // scenario.
-    if (repro.tool !== toolVersion() && repro.sources[name] === undefined && Object.hasOwn(tool, name)) continue;
+    // Another version of Seedbed is reported by itself. Its many changed folders would hide the user's files.
+    if (repro.tool !== toolVersion() && Object.hasOwn(tool, name)) continue;
     if (repro.sources[name] === undefined)
       others.push(`${name} was not part of the scenario when the failure was recorded`);
     else if (isGone) others.push(`${name} is no longer part of the scenario`);

@@ -69,11 +69,12 @@ export function demandSameConfig(
     throw new UsageError(`${folder} was started with other flags: ${shown.join(", ")}. ${next}`);
   }
   const changed = changedSources(then.sources, plain.sources);
-  if (changed.length > 0) {
-    throw new UsageError(
-      `${folder} was started with other sources: ${changed.slice(0, SHOWN_MAX).map(shownPath).join(", ")} changed since. Old and new results cannot be combined; start a new campaign.`,
-    );
-  }
+  if (changed.length === 0) return;
+  const own = hashSources();
+  const what = new Set(changed.map((name) => (Object.hasOwn(own, name) ? "Seedbed itself" : shownPath(name))));
+  throw new UsageError(
+    `${folder} was started with other sources: ${[...what].slice(0, SHOWN_MAX).join(", ")} changed since. Old and new results cannot be combined; start a new campaign.`,
+  );
 }
 
 /**
