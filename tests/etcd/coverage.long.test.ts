@@ -7,8 +7,8 @@ import { sweep } from "../sweep.ts";
 
 const SCENARIOS = ["kv-etcd", "kv-watch", "kv-lease", "kv-txn", "kv-operator", "kv-repair"] as const;
 const RUNS_MAX = 2_000;
-/** These runs reach everything, and take a sixth of the time of a search. If a change moves them, the search follows. */
-const FIRST = sweep([3, 5, 6, 12, 14, 18, 24, 26, 28, 30, 43, 48, 59, 68, 76, 90, 106], []);
+/** These runs reach everything, and take a tenth of the time of a search. If a change moves them, the search follows. */
+const FIRST = sweep([8, 11, 12, 17, 18, 26, 46, 61, 71, 78, 84, 106, 114, 121, 132, 134, 498], []);
 const ORDER = [...new Set([...FIRST, ...Array(RUNS_MAX).keys()])];
 
 // Rare refusals take many seeds. tests/corpus.long.test.ts runs a few of these workloads.
