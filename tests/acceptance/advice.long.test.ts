@@ -1,7 +1,7 @@
 /** A feature without a usable version of its package prints an install command, and works once that has been run. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { addFixtures, DASHBOARD, FEATURES } from "./features.ts";
-import { installArguments, NPM_INSTALL, Project, tarball } from "./project.ts";
+import { installArguments, NPM_INSTALL, Project, untypedTarball } from "./project.ts";
 
 const OWN_VERSIONS = {
   "@electric-sql/pglite": "0.3.16",
@@ -13,7 +13,7 @@ const OWN_VERSIONS = {
 
 const project = Project.create({ dependencies: OWN_VERSIONS });
 beforeAll(async () => {
-  await project.expect(`${NPM_INSTALL} --ignore-scripts ${tarball()}`);
+  await project.expect(`${NPM_INSTALL} --ignore-scripts ${untypedTarball()}`);
   addFixtures(project);
 }, 600_000);
 afterAll(() => project.remove(), 120_000);

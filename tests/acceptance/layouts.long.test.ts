@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { nodeOf } from "../majors/nodes.ts";
 import { addFixtures, FEATURES, type FeatureName } from "./features.ts";
-import { NPM_INSTALL, Project, tarball } from "./project.ts";
+import { NPM_INSTALL, Project, untypedTarball } from "./project.ts";
 
 type Layout = {
   readonly name: string;
@@ -46,7 +46,7 @@ const LAYOUTS: readonly Layout[] = [
           "hoist: false\nallowBuilds:\n  '@swc/core': false\n  esbuild: false\n  msgpackr-extract: false\n",
       });
       const packages = `ioredis@6.2.0 bullmq@6.9.0 react@19.3.1 ink@8.0.0 vitest@5.1.2 fast-check@5.0.1 abstract-level@3.1.1 ${PGLITE}@0.6.4 pg@8.23.1 fauxqs@2.8.0`;
-      await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${tarball()}`);
+      await root.expect(`${PNPM} add --save-dev --prefer-offline ${packages} ${COVERAGE} ${untypedTarball()}`);
       return root;
     },
     features: [
@@ -67,7 +67,7 @@ const LAYOUTS: readonly Layout[] = [
   {
     name: "with Yarn, after the remedy for Plug'n'Play",
     install: async (root) => {
-      await root.expect(`${YARN} add --dev seedbed@${tarball()}`);
+      await root.expect(`${YARN} add --dev seedbed@${untypedTarball()}`);
       for (const command of ["run kv", "campaign kv", "campaign guest-redis"])
         expect(await root.expect(`${YARN} seedbed ${command}`, 64)).toContain('"nodeLinker: node-modules"');
       expect(await root.expect(`${YARN} node -e 'import("seedbed/vitest")'`, 1)).toContain("nodeLinker");
@@ -84,7 +84,7 @@ const LAYOUTS: readonly Layout[] = [
         "package.json": '{ "private": true, "workspaces": ["packages/*"] }',
         "packages/app/package.json": '{ "name": "app" }',
       });
-      await root.expect(`${NPM_INSTALL} ${tarball()}`);
+      await root.expect(`${NPM_INSTALL} ${untypedTarball()}`);
       const packages = `ioredis@5.11.1 bullmq@5.81.6 react@18.3.1 ink@5.2.1 vitest@3.2.7 fast-check@3.23.2 abstract-level@3.1.0 @grpc/grpc-js@1.14.0 cloudevents@10.0.0 etcd3@1.1.2 mysql2@3.27.0 ${PGLITE}@0.5.17 pg@8.23.1`;
       await root.expect(`${NPM_INSTALL} --workspace app --install-strategy shallow ${packages}`);
       expect([root.has("node_modules/vitest"), root.has("packages/app/node_modules/vitest")]).toEqual([false, true]);

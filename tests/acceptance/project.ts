@@ -15,17 +15,29 @@ export type Result = { readonly code: number | null; readonly stdout: string; re
 /** Without a lock file, this takes the newest versions. Only the tests that are about those may use it that way. */
 export const NPM_INSTALL = "npm install --save-dev --prefer-offline --no-audit --no-fund";
 
-/** The tarball of the package that the global setup has built. The first test file to ask for it packs it. */
-export function tarball(): string {
-  const staged = path.resolve(inject("compiledMain")!, "../../..");
-  const file = path.join(path.dirname(staged), "seedbed.tgz");
-  if (!fs.existsSync(file)) {
-    const own = fs.mkdtempSync(`${file}.`);
-    const words = ["pack", "--ignore-scripts", "--pack-destination", own];
-    execFileSync("npm", words, { cwd: staged, env: plainEnv(), stdio: "pipe" });
-    fs.renameSync(path.join(own, fs.readdirSync(own)[0]!), file);
-  }
+/** The folder of the package that the global setup has built. */
+export function stagedPackage(): string {
+  return path.resolve(inject("compiledMain")!, "../../..");
+}
+
+/** A file next to the built package. The first test file to ask for it runs `script`, which writes it to an empty folder. */
+function madeOnce(name: string, script: string): string {
+  const file = path.join(path.dirname(stagedPackage()), name);
+  const once = `[ -e "$0" ] || { cd "$(mktemp -d "$0.XXXXXX")" && ${script} && mv * "$0"; }`;
+  execFileSync("flock", [`${file}.lock`, "sh", "-c", once, file], { env: plainEnv(), stdio: "pipe" });
   return file;
+}
+
+export function tarball(): string {
+  return madeOnce("seedbed.tgz", `npm pack --ignore-scripts "${stagedPackage()}"`);
+}
+
+/**
+ * The tarball without its type declarations, for a test that installs it again and compiles nothing. They are two fifths
+ * of its files, and npm unpacks a tarball twice.
+ */
+export function untypedTarball(): string {
+  return madeOnce("untyped.tgz", `gzip -dc "${tarball()}" | tar --delete --wildcards '*.d.ts' | gzip -1 > untyped.tgz`);
 }
 
 /** A project with Seedbed and these locked packages, which is made only if a test of the calling file asks for it. */
