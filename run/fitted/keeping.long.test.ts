@@ -35,7 +35,7 @@ async function addedTo(scenario) {
 
 const LOG = 'fs.appendFileSync("/tmp/log", value);';
 const UNSYNCED = "untested: power losses of n1 (no file is synced)";
-const LOSES = "untested: crashes of n1, whose data is lost at a restart (durable: true)";
+const LOSES = "untested: crashes of n1, whose data is lost at a restart (add durable: true)";
 const gone = (file) =>
   `undecided: n1 wrote "${file}", but the data was gone after a restart (linearizable failed in a trial run)`;
 /** A store whose data is only in the names of empty files, which it lists on demand. */

@@ -88,7 +88,7 @@ function findingOf({ hosts, isAdvisory }: RestartTrial, seen: Restarted, written
   // Participants that only pass calls on to servers have nothing to lose.
   if (hosts[0] === CLIENTS && seen.data !== "lost" && written.length === 0) return [];
   const why = seen.data === "lost" ? ", whose data is lost at a restart" : "";
-  return finding("untested", `crashes of ${name}${why} (durable: true)`);
+  return finding("untested", `crashes of ${name}${why} (add durable: true)`);
 }
 
 function nameOf(roles: readonly string[]): string {
