@@ -6,7 +6,7 @@ import { makeTerminal } from "../terminal.ts";
 import { campaignCommand, campaignWithShrinking } from "./campaign.ts";
 
 /** The default seeds of each scenario: an exact range, or a count if the user gives `--base`. */
-const SEEDS = { range: "1..3", count: "3" };
+const SEEDS = { range: "1..2", count: "2" };
 const BASE = "seedbed";
 
 /** Runs `seedbed start`, which takes the flags of `campaign` but has its own defaults and summary. */
