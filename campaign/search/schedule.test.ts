@@ -75,7 +75,7 @@ test("with a change, the scenario that executes it gets most runs, and no run ch
   const selection = { first: [], seeds: numberedSeeds("b/", 0, 100), scenarios, inputOf: (_entry, seed) => ({ seed }) };
   const change = { isLoadedBy: () => true, weightsOf: (names) => names.map((name) => Number(name === "spent")) };
   const runs = handOut(scheduleRuns(selection, "b", true, change));
-  expect(runs.slice(0, 100).filter(({ entry }) => entry.ref.name === "spent").length).toBeGreaterThan(66);
+  expect(runs.slice(0, 100).filter(({ entry }) => entry.ref.name === "spent").length).toBeGreaterThan(75);
   expect(inputsOf(runs)).toEqual(inputsOf(handOut(scheduleRuns(selection, "b", true))));
 });
 

@@ -49,14 +49,19 @@ type Lane = {
   missing: number;
 };
 
+/** How the scenarios share a round. Each list has one number for each scenario. */
+type Sharing = {
+  /** The runs that a scenario gets before its rate is known. */
+  readonly firstRuns: readonly number[];
+  readonly rates: readonly number[];
+  /** The fraction of the round that is divided equally, so that a scenario with a low rate still runs. */
+  readonly equalShare: number;
+};
+
 /** A scenario with aimed runs has longer generations, so that each adds enough hits. */
 const FIRST_GENERATION_RUNS = { aimed: 24, other: 10 };
 /** Retries take their places among this many first seeds of a generation, which may have millions. */
 const RETRY_SEEDS_MAX = 200;
-/** With a time limit, each scenario gets this many runs before its share of the rounds is estimated. */
-const FIRST_ROUND_RUNS = 6;
-/** The fraction of a round that is divided equally among the scenarios, so that one that seems exhausted still runs. */
-const EQUAL_SHARE = 0.25;
 /** The lead of `--changed` ends after this many runs of all scenarios together. */
 const LEAD_RUNS = 24;
 
@@ -156,7 +161,9 @@ class Generations implements Schedule {
     // Scenarios without aimed runs go no further than the current generation of those with aimed runs.
     const paceRow = Math.min(...open.map(({ endRow }) => endRow));
     const isShared = isLeading || (open.length > 1 && (hasTimeLimit || this.#change !== undefined));
-    const wanted = isShared ? sharesOf(open, this.#change) : open.map(({ nextRow }) => paceRow - nextRow);
+    const wanted = isShared
+      ? sharesOf(open, this.#change === undefined ? byNovelty(open) : byChange(open, this.#change))
+      : open.map(({ nextRow }) => paceRow - nextRow);
     const parts = open.map((lane, i) => {
       const { nextRow: row, endRow } = lane;
       const count = Math.max(0, Math.min(wanted[i]!, endRow - row));
@@ -216,21 +223,30 @@ class Generations implements Schedule {
  * Returns each scenario's number of runs in the next round, which gets half as many events as all earlier rounds
  * together.
  */
-function sharesOf(lanes: readonly Lane[], change: TestedChange | undefined): number[] {
-  const weights = change?.weightsOf(lanes.map(({ scenario }) => scenario));
-  const rates = lanes.map(({ novelty, events, loadsChange }, i) => {
-    // The added amounts decide only if no run has executed changed code, as after a change of a constant.
-    if (weights !== undefined) return weights[i]! + (loadsChange ? 0.01 : 1e-6);
-    // The number of things seen in exactly one run estimates what the next run will discover (summary/novelty.ts).
-    return events === 0 ? 0 : Math.max(1, novelty.once) / events;
-  });
+function sharesOf(lanes: readonly Lane[], { firstRuns, rates, equalShare }: Sharing): number[] {
   const budget = sum(lanes.map(({ events }) => events)) / 2;
-  return lanes.map(({ runs, events, loadsChange }, i) => {
-    // A run or two show which changed code a scenario executes.
-    if (events === 0) return change === undefined ? FIRST_ROUND_RUNS : 1 + Number(loadsChange);
-    const share = EQUAL_SHARE / lanes.length + ((1 - EQUAL_SHARE) * rates[i]!) / sum(rates);
+  return lanes.map(({ runs, events }, i) => {
+    if (events === 0) return firstRuns[i]!;
+    const share = equalShare / lanes.length + ((1 - equalShare) * rates[i]!) / sum(rates);
     return Math.ceil((share * budget * runs) / events);
   });
+}
+
+function byNovelty(lanes: readonly Lane[]): Sharing {
+  // The number of things seen in exactly one run estimates what the next run will discover (summary/novelty.ts).
+  const rates = lanes.map(({ novelty, events }) => (events === 0 ? 0 : Math.max(1, novelty.once) / events));
+  return { firstRuns: lanes.map(() => 6), rates, equalShare: 0.25 };
+}
+
+function byChange(lanes: readonly Lane[], change: TestedChange): Sharing {
+  const weights = change.weightsOf(lanes.map(({ scenario }) => scenario));
+  return {
+    // A run or two show which changed code a scenario executes.
+    firstRuns: lanes.map(({ loadsChange }) => (loadsChange ? 2 : 1)),
+    // The added amounts decide only if no run has executed changed code, as after a change of a constant.
+    rates: lanes.map(({ loadsChange }, i) => weights[i]! + (loadsChange ? 0.01 : 1e-6)),
+    equalShare: 0.15,
+  };
 }
 
 function sum(values: readonly number[]): number {

@@ -23,9 +23,9 @@ const TABLES: Record<"first" | "cover", WeakMap<GoalSources, FirstRuns>> = {
 };
 
 /**
- * Returns the runs that have goals, in the order of their numbers. A goal whose settings contradict each other gets no run. The table
- * "cover" is for the seeds `BASE/cover/N`, which a short campaign adds. It has only the goals with `addedFromSeeds`, so
- * that such a campaign does not pay for the others.
+ * Returns the runs that have goals, in the order of their numbers. A goal whose settings contradict each other gets no
+ * run. The table "cover" is for the seeds `BASE/cover/N`, which a short campaign adds. It has only the goals with
+ * `addedFromSeeds`, so that such a campaign does not pay for the others.
  */
 export function firstRunsOf(
   scenario: GoalSources,
