@@ -124,8 +124,7 @@ export class Change {
       try {
         return instrument(text, { name: file, changedLineAt, addProbe }) ?? text;
       } catch (error) {
-        // This is swc's code for a syntax error.
-        if ((error as { code?: string }).code !== "GenericFailure") throw error;
+        if (!(error instanceof SyntaxError)) throw error;
         notice(`--changed leaves out ${portable(path.relative(".", file))}, because it cannot be parsed.`);
         return text;
       }

@@ -46,6 +46,10 @@ test("finds the statements and the branches within a line that are not executed"
   expect(missed(lines.join("\n"))).toEqual(lines.flatMap((line, i) => (line.endsWith("missed") ? i + 1 : [])));
 });
 
+test("a text that cannot be parsed throws SyntaxError", () => {
+  expect(() => probed("let a = ;", () => true)).toThrow(SyntaxError);
+});
+
 test("no line counts as executed only because the statement around it was", () => {
   const lines = [
     "switch (1) {",

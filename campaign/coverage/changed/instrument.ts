@@ -36,7 +36,7 @@ const PARENTHESES_OR_CAST = /^(?:Parenthesis|Ts\w+)Expression$|^Ts(?:TypeAsserti
 const SHORT_CIRCUIT = /^(?:&&|\|\||\?\?)=?$/;
 const TYPES = /^(?:type[A-Z]\w+|returnType|superTypeParams|implements|span)$/;
 
-/** Returns the text with probes, or null if no code has changed. Throws if the text cannot be parsed. */
+/** Returns the text with probes, or null if no code has changed. Throws SyntaxError if it cannot be parsed. */
 export function instrument(given: string, { name, changedLineAt, addProbe }: Instrumenting): string | null {
   const text = given.replace(/^\uFEFF/, "");
   const bytes = Buffer.from(text);
@@ -194,10 +194,11 @@ function parse(text: string, name: string): Node {
   const syntax = /\.[cm]?tsx?$/.test(name)
     ? { syntax: "typescript", tsx: name.endsWith("x") }
     : { syntax: "ecmascript", jsx: true, explicitResourceManagement: true };
-  try {
-    return parseSync(text, { ...syntax, decorators: true, isModule: "unknown" });
-  } catch {
-    // CommonJS allows `return` outside of a function.
-    return parseSync(text, { ...syntax, decorators: true, isModule: "commonjs" });
+  // CommonJS allows `return` outside of a function.
+  for (const isModule of ["unknown", "commonjs"]) {
+    try {
+      return parseSync(text, { ...syntax, decorators: true, isModule });
+    } catch {}
   }
+  throw new SyntaxError(`${name} cannot be parsed.`);
 }

@@ -15,7 +15,8 @@ export function filesOf({ name, file }: ScenarioRef): readonly string[] {
   if (file !== null) return userFilesOf(file).flatMap((each) => (fs.existsSync(each) ? fs.realpathSync(each) : []));
   const root = fs.realpathSync(toolRoot());
   const folder = Object.keys(SYSTEMS).find((each) => SYSTEMS[each]!.SCENARIOS.some((it) => it.name === name));
-  const index = path.join(root, "scenarios", folder ?? "", "index.ts");
+  if (folder === undefined) return [];
+  const index = path.join(root, "scenarios", folder, "index.ts");
   // An installed package has no sources.
   if (!fs.existsSync(index)) return [];
   const isFollowed = (each: string): boolean =>
