@@ -6,12 +6,7 @@ import type { FaultPolicy, RestartTrial } from "../definition/fault-policy.ts";
 import type { Part } from "./part.ts";
 
 type When = AddedKinds[string][FaultKind];
-type Composed = {
-  readonly addedKinds: AddedKinds | undefined;
-  readonly trials: readonly RestartTrial[] | undefined;
-  /** Returns the crashes that a part asks for with `durable`, and that none of these hosts gets. */
-  readonly refused: (role: "nodes" | "clients") => FaultKind[];
-};
+type Composed = { readonly [field in "addedKinds" | "trials" | "uncrashed"]: FaultPolicy[field] };
 
 /** Merges the added kinds and the trials of the parts' `policies`. `declared` has the kinds that all parts declare. */
 export function composeAdded(
@@ -20,7 +15,9 @@ export function composeAdded(
   declared: Required<Pick<FaultPolicy, "kinds" | "clientKinds">>,
 ): Composed {
   const kinds = [...new Set(policies.flatMap((it) => allAddedKinds(it.addedKinds)))];
-  if (kinds.length === 0) return { addedKinds: undefined, trials: undefined, refused: () => [] };
+  const inherited = policies.flatMap(({ uncrashed = [] }) => uncrashed);
+  if (kinds.length === 0 && inherited.length === 0)
+    return { addedKinds: undefined, trials: undefined, uncrashed: undefined };
   // A part whose nodes are its clients runs its participants on the composition's clients, and nothing on the nodes.
   const roleIn = (i: number, host: string): string | null =>
     parts[i]!.scenario.nodesAreClients !== true ? host : host === CLIENTS ? "n1" : null;
@@ -42,12 +39,8 @@ export function composeAdded(
   const ofParts = policies.flatMap(({ trials = [] }, i) =>
     parts[i]!.scenario.nodesAreClients ? trials.map((trial) => ({ ...trial, hosts: [CLIENTS] })) : trials,
   );
-  const refused: Composed["refused"] = (role) => {
-    const own = hosts.filter((host) => (host === CLIENTS) === (role === "clients"));
-    const isAsked = (host: string, kind: FaultKind): boolean => whensOf(host, kind).includes("durable");
-    return kinds.filter((kind) => own.some((it) => isAsked(it, kind)) && !own.some((it) => addedKinds[it]![kind]));
-  };
-  return { addedKinds, trials: joined(ofParts), refused };
+  const refused = hosts.filter((host) => whensOf(host, "kill").includes("durable") && !addedKinds[host]!.kill);
+  return { addedKinds, trials: joined(ofParts), uncrashed: [...new Set([...inherited, ...refused])] };
 }
 
 function whenIn({ kinds, clientKinds = [], spared, addedKinds }: FaultPolicy, role: string, kind: FaultKind): When {

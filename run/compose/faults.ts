@@ -31,11 +31,8 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
   );
   const some = (field: keyof FaultPolicy): true | undefined => policies.some((it) => it[field]) || undefined;
   const every = (field: keyof FaultPolicy): true | undefined => policies.every((it) => it[field]) || undefined;
-  const { refused, ...added } = composeAdded(parts, policies, { kinds, clientKinds });
-  const named = (role: "nodes" | "clients"): FaultKind[] =>
-    policies.flatMap((it) => namedKindsOf(it, role)).concat(refused(role));
-  const nodes = named("nodes");
-  const clients = named("clients");
+  const nodes = policies.flatMap((it) => namedKindsOf(it, "nodes"));
+  const clients = policies.flatMap((it) => namedKindsOf(it, "clients"));
   const allBut = (others: FaultKind[]): FaultKind[] => KNOWN_KINDS.filter((kind) => !others.includes(kind));
   // Enable a fault condition if any part lists it. "silent-connections" needs every part, because it alone demands more
   // of a system than the fault kinds do.
@@ -47,7 +44,7 @@ export function composeFaults(parts: readonly Part[], values?: Settings): FaultP
     clientKinds: clientKinds.length > 0 ? clientKinds : undefined,
     impliedKinds: some("impliedKinds") && { nodes: allBut(nodes), clients: allBut(clients) },
     favouredKinds: some("favouredKinds") && policies.flatMap((it) => it.favouredKinds ?? []),
-    ...added,
+    ...composeAdded(parts, policies, { kinds, clientKinds }),
     kindsOfParts: { nodes, clients },
     clientTargets: some("clientTargets") && targetsOf(parts, ({ faults }) => faults.clientTargets),
     spared: some("spared") && unite(policies.map(({ spared = [] }) => byHost(spared))),

@@ -109,6 +109,8 @@ export type FaultPolicy<S extends SettingsSpec = SettingsSpec> = {
    * Set by `compose`.
    */
   readonly kindsOfParts?: Readonly<Record<"nodes" | "clients", readonly FaultKind[]>>;
+  /** @internal The hosts that one part of a composition calls durable, and that another part keeps from crashing. */
+  readonly uncrashed?: readonly string[];
   /** @internal The timers and messages that were learned from a run without faults. Set by `learnTiming`. */
   readonly profile?: Profile;
 };

@@ -46,6 +46,7 @@ export const faultsSchema: z.ZodType<Faults> & { readonly shape: object } = z.st
   addedKinds: z.looseObject({}).optional(),
   trials: z.array(z.looseObject({})).optional(),
   kindsOfParts: z.strictObject({ nodes: kinds, clients: kinds }).optional(),
+  uncrashed: texts.optional(),
   points: pointsSchema.optional(),
   episodes: anyFunction.optional(),
   timing: z.union([z.literal("auto"), anyFunction], 'expected "auto" or a function').optional(),

@@ -5,6 +5,7 @@
 import { CLIENTS } from "../../nemesis/draw/fitted/profile.ts";
 import { injectedFaults } from "../../nemesis/execute/injected.ts";
 import type { FaultKind } from "../../nemesis/kinds/registry.ts";
+import { acceptsGap } from "../definition/floors.ts";
 import type { Extension } from "../extension.ts";
 import type { Remark } from "../result.ts";
 import type { Run } from "../run.ts";
@@ -51,6 +52,17 @@ function undecidedIn({ scenario, context }: Run): Remark[] {
   return open.length === 0 ? [] : [{ kind: "undecided-crashes", subject, remedy }];
 }
 
+/** Returns the same kind of remark if a composition never crashes a host on which one of its parts must keep data. */
+function uncrashedIn({ scenario, context }: Run): Remark[] {
+  const { uncrashed = [], kinds, clientKinds = [] } = scenario.faults;
+  const hosts = uncrashed.filter(
+    (host) => !(host === CLIENTS ? clientKinds : kinds).includes("kill") && !acceptsGap(scenario, "crashes", host),
+  );
+  const subject = `one part must keep its data on ${hosts.join(", ")}, but another part allows no crash there`;
+  const remedy = 'Test the durable part alone, and give the composition acceptedGaps: ["crashes"]';
+  return hosts.length > 0 && context.settings.hasFaults ? [{ kind: "undecided-crashes", subject, remedy }] : [];
+}
+
 export function addedFaults(scenario: Scenario): Extension | null {
   if (scenario.faults.addedKinds === undefined) return null;
   const remedy = scenario.service === undefined ? "faults.except leaves a kind out" : "faults lists the kinds";
@@ -65,6 +77,7 @@ export function addedFaults(scenario: Scenario): Extension | null {
         isOfTest ? [] : { kind: "added-fault", subject: kind, remedy },
       ),
       ...undecidedIn(run),
+      ...uncrashedIn(run),
     ],
   };
 }

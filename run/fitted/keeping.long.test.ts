@@ -1,6 +1,5 @@
 /** The faults that a workload adds because of what its programs do. */
 import { expect, test } from "vitest";
-import { kindWarnings } from "../untestable-faults.ts";
 import { projects } from "../../runtime/guests/project.fixture.ts";
 import { redisServer } from "../../runtime/guests/emulators.ts";
 import { postgres } from "../../servers/index.ts";
@@ -131,12 +130,18 @@ test("a composition gets the crashes that each of its parts would get", async ()
   expect(found).toEqual([expect.stringMatching(/^undecided: the participants wrote .*the data was gone/)]);
 });
 
-test("a composition says that a volatile part spares the hosts of a durable one", () => {
+test("the crashes of a composition are undecided if a volatile part spares the hosts of a durable one", async () => {
   const keeping = (durable) => testOf(store(LOAD, replacing("{}")), { durable });
-  const both = (...all) =>
-    compose({ name: "both", title: "two stores", parts: { one: keeping(all[0]), other: keeping(all[1]) } });
-  expect(kindWarnings(both(true, false), {})).toEqual([expect.stringMatching(/^kill cannot be tested on the clients/)]);
-  expect([...kindWarnings(both(true, true), {}), ...kindWarnings(both(false, false), {})]).toEqual([]);
+  const of = (one, other, more) => compose({ name: "both", title: "two stores", parts: { one, other }, ...more });
+  const both = (one, other, more) => of(keeping(one), keeping(other), more);
+  const undecided = async (scenario) => {
+    const { remarks = [] } = await run(scenario, { seed: "1", settings: { hasFaults: true } });
+    return remarks.flatMap(({ kind, subject }) => (kind === "undecided-crashes" ? subject : []));
+  };
+  for (const mixed of [both(true, false), of(both(true, false), both(false, false))])
+    expect(await undecided(mixed)).toEqual([expect.stringMatching(/^one part must keep its data on clients/)]);
+  for (const decided of [both(true, true), both(false, false), both(true, false, { acceptedGaps: ["crashes"] })])
+    expect(await undecided(decided)).toEqual([]);
   const accepted = (...all) => {
     const parts = Object.fromEntries(all.map((acceptedGaps, i) => [`p${i}`, { ...keeping(true), acceptedGaps }]));
     return compose({ name: "both", title: "two stores", parts }).acceptedGaps;
