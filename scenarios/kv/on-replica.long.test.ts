@@ -58,3 +58,16 @@ test("a step of the repair is reported as a failed call only after that call was
   await execute(scenario, { seed: "last-steps/1", settings: SETTINGS });
   expect(reasons).toEqual(["the group has no leader that could remove X", "the call to remove X fails"]);
 });
+
+test("a host that restarts while a call admits it does not use up the members of the specification", async () => {
+  let ledger = null;
+  const watch = (control, context, options) => {
+    const result = kv.watch(control, context, options);
+    ledger = ledgerOf(context);
+    return result;
+  };
+  const plan = { format: 1, faults: [{ kind: "kill", hosts: ["n3"], atUs: 1_298_200, forUs: 202_549 }] };
+  const input = { seed: "pre-kv/aimed/59", plan, settings: { changesReplicas: true } };
+  expect((await execute({ ...kv, watch }, input)).result.verdict).toBe("held");
+  expect(ledger.newest.roster.nextId - 1).toBeLessThanOrEqual(16);
+});

@@ -31,7 +31,7 @@ const MISTAKE_PER_MILLION = 150_000;
  */
 const CHANGE_US = 400_000;
 /**
- * Highest member id that may be assigned during the faults. Trace validation supports 16 members, and the final repair
+ * Highest member id that may be requested during the faults. Trace validation supports 16 members, and the final repair
  * of the group adds a few.
  */
 const IDS_MAX = 10;
@@ -120,7 +120,7 @@ class Operator<State, Command, Result> {
   }
 
   #misbehave(replica: CheckedReplica<State, Command, Result>, { role, term }: ReplicaStatus): void {
-    if (!this.#ledger.isUnderFaults()) return;
+    if (!this.#ledger.isUnderFaults() || this.#holdsLastId()) return;
     if (role === "learner" && term === 0 && this.#random.chance(EARLY_STOP_PER_MILLION)) void replica.stop();
     if (!this.#random.chance(30_000)) return;
     const cancel = replica.subscribe(() => cancel());
@@ -143,6 +143,7 @@ class Operator<State, Command, Result> {
       // A listener has stopped the replica. If its term is 0, erase its disk too: such a learner has acknowledged
       // nothing, so it cannot have become a voter.
       if (role === "stopped") await this.#restart(term === 0);
+      else if (this.#holdsLastId()) continue;
       else if (ledger.releases.takeTurn(this.#host, this.replica, this.#random)) await this.#restart(false);
       else if (ledger.isUnderFaults()) await this.#takeTurn(role);
       else if (this.#hasSizeLimit) await this.#restart(false);
@@ -159,10 +160,20 @@ class Operator<State, Command, Result> {
     this.#firstCalls = null;
     if (calls === null || !this.#random.chance(EARLY_RESTART_PER_MILLION)) return false;
     if (this.#random.chance(800_000)) await calls;
-    if (!this.#ledger.isUnderFaults() || this.replica.status().role === "stopped") return false;
+    if (!this.#ledger.isUnderFaults() || this.#holdsLastId() || this.replica.status().role === "stopped") return false;
     this.#host.mark("kv.restarted-early");
     await this.#restart(false);
     return true;
+  }
+
+  /**
+   * True if this host is joining the group, and the ids for the faults are used up. Its operator then leaves it alone:
+   * after each restart, a call that is still open would admit it under yet another id.
+   */
+  #holdsLastId(): boolean {
+    const [ledger, { name }] = [this.#ledger, this.#host];
+    if (!ledger.isUnderFaults() || ledger.newest.roster.nextId <= IDS_MAX) return false;
+    return ledger.staying.some((seat) => seat.name === name) && !ledger.voters.includes(name);
   }
 
   async #takeTurn(role: ReplicaStatus["role"]): Promise<void> {
