@@ -31,17 +31,23 @@ test.each(["services/guests", "servers/guests-redis"])(
   },
 );
 
+/** Each example, the flags of its explanation, and the cause that it must show. Only a needed fault is marked. */
 const CAUSES = [
-  ["shop", /to db: update "products".*? at \S*server\.js:5\b.*<- not followed by the usual INSERT \(\S*server\.js:6/],
+  [
+    "shop",
+    "--no-shrink",
+    /to db: update "products".*? at \S*server\.js:5\b.*<- not followed by the usual INSERT \(\S*server\.js:6/,
+  ],
   [
     "invoices",
+    "",
     /to redis: RPUSH issued (\w+) .*?worker\.js:5\b.*<- fault.*RPUSH issued \1 .*<- last write of the value/,
   ],
 ] as const;
 
 test.each(CAUSES)(
   "the bug of examples/%s is found and explained, and its fix holds",
-  async (name, cause) => {
+  async (name, explaining, cause) => {
     const folder = filesOf("examples/README.md", "examples").at(name);
     folder.write(exampleFiles(name));
     const section = readPage("examples/README.md")
@@ -58,10 +64,10 @@ test.each(CAUSES)(
     };
     replaceIn(/\S+\.mjs/.exec(campaign!)![0], "invariants: [", `invariants: [${folder.read("invariant")}`);
     const seed = /FAIL .* seed "(.*)"/.exec(
-      await folder.expect(`${campaign} --seeds 30 --strategy swarm --bail --no-shrink ${flags}`, 1),
+      await folder.expect(`${campaign} --seeds 150 --strategy swarm --bail --no-shrink ${flags}`, 1),
     )![1];
     const explained = await folder.expect(
-      "seedbed explain .seedbed/runs/latest/failures/*/repro.json --no-shrink -j 1",
+      `seedbed explain .seedbed/runs/latest/failures/*/repro.json ${explaining} -j 1`,
       1,
     );
     expect(explained.replace(/\s+/g, " ")).toMatch(cause);

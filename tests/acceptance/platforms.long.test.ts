@@ -9,7 +9,7 @@ const installed = lazyProject("mutex");
 const blocks = ["README.md", "docs/guide/your-own-system.md"].flatMap((page) => blocksOf(readPage(page)));
 const block = (info: string): string => blocks.find((each) => each.info === info).text;
 const [kept, added] = [/^ (.*)/m, /^\+(.*)/m].map((line) => line.exec(block("diff example.ts"))[1]);
-const [, mutexSeed] = /FAIL +lock +seed "(.*)"/.exec(readPage("README.md"));
+const [, mutexCampaign] = /seedbed campaign (mutex\.scenario\.mjs[^`]*)`/.exec(readPage("README.md"));
 const { packages } = JSON.parse(readPage("package-lock.json"));
 const NATIVE = ["@esbuild/win32-x64", "@swc/core-win32-x64-msvc"].map(
   (name) => `${name}@${packages[`node_modules/${name}`].version}`,
@@ -19,7 +19,7 @@ describe.each([
   ["machine", "machine.scenario.mjs --seed 1"],
   ["core", "lesson-stale-read --seed demo/2"],
   ["typescript", "example.ts --seeds 10 --base demo --bail"],
-  ["mutex", `mutex.scenario.mjs --seed ${mutexSeed}`],
+  ["mutex", `${mutexCampaign} --bail`],
 ])("the repro %s", { timeout: 600_000 }, (name, campaign) => {
   async function expectReplay(node: string, project: Project): Promise<void> {
     if (!project.has(name)) {

@@ -30,8 +30,15 @@ test("the tutorial's campaign finds the bug, its repro replays, and the fixed re
   expect(await project.expect(again)).toContain("corpus: 1 entry ran, with 2 variations of it");
 }, 600_000);
 
-test("the README's mutex fails at the seed, and with the words, that it shows", async () => {
+test("the README's campaign of a mutex fails with the words that it shows", async () => {
   const project = await projectOf(readPage("README.md"), "mutex");
-  const [, seed, sentence] = /FAIL {2}lock {2}seed "(.*)"\n.*\n +(.*) …/.exec(readPage("README.md"));
-  expect(await project.expect(`seedbed replay mutex.scenario.mjs --seed ${seed}`, 1)).toContain(sentence);
+  const [command] = /seedbed campaign mutex\.scenario\.mjs[^`]*/.exec(readPage("README.md"));
+  const [, shown] = /FAIL {2}lock {2}seed.*\n((?: .*\n)+)/.exec(readPage("README.md"));
+  const pieces = shown
+    .replace(/\s+/g, " ")
+    .trim()
+    .split(/…|\bc\d\b/);
+  const pattern = pieces.map((piece) => piece.replace(/\W/g, "\\$&")).join(".*?");
+  const output = await project.expect(`${command} ${FLAGS}`, 1);
+  expect(output.replace(/\s+/g, " ")).toMatch(new RegExp(pattern));
 }, 600_000);
