@@ -26,6 +26,7 @@ const dist = fs.realpathSync(process.argv[2]!);
 const compiler = fileURLToPath(new URL("bin/tsc", import.meta.resolve("typescript/package.json")));
 const words = [compiler, "-p", "tsconfig.build.json", "--noCheck", "--outDir", dist];
 execFileSync(process.execPath, words, { cwd: toolRoot(), stdio: "inherit" });
+removeUnusedDeclarations();
 
 const write = (file: string, value: unknown): void =>
   fs.writeFileSync(path.join(dist, "cli", "report", file), JSON.stringify(value));
@@ -39,6 +40,18 @@ await bundleCommand();
 fs.writeFileSync(path.join(dist, BUILT_HASHES), JSON.stringify(hashLayers(dist)));
 const commit = await toolCommit();
 if (commit !== null) fs.writeFileSync(path.join(dist, BUILT_COMMIT), commit);
+
+/** Removes the declaration files that no entry point imports. They would be almost a third of the files to install. */
+function removeUnusedDeclarations(): void {
+  const { exports } = JSON.parse(fs.readFileSync(path.join(toolRoot(), "package.json"), "utf8"));
+  const entries = Object.values<{ types?: string }>(exports).flatMap(({ types }) => types ?? []);
+  const files = entries.map((entry) => path.join(dist, path.relative("dist", entry)));
+  const flags = ["--ignoreConfig", "--listFilesOnly", "--module", "nodenext"];
+  const listed = execFileSync(process.execPath, [compiler, ...flags, ...files], { encoding: "utf8" });
+  const used = new Set(listed.split(/\r?\n/).map((file) => path.resolve(file)));
+  for (const name of fs.readdirSync(dist, { recursive: true, encoding: "utf8" }))
+    if (/\.d\.m?ts$/.test(name) && !used.has(path.join(dist, name))) fs.rmSync(path.join(dist, name));
+}
 
 /**
  * Rewrites the object spreads of a compiled file to a faster form, as the bundler does. Guests and programs that import

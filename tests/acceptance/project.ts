@@ -33,7 +33,7 @@ export function tarball(): string {
 }
 
 /**
- * The tarball without its type declarations, for a test that installs it again and compiles nothing. They are two fifths
+ * The tarball without its type declarations, for a test that installs it again and compiles nothing. They are a seventh
  * of its files, and npm unpacks a tarball twice.
  */
 export function untypedTarball(): string {
