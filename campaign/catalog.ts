@@ -29,6 +29,8 @@ export type Cataloged = {
   readonly scenario: Scenario;
   /** @internal With `--nemesis`, a copy of `scenario` that allows only the chosen fault kinds. See `forPlans`. */
   readonly restricted?: Scenario;
+  /** @internal The names of all scenarios that the user's file exports, selected or not. */
+  readonly namesInFile?: readonly string[];
 };
 
 export type Selection = {
@@ -239,7 +241,7 @@ async function loadFile(file: string): Promise<Cataloged[]> {
       throw new UsageError(`${file}: ${(error as Error).message}`);
     }
   }
-  if (found.size > 0) return [...found.values()];
+  if (found.size > 0) return [...found.values()].map((entry) => ({ ...entry, namesInFile: [...found.keys()] }));
   throw new UsageError(
     `${file} exports no scenario. Export the value that scenario({ name, node, client, … }) returns.`,
   );

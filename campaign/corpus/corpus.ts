@@ -152,7 +152,7 @@ export function demandNoBug({ bug }: Pick<Repro, "bug">, where: string): void {
 
 /** Reports files in corpus/ that seem meant for a scenario but are misnamed, and so are never read. */
 function noticeMisnamedFiles(files: readonly string[], selected: readonly Cataloged[], notice: Notice): void {
-  const names = selected.map(({ scenario }) => scenario.name);
+  const names = selected.flatMap(({ scenario, namesInFile = [] }) => [scenario.name, ...namesInFile]);
   const known = new Set<string>([...names, ...LISTED.map(({ name }) => name)]);
   for (const file of files) {
     const match = /^(.*)\.(jsonl?|ndjson)$/i.exec(file);

@@ -190,6 +190,15 @@ test("a folder with the name of a corpus is refused, and so is a file in the pla
   expectRefusal(await refusal(), /^corpus cannot be read \(ENOTDIR\)/);
 });
 
+test("the corpus of another scenario in the same file is not taken for a misnamed one", async () => {
+  fs.writeFileSync("two.scenario.mjs", `${SCENARIO}\nexport const two = { ...own, name: "two" };`);
+  fs.writeFileSync("corpus/two.jsonl", JSON.stringify({ ...repros[0], scenario: "two" }));
+  fs.writeFileSync("corpus/owm.jsonl", JSON.stringify(repros[0]));
+  const notices = [];
+  corpusRuns(await selectScenarios({ arguments: ["two.scenario.mjs#own"] }), (text) => notices.push(text));
+  expect(notices).toEqual([expect.stringMatching(/^corpus.owm\.jsonl is not read/)]);
+});
+
 test("files that were put together, each with its byte order mark, are read", () => {
   fs.writeFileSync(FILE, `\uFEFF${JSON.stringify(repros[0])}\r\n\uFEFF${JSON.stringify(repros[1])}\r\n`);
   expect(corpusRuns([entry])).toHaveLength(2);
