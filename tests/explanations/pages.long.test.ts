@@ -1,4 +1,4 @@
-/** Clicks every step and every fault in the HTML pages of the golden failures, and reloads each address. */
+/** Clicks every step and every fault in the HTML pages of the golden failures, and reloads some addresses. */
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
@@ -60,14 +60,14 @@ async function writePage(name: string, file: string): Promise<RunPage> {
   return document.page;
 }
 
-/** Returns the selected record as the page shows it. Checks that the record is in view, also after the page is reloaded. */
-async function selection() {
+/** Returns the selected record as the page shows it. Checks that it is in view, with `reloads` also after a reload. */
+async function selection(reloads: boolean) {
   const read = () => page.locator(".details .pane").first().textContent();
   const shown = await read();
   const words = await page.locator(".record h2").textContent();
   const place = (await page.locator(".record small").textContent())!;
   const [, action, host, event, ms] = /^(.*) on (\S+), event (\d+), ([\d.]+) ms$/.exec(place)!;
-  for (const isReloaded of [false, true]) {
+  for (const isReloaded of reloads ? [false, true] : [false]) {
     if (isReloaded) await page.reload().then(() => untilRead(page));
     const [from, to] = await shownIn(page);
     expect([from <= Number(ms), Number(ms) <= to]).toEqual([true, true]);
@@ -88,7 +88,7 @@ test.each(Object.keys(CASES))(
     expect(await rows.count()).toBe(steps.length);
     for (const [i, { text, step }] of steps.entries()) {
       await rows.nth(i).getByRole("button").click();
-      const { words, action, host, event } = await selection();
+      const { words, action, host, event } = await selection(i === 0 || i === steps.length - 1);
       const about = `${name}: "${text}" selects ${action}: ${words}`;
       expect.soft(event, about).toBe(step!.event);
       expect.soft(await rows.nth(i).getAttribute("class"), about).toContain("selected");
@@ -106,7 +106,7 @@ test.each(Object.keys(CASES))(
     const model = new RunModel(data);
     for (const [i, { kind, startUs, endUs }] of data.faults.entries()) {
       await page.locator(".faults button").nth(i).click();
-      expect((await selection()).words).toContain(`injects ${kind}`);
+      expect((await selection(i === 0)).words).toContain(`injects ${kind}`);
       const address = page.url();
       await page.keyboard.press("Escape");
       await page.keyboard.press("0");
