@@ -154,15 +154,11 @@ test("the repro of every finding fails its property, with the same output each t
   for (const file of repros) {
     const { node, property } = JSON.parse(fs.readFileSync(file, "utf8"));
     const args = ["runtime/boot.mjs", "cli/main.ts", "replay", file];
-    const outputs = Array.from(
-      { length: sweep(1, 2) },
-      () => spawnSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).stdout,
-    );
-    expect(new Set(outputs).size).toBe(1);
+    const replay = () => spawnSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).stdout;
+    const output = replay();
+    expect(replay()).toBe(output);
     // A guest runs the same only on one exact version of Node.
-    expect(outputs[0]).toMatch(
-      node === process.versions.node ? new RegExp(`FAIL.*${property}.*digest`, "s") : /digest/,
-    );
+    expect(output).toMatch(node === process.versions.node ? new RegExp(`FAIL.*${property}.*digest`, "s") : /digest/);
   }
 }, 600_000);
 
