@@ -69,5 +69,7 @@ test("a host that restarts while a call admits it does not use up the members of
   const plan = { format: 1, faults: [{ kind: "kill", hosts: ["n3"], atUs: 1_298_200, forUs: 202_549 }] };
   const input = { seed: "pre-kv/aimed/59", plan, settings: { changesReplicas: true } };
   expect((await execute({ ...kv, watch }, input)).result.verdict).toBe("held");
-  expect(ledger.newest.roster.nextId - 1).toBeLessThanOrEqual(16);
+  const ids = ledger.newest.roster.nextId - 1;
+  expect(ids, "the run no longer uses up the operators' ids, so choose another seed").toBeGreaterThanOrEqual(10);
+  expect(ids).toBeLessThanOrEqual(16);
 });

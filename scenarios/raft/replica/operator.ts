@@ -166,13 +166,17 @@ class Operator<State, Command, Result> {
     return true;
   }
 
+  #hasFreeId(): boolean {
+    return this.#ledger.newest.roster.nextId <= IDS_MAX;
+  }
+
   /**
    * True if this host is joining the group, and the ids for the faults are used up. Its operator then leaves it alone:
    * after each restart, a call that is still open would admit it under yet another id.
    */
   #holdsLastId(): boolean {
     const [ledger, { name }] = [this.#ledger, this.#host];
-    if (!ledger.isUnderFaults() || ledger.newest.roster.nextId <= IDS_MAX) return false;
+    if (!ledger.isUnderFaults() || this.#hasFreeId()) return false;
     return ledger.staying.some((seat) => seat.name === name) && !ledger.voters.includes(name);
   }
 
@@ -225,7 +229,7 @@ class Operator<State, Command, Result> {
     const isMember = ledger.staying.some((seat) => seat.name === name);
     const sensible = isMember ? (waiting.includes(name) ? "replace" : "remove") : "add";
     const kind = random.chance(MISTAKE_PER_MILLION) ? random.pick(["add", "remove", "replace"] as const) : sensible;
-    const isAllowed = kind === "remove" ? ledger.canSpare(name) : ledger.newest.roster.nextId <= IDS_MAX;
+    const isAllowed = kind === "remove" ? ledger.canSpare(name) : this.#hasFreeId();
     return isAllowed ? { kind, name } : null;
   }
 
