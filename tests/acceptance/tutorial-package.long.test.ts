@@ -1,5 +1,6 @@
 /** The workloads of the tutorial and of the README, on the published packages that they name. */
 import { expect, onTestFinished, test } from "vitest";
+import { isShownAs } from "../docs/guide.ts";
 import { blocksOf, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 
@@ -34,11 +35,8 @@ test("the README's campaign of a mutex fails with the words that it shows", asyn
   const project = await projectOf(readPage("README.md"), "mutex");
   const [command] = /seedbed campaign mutex\.scenario\.mjs[^`]*/.exec(readPage("README.md"));
   const [, shown] = /FAIL {2}lock {2}seed.*\n((?: .*\n)+)/.exec(readPage("README.md"));
-  const pieces = shown
-    .replace(/\s+/g, " ")
-    .trim()
-    .split(/…|\bc\d\b/);
-  const pattern = pieces.map((piece) => piece.replace(/\W/g, "\\$&")).join(".*?");
   const output = await project.expect(`${command} ${FLAGS}`, 1);
-  expect(output.replace(/\s+/g, " ")).toMatch(new RegExp(pattern));
+  // The output wraps elsewhere than the README, and any clients may be the two holders.
+  const oneLine = (text) => text.replace(/\s+/g, " ").replace(/\bc\d\b/g, "c");
+  expect(isShownAs(`${oneLine(output)}\n`, `…${oneLine(shown).trim()}`), output).toBe(true);
 }, 600_000);
