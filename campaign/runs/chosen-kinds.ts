@@ -52,7 +52,6 @@ export function restrictKinds(scenario: Scenario, kinds: readonly string[]): Sce
     kinds: policyOf(faults, settings).kinds.filter(isKept),
   });
   if (faults.addedKinds) faults.addedKinds = addedWhere(faults.addedKinds, isKept);
-  if (faults.uncrashed && !isKept("kill")) faults.uncrashed = [];
   if (faults.hasActions) faults.hasActions = isKept("action");
   return { ...scenario, faults: { ...faults, kinds: faults.kinds.filter(isKept), variant, ...ofClients } };
 }
