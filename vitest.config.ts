@@ -7,8 +7,11 @@ import { DECLARATIONS } from "./systems/declarations.ts";
 import { Audit } from "./tests/schedule/audit.ts";
 import { CostRecorder } from "./tests/schedule/costs.ts";
 import { SlowestFirst } from "./tests/schedule/sequencer.ts";
+import { sweep } from "./tests/sweep.ts";
 
 const HEAP_MB = 4_096;
+/** Ends a long test that hangs. Such a test can take ten times as long on a slow, busy machine as on an idle one. */
+const LONG_TIMEOUT_MS = sweep(30, 60) * 60_000;
 
 // Tests start the compilers of TypeScript and Go, and esbuild. These Go programs then collect garbage less often.
 process.env["GOGC"] ??= "400";
@@ -146,9 +149,8 @@ const config: ViteUserConfig = defineConfig({
           // Many of these wait for servers, timers or the registry, and a further worker uses that time.
           maxWorkers: availableParallelism() + 1,
           sequence: { groupOrder: 1 },
-          testTimeout: 300_000,
-          // Hooks remove copies of the sources and installed packages, which takes long on a busy disk.
-          hookTimeout: 300_000,
+          testTimeout: LONG_TIMEOUT_MS,
+          hookTimeout: LONG_TIMEOUT_MS,
         },
       },
     ],

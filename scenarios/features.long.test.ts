@@ -35,7 +35,6 @@ async function missedBy(scenario, wanted) {
 
 test.for([KV, MEMBERSHIP, BALANCER].map(([main, ...narrow]) => ({ name: main.name, main, narrow })))(
   "$name reaches the marks, conditions and properties of its narrow scenarios",
-  { timeout: 600_000 },
   async ({ main, narrow }) => {
     const wanted = [];
     // membership-large is membership with more nodes, and takes minutes.
@@ -46,7 +45,7 @@ test.for([KV, MEMBERSHIP, BALANCER].map(([main, ...narrow]) => ({ name: main.nam
   },
 );
 
-test("stack reaches the features of the KV store", { timeout: 600_000 }, async () => {
+test("stack reaches the features of the KV store", async () => {
   const features = ["kv.group-changed", "raft.lease-read", "kv.storage-drilled", "raft.repaired"];
   expect(await missedBy(stack, features)).toEqual([]);
 });

@@ -26,7 +26,7 @@ test("an invariant gets its rows as JSON, and has seen data even if an index fin
   const unchecked = await runWith(invariants, { findsLostUpdates: false });
   const has = ({ properties }) => properties.some(({ name }) => name === "no-lost-update");
   expect([has(checked), has(unchecked), unchecked.digest]).toEqual([true, false, checked.digest]);
-}, 120_000);
+});
 
 test("a query that the engine refuses makes the run unknown, with the feature and the remedy", async () => {
   const { verdict, properties } = await runWith([{ name: "words", sql: 'SELECT to_tsvector(note) FROM "Accounts"' }]);
@@ -37,7 +37,7 @@ test("a query that the engine refuses makes the run unknown, with the feature an
       reason: expect.stringMatching(/does not support .*to_tsvector.*\nA real Postgres has all SQL/),
     },
   ]);
-}, 120_000);
+});
 
 test("options that the engine does not have are refused", () => {
   expect(() => postgres({ engine: "mysql" })).toThrow('engine must be "pglite", "seedbed" or "installed"');

@@ -37,4 +37,4 @@ test("every line of the corpus holds", async () => {
   expect(lines.filter(({ verdict }) => verdict !== "held")).toEqual([]);
   expect(exitCode, JSON.stringify(report.vacuous)).toBe(0);
   expect(lines.filter(({ isCorpus }) => isCorpus)).toHaveLength(kept.length);
-}, 600_000);
+});

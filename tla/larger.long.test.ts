@@ -7,14 +7,14 @@ import { checkSpecification } from "./index.ts";
 import { checkEntry, expectations } from "./specs/specs.fixture.ts";
 
 describe.runIf(hasPublicData("tla-examples"))("published models", () => {
-  it.each(publishedModels("slow"))("$cfg gives the published counts and verdict", { timeout: 600_000 }, (entry) => {
+  it.each(publishedModels("slow"))("$cfg gives the published counts and verdict", (entry) => {
     agree(checkSpecification(publishedSource(entry)), entry);
   });
 });
 
 const larger = expectations.filter(({ size }) => sweep(["small"], ["small", "large"]).includes(size));
 describe("specifications of the repository at larger bounds", () => {
-  it.each(larger)("$spec with $config has the counts on record", { timeout: 1_800_000 }, (entry) => {
+  it.each(larger)("$spec with $config has the counts on record", (entry) => {
     const { verdict, distinct, total, depth, notChecked } = checkEntry(entry);
     expect({ ...entry, verdict, distinct, total, depth }).toEqual(entry);
     expect(notChecked).toEqual([]);

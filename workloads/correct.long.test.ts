@@ -8,23 +8,19 @@ import { sweep } from "../tests/sweep.ts";
 
 const systems = await loadUserFile(fileURLToPath(new URL("fixtures/correct.scenario.mjs", import.meta.url)));
 
-test.each(Object.keys(systems))(
-  "a correct system holds under %s",
-  async (name) => {
-    const [seeds, outcomes] = [sweep(4, 300), { held: [], failed: [], unknown: [] }];
-    for (let seed = 1; seed <= seeds; seed++)
-      outcomes[(await run(systems[name], { seed: `${seed}` })).verdict].push(seed);
-    expect(outcomes.failed).toEqual([]);
-    expect(outcomes.unknown.length).toBeLessThan(seeds / 100);
-  },
-  900_000,
-);
+test.each(Object.keys(systems))("a correct system holds under %s", async (name) => {
+  const [seeds, outcomes] = [sweep(4, 300), { held: [], failed: [], unknown: [] }];
+  for (let seed = 1; seed <= seeds; seed++)
+    outcomes[(await run(systems[name], { seed: `${seed}` })).verdict].push(seed);
+  expect(outcomes.failed).toEqual([]);
+  expect(outcomes.unknown.length).toBeLessThan(seeds / 100);
+});
 
 test("the calls of replicas do not time out without a fault, even at the highest latency", async () => {
   const settings = { hasFaults: false, latencyUs: LATENCIES.internet.max };
   for (const seed of ["b/10", "1", "2", "3"])
     expect((await run(systems.replicas, { seed, settings })).verdict).toBe("held");
-}, 120_000);
+});
 
 test("replicas adds no removed item again after a restart, and a script's edit calls edit", async () => {
   const results = [];

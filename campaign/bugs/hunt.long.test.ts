@@ -7,9 +7,7 @@ import { bugById } from "../../scenarios/bugs.ts";
 import { hunt } from "./hunt.ts";
 import { buildMutant } from "./mutant.ts";
 
-test("validation alone finds a leader that takes a rejection for an acknowledgement, and names the action", {
-  timeout: 120_000,
-}, async () => {
+test("validation alone finds a leader that takes a rejection for an acknowledgement, and names the action", async () => {
   const bug = bugById("PUB-06");
   const parent = fs.mkdtempSync(path.join(os.tmpdir(), "seedbed-hunt-"));
   try {

@@ -73,9 +73,7 @@ test("it injects the kind that was hit least, at the point that was hit least", 
   expect(await failures({ kill: 50, pause: 0 })).toBeLessThan(2);
 });
 
-test("a campaign finds the window, reports its pairs, and is the same when resumed with other workers", {
-  timeout: 120_000,
-}, async () => {
+test("a campaign finds the window, reports its pairs, and is the same when resumed with other workers", async () => {
   const seeds = { kind: "counted", count: 60 } as const;
   const choice = { scenarios: ["narrow.mjs"], isAll: false, seeds, base: "b", settings: {}, kinds: null };
   const conduct = (more: Partial<CampaignRequest>) =>

@@ -45,8 +45,8 @@ async function resultsOf(runs) {
 test("three wait, a fourth does not, and none is dropped", async () => {
   const runs = [true, false, true, true, true, false].map((isHard) => ({ isHard }));
   expect(await resultsOf(runs)).toEqual(["1 held", "4 hard", "0 hard", "2 hard", "3 hard"]);
-}, 120_000);
+});
 
 test("a run that has already failed does not wait, and is checked in full", async () => {
   expect(await resultsOf([{ isHard: true, isWrong: true }, { isHard: false }])).toEqual(["0 hard,other"]);
-}, 120_000);
+});

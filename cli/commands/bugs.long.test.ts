@@ -26,7 +26,7 @@ beforeAll(async () => {
   const args = { ids: ["RAFT-1"], seeds: "8", starts: "1", clientSeeds: "1", workers: "1", json: true, quiet: true };
   expect(await bugsRunCommand(args)).toBe(EXIT.held);
   repro = readRepro(FILE);
-}, 120_000);
+});
 
 afterAll(() => {
   vi.restoreAllMocks();

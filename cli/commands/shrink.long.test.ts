@@ -111,7 +111,7 @@ test("after a campaign the first failure of each kind is shrunk, unless --no-shr
   expect(shrunk()).toEqual(["mine-1"]);
   expect(readRepro("out/failures/mine-1/shrunk.json").shrunk!.attempts).toBe(2);
   expect(fs.readFileSync("out/results.jsonl", "utf8")).toBe(results);
-}, 200_000);
+});
 
 test("a time limit keeps the smallest so far, or writes nothing when the failure was not even seen", async () => {
   const { code, err } = await shrinkOf("repro.json", { out: "cut.json", timeLimit: "1ms" });

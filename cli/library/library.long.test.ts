@@ -28,7 +28,7 @@ beforeAll(async () => {
     );
   printed = [];
   return () => vi.restoreAllMocks();
-}, 300_000);
+});
 
 afterEach(() => expect(printed.splice(0)).toEqual([]));
 

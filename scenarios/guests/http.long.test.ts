@@ -6,4 +6,4 @@ test("runs of guests hold under faults, and another process comes to the same di
   const { exitCode, said } = campaign("guest-http", "--seeds", `1..${sweep(3, 20)}`, "--verify-determinism");
   expect(said).toContain(`held: ${sweep(3, 20)} runs, 0 failed, 0 unknown`);
   expect(exitCode).toBe(0);
-}, 600_000);
+});

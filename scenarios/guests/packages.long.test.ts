@@ -17,28 +17,24 @@ import { sweep } from "../../tests/sweep.ts";
 beforeAll(() => {
   install("scenarios/guests/programs");
   install("servers/postgres/emulator");
-}, 300_000);
+});
 
 test("counters in Redis hold under faults, and another process comes to the same digests", () => {
   const { exitCode, said } = campaign("guest-redis", "--seeds", `1..${sweep(2, 6)}`, "--verify-determinism");
   expect(said).toContain(`held: ${sweep(2, 6)} runs, 0 failed, 0 unknown`);
   expect(exitCode).toBe(0);
-}, 600_000);
+});
 
-test.each(["syncsLate", "resends"])(
-  "a campaign finds what %s does to them",
-  (mistake) => {
-    const flags = ["--seeds", "1..30", "--set", `${mistake}=true`, "--workers", "1", "--bail"];
-    expect(campaign("guest-redis", ...flags).exitCode).toBe(1);
-  },
-  600_000,
-);
+test.each(["syncsLate", "resends"])("a campaign finds what %s does to them", (mistake) => {
+  const flags = ["--seeds", "1..30", "--set", `${mistake}=true`, "--workers", "1", "--bail"];
+  expect(campaign("guest-redis", ...flags).exitCode).toBe(1);
+});
 
 test("every scenario holds on a seed with power losses, and another process comes to the same digests", () => {
   const { exitCode, said } = campaign("guest-*", "--all", "--seeds", "5..5", "--verify-determinism");
   expect(said).toContain("held: 12 runs, 0 failed, 0 unknown");
   expect(exitCode).toBe(0);
-}, 600_000);
+});
 
 /** The particular seeds below were found without `reset` and `blackhole`, and need the same plans. */
 const SAME_PLANS = `--nemesis=${EVERY_KIND}`;
@@ -83,7 +79,7 @@ test("packages that only these scenarios use have one digest under all barrier p
   const args = ["runtime/boot.mjs", "tests/guests/policies.mjs", ...names];
   const lines = execFileSync(process.execPath, args, { cwd: repository, encoding: "utf8" }).trim().split("\n");
   expect(lines).toEqual(Array(names.length).fill(expect.stringMatching(/^\S+ (held:\w{16}) \1 \1$/)));
-}, 600_000);
+});
 
 const MISTAKES = [
   ["bullmq", "syncsLate", "5..9"],
@@ -160,7 +156,7 @@ test("the repro of every finding fails its property, with the same output each t
     // A guest runs the same only on one exact version of Node.
     expect(output).toMatch(node === process.versions.node ? new RegExp(`FAIL.*${property}.*digest`, "s") : /digest/);
   }
-}, 600_000);
+});
 
 test("Postgres connections have their own statements, settings, notifications and locks", expectSeparateSessions);
 

@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from "vitest";
 import { campaign } from "../../tests/guests/campaign.fixture.ts";
 import { install } from "../../tests/guests/install.fixture.ts";
 
-beforeAll(() => install("scenarios/guests/programs"), 300_000);
+beforeAll(() => install("scenarios/guests/programs"));
 
 test("the scenarios hold with pg, and another process comes to the same digests", () => {
   const names = ["sql-unique", "sql-served", "sql-joined"];
@@ -10,4 +10,4 @@ test("the scenarios hold with pg, and another process comes to the same digests"
   const { exitCode, said } = campaign("sql-bank", ...names, ...flags);
   expect(said).toContain("held: 4 runs, 0 failed, 0 unknown");
   expect(exitCode).toBe(0);
-}, 600_000);
+});

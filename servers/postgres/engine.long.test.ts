@@ -6,7 +6,7 @@ import { install } from "../../tests/guests/install.fixture.ts";
 import { workload } from "../../workloads/index.ts";
 import { postgres } from "./guest.ts";
 
-beforeAll(() => install("servers/postgres/emulator"), 600_000);
+beforeAll(() => install("servers/postgres/emulator"));
 
 const project = projects();
 const SCHEMA = "CREATE TABLE IF NOT EXISTS t (n int); INSERT INTO t SELECT 0 WHERE NOT EXISTS (SELECT 1 FROM t)";

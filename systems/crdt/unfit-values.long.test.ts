@@ -56,7 +56,7 @@ it("a write after a read of something else is refused", () => {
   expect(() => register.putAfter(state, "a", members.readMember(members.create(), "x"), 1)).toThrow("foreign-context");
 });
 
-it("a list of very many runs can be read, written and merged", { timeout: 60_000 }, () => {
+it("a list of very many runs can be read, written and merged", () => {
   const fill = <S, O, I extends O>(type: ListType<S, O, number[], I>): void => {
     const state = type.create();
     for (let i = 0; i < 150_000; i++) type.apply(state, type.insert(state, i % 2 === 0 ? "a" : "b", 0, [i]));

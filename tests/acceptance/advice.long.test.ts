@@ -15,8 +15,8 @@ const project = Project.create({ dependencies: OWN_VERSIONS });
 beforeAll(async () => {
   await project.expect(`${NPM_INSTALL} --ignore-scripts ${untypedTarball()}`);
   addFixtures(project);
-}, 600_000);
-afterAll(() => project.remove(), 120_000);
+});
+afterAll(() => project.remove());
 
 /** Runs the install command of a message without a lock file: its ranges must work with their newest versions. */
 function follow(message: string): Promise<string> {

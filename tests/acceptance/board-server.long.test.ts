@@ -13,22 +13,18 @@ const CAMPAIGN = "seedbed campaign board.scenario.js --base demo --workers 1";
 test("the example's campaign holds", async () => {
   const folder = await copyBoard(await project(), "correct");
   expect(await folder.expect(`${CAMPAIGN} --seeds 10`)).toContain("held: 10 runs");
-}, 600_000);
+});
 
 test.each([
   ["no sync of the file", "server-storage.js", "writeFile(bytes);\n  await handle.sync();", "writeFile(bytes);"],
   ["no sync of the folder", "server-storage.js", "  await syncFolder(path.dirname(file));\n", ""],
   ["a reply before the sync", "server.js", "room.synced().then(() => socket.send(saved))", "socket.send(saved)"],
-])(
-  "the example's campaign finds %s",
-  async (bug, file, from, to) => {
-    const folder = await copyBoard(await project(), bug.replaceAll(" ", "-"));
-    expect(folder.read(file)).toContain(from);
-    folder.write({ [file]: folder.read(file).replace(from, to) });
-    expect(await folder.expect(`${CAMPAIGN} --seeds 100 --bail --no-shrink`, 1)).toContain("FAIL");
-  },
-  600_000,
-);
+])("the example's campaign finds %s", async (bug, file, from, to) => {
+  const folder = await copyBoard(await project(), bug.replaceAll(" ", "-"));
+  expect(folder.read(file)).toContain(from);
+  folder.write({ [file]: folder.read(file).replace(from, to) });
+  expect(await folder.expect(`${CAMPAIGN} --seeds 100 --bail --no-shrink`, 1)).toContain("FAIL");
+});
 
 test("the server refuses bad names, messages, records, origins and hosts, and leaves a damaged file alone", async () => {
   const folder = await copyBoard(await project(), "refusals");
@@ -74,4 +70,4 @@ test("the server refuses bad names, messages, records, origins and hosts, and le
   expect(await outcomeOf("good", text)).toBe("saved");
   expect(folder.read("data/damaged.crdt")).toBe("not a save");
   expect((await folder.expect("find . -name '*.crdt*' | sort")).trim()).toBe("./data/damaged.crdt\n./data/good.crdt");
-}, 600_000);
+});

@@ -7,24 +7,24 @@ const project = lazyProject("board");
 
 test("two tabs edit one board, go offline and merge, with the peer's cursor and undo", async () => {
   await FEATURES.board(await project());
-}, 600_000);
+});
 
 test("an undo keeps the other tab's text, the usual keys work, and a deleted card is erased", async () => {
   await boardKeepsAndErases(await project());
-}, 600_000);
+});
 
 test("the browser's own Undo, other keyboard layouts and input methods undo only the user's own step", async () => {
   await boardUndoesOwnSteps(await project());
-}, 600_000);
+});
 
 test("a user's steps survive a peer's delete and its undo", async () => {
   await boardKeepsSteps(await project());
-}, 600_000);
+});
 
 test("the focus stays where the user put it, and the other tab sees the caret where it is", async () => {
   await boardKeepsFocus(await project());
-}, 600_000);
+});
 
 test("two tabs work offline, reload, and survive a killed server and a deploy that adds fields", async () => {
   await boardSurvives(await project());
-}, 600_000);
+});

@@ -6,4 +6,4 @@ const project = lazyProject();
 
 test("a client that misses a clean close fails, and the advice of the failure turns that fault off", async () => {
   await FEATURES.cleanClose(await project());
-}, 600_000);
+});

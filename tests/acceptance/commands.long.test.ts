@@ -7,8 +7,8 @@ import { Project } from "./project.ts";
 import { sweep } from "../sweep.ts";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed(), 600_000);
-afterAll(() => project.remove(), 120_000);
+beforeAll(() => project.addSeedbed());
+afterAll(() => project.remove());
 
 /** A directory with the files of a page, in which its paths lead to the samples and specifications of the package. */
 function workingFolder(name: string, page: string): Project {
@@ -38,7 +38,6 @@ test.each(pages.filter(({ commands }) => commands.length > 0))(
       await folder.expect(sweep(short + workers, command), exitCode);
     }
   },
-  300_000,
 );
 
 test("the README says how to call the tool", () => {

@@ -12,11 +12,11 @@ import { Project } from "./project.ts";
 
 const alone = Project.create();
 const tested = Project.create();
-afterAll(() => [alone, tested].forEach((project) => void project.remove()), 120_000);
+afterAll(() => [alone, tested].forEach((project) => void project.remove()));
 beforeAll(async () => {
   await alone.expect(`npm pack --silent "${path.resolve(inject("compiledMain"), "../../core")}"`);
   await alone.expect("npm install --offline --no-audit --no-fund ./seedbed-core-*.tgz");
-}, 300_000);
+});
 
 const onCore = (code) => code.replace(/"seedbed\/(raft|kv|crdt|membership|balancer|host)"/g, '"seedbed-core/$1"');
 const blockOf = (page, info) => onCore(blocksOf(readPage(page)).find((block) => block.info === info).text);
@@ -103,7 +103,7 @@ describe("a project that has only seedbed-core", () => {
     expect(await alone.expect("node relay.mjs")).toBe("{ text: 'Hello' }\n");
   });
 
-  test("runs the KV store as processes", () => kvOnProcesses(kvExampleIn(alone)), 600_000);
+  test("runs the KV store as processes", () => kvOnProcesses(kvExampleIn(alone)));
 
   test("serves a replica through membership and the proxy", async () => {
     const port = await stablePort(8);
@@ -113,16 +113,16 @@ describe("a project that has only seedbed-core", () => {
     onTestFinished(() => void child.kill("SIGKILL"));
     const write = async () => expect(await (await fetch(`http://127.0.0.1:${port + 2}/key/x`)).json()).toBe("x");
     await vi.waitFor(write, { timeout: 60_000, interval: 50 });
-  }, 120_000);
+  });
 });
 
 describe("with Seedbed added", () => {
   beforeAll(async () => {
     await tested.addSeedbed();
     await tested.expect(`cp -r "${alone.folder}/node_modules/seedbed-core" node_modules/`);
-  }, 600_000);
+  });
 
-  test("the KV store's campaign holds, and finds a planted bug", () => kvInCampaigns(kvExampleIn(tested)), 600_000);
+  test("the KV store's campaign holds, and finds a planted bug", () => kvInCampaigns(kvExampleIn(tested)));
 
   test("a minified bundle of a Raft program holds, and a planted bug in it is found", async () => {
     const folder = tested.at("bundled");
@@ -137,7 +137,7 @@ describe("with Seedbed added", () => {
     await campaign(source, 0);
     const outside = source.replace("  const replica", "  let total = 0;\n  const replica");
     expect(await campaign(outside.replaceAll("state.total", "total"), 1)).toContain("linearizable");
-  }, 600_000);
+  });
 
   test("an unmodified service on the production host holds, and a planted bug in it is found", async () => {
     const folder = tested.at("guest");
@@ -146,7 +146,7 @@ describe("with Seedbed added", () => {
     await folder.expect(campaign);
     folder.write({ "service.mjs": SERVICE.replace("state[key] = value", "state[key] ??= value") });
     expect(await folder.expect(campaign, 1)).toContain("linearizable");
-  }, 600_000);
+  });
 
   test("each copy recognizes the other's errors, types and documents", async () => {
     tested.write({

@@ -14,9 +14,9 @@ beforeAll(async () => {
   for (const { info, text } of blocks) if (info.startsWith("js ")) project.write({ [info.slice(3)]: text });
   const synced = project.read("save.js").replace("  console.log", '  fs.fsyncSync(fs.openSync(".", "r"));\n$&');
   project.write({ "synced.js": synced, "unflushed.js": synced.replace("flush: true", "flush: false") });
-}, 600_000);
+});
 
-afterAll(() => project.remove(), 120_000);
+afterAll(() => project.remove());
 
 const check = (words: string, exitCode = 0) => project.expect(`seedbed crash-check ${words}`, exitCode);
 

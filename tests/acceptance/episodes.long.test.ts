@@ -58,12 +58,12 @@ test("each check finds its bug behind the login, once, and none in the twin", as
   );
   expect(held).toMatchObject({ verdict: "held", scenarios: [{ corpusRuns: 1, episodes: { findings: [] } }] });
   expect(held.scenarios[0].episodes.gapRecords.filter(({ reason }) => !reason.startsWith("the states "))).toEqual([]);
-}, 900_000);
+});
 
 test("a limit that only requests with different values exceed is found", async () => {
   const output = await service(await withServices(), "quota", true).expect(TRY, 1);
   expect(acceptedBy(output)).toEqual(["as-if-serial: duplicate rows in tags"]);
-}, 600_000);
+});
 
 test("files are data too, and findings can be accepted", async () => {
   const folder = service(await withServices(), "notes");
@@ -79,7 +79,7 @@ test("files are data too, and findings can be accepted", async () => {
   expect(await folder.expect(campaign)).toContain("warning: accepted: all-or-nothing: POST /notes");
   edit(folder, "notes.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
   expect(await folder.expect(campaign)).not.toContain("accepted");
-}, 600_000);
+});
 
 test("a double charge through stripe and a half-done transfer in SQLite are found, and not in the twin", async () => {
   const folder = service(await withLibraries(), "pay");
@@ -93,7 +93,7 @@ test("a double charge through stripe and a half-done transfer in SQLite are foun
   ]);
   edit(folder, "pay.scenario.mjs", 'FIXED: "0"', 'FIXED: "1"');
   await folder.expect("seedbed campaign pay.scenario.mjs --episodes only --workers 1");
-}, 600_000);
+});
 
 const REPORTED = [
   [
@@ -104,10 +104,6 @@ const REPORTED = [
   ["mail", ["recovers: an outage of redis"]],
 ] as const;
 
-test.each(REPORTED)(
-  "the reported bug of the package in %s is found",
-  async (name, findings) => {
-    expect(acceptedBy(await service(await withLibraries(), name, name === "ledger").expect(TRY, 1))).toEqual(findings);
-  },
-  600_000,
-);
+test.each(REPORTED)("the reported bug of the package in %s is found", async (name, findings) => {
+  expect(acceptedBy(await service(await withLibraries(), name, name === "ledger").expect(TRY, 1))).toEqual(findings);
+});

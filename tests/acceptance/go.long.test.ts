@@ -6,13 +6,13 @@ import { Project } from "./project.ts";
 import { has } from "../setup/programs.ts";
 
 const project = Project.create();
-afterAll(() => project.remove(), 120_000);
+afterAll(() => project.remove());
 
 describe.runIf(has("go"))("the installed package", () => {
   beforeAll(async () => {
     await project.addSeedbed();
     project.write(exampleFiles("quorum"));
-  }, 600_000);
+  });
 
   test("finds the missing sync of examples/quorum, replays it, and passes the fix", async () => {
     const section = readPage("examples/README.md").split("\n## quorum")[1]!;

@@ -4,8 +4,8 @@ import { blocksOf, exampleFiles, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed("services"), 600_000);
-afterAll(() => project.remove(), 120_000);
+beforeAll(() => project.addSeedbed("services"));
+afterAll(() => project.remove());
 
 /** A directory with each named block of a page as a file. */
 function filesOf(page: string, name: string): Project {
@@ -75,7 +75,6 @@ test.each(CAUSES)(
     replaceIn(name === "shop" ? "server.js" : "worker.js", wrong!, fixed!);
     await folder.expect(`${campaign} --seed ${seed} --workers 1`);
   },
-  900_000,
 );
 
 test("try writes a scenario for a service, and runs it", async () => {

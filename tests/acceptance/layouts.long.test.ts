@@ -109,8 +109,8 @@ describe.each(LAYOUTS)("installed $name", ({ node, install, features }) => {
     root = Project.create({}, node === undefined ? undefined : nodeOf(node).execPath);
     project = await install(root);
     addFixtures(project);
-  }, 600_000);
-  afterAll(() => root.remove(), 120_000);
+  });
+  afterAll(() => root.remove());
 
   test.each(features)("%s", (name) => FEATURES[name](project));
 });

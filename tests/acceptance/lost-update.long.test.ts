@@ -6,8 +6,8 @@ import { Project } from "./project.ts";
 const TRY = "seedbed try --base bank --workers 1";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed("services"), 600_000);
-afterAll(() => project.remove(), 120_000);
+beforeAll(() => project.addSeedbed("services"));
+afterAll(() => project.remove());
 
 /** A copy of examples/bank, with one change to its server. */
 function bank(name: string, text = "", replacement = ""): Project {
@@ -38,12 +38,12 @@ test("try finds a lost update without an invariant, and shows the statements of 
   // The read and the lost update both precede A's commit. Their own order depends on how far shrinking got.
   for (const first of steps.slice(0, 2)) expect(output).toMatch(new RegExp([first, ...steps.slice(2)].join(".*")));
   expect(output).toMatch(/B: api to db: update .*? at \S*server\.js:10\b.*?<- overwrites A's update/);
-}, 600_000);
+});
 
 test("with FOR UPDATE it holds", async () => {
   const folder = bank("fixed", ".first()", ".forUpdate().first()");
   expect(await folder.expect(`${TRY} --seeds 3 --setup schema.sql`)).toContain("3 runs: none failed\n");
-}, 600_000);
+});
 
 test("a statement that the engine refuses in a run restarts try on PGlite, though the program ignores the error", async () => {
   // The probe sends fewer requests.
@@ -61,4 +61,4 @@ test("a statement that the engine refuses in a run restarts try on PGlite, thoug
     /starting again with PGlite\n.*Postgres is PGlite, because .*to_tsvector.*never overlap.*unknown.*PGlite/s,
   );
   expect(folder.read("bank.scenario.mjs")).toContain('engine: "pglite"');
-}, 600_000);
+});

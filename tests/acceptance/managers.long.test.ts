@@ -12,12 +12,11 @@ import { NPM_INSTALL, Project, stagedPackage, tarball, untypedTarball } from "./
 
 const GUIDE = blocksOf(readPage("docs/guide/first-campaign.md"));
 const [TARBALLS, GIT_URLS] = readPage("docs/start/install.md").split("## From a git URL");
-const TIMEOUT_MS = 1_800_000;
 
 /** An empty project, whose commands find this package manager first. */
 async function projectWith(manager: string, node: number, init = "npm init --yes"): Promise<Project> {
   const root = Project.create({}, nodeOf(node).execPath);
-  onTestFinished(() => root.remove(), 120_000);
+  onTestFinished(() => root.remove());
   await root.expect(`${NPM_INSTALL} ${manager} && rm package.json package-lock.json`);
   root.write({ ".yarnrc.yml": "enableTelemetry: false\n" });
   const project = root.at("demo");
@@ -49,7 +48,7 @@ async function runWorkflow(project: Project): Promise<void> {
 /** Holds the repository that the tests of git URLs share, and its build. */
 const origin = Project.create();
 let committed: Promise<string> | undefined;
-afterAll(() => origin.remove(), 120_000);
+afterAll(() => origin.remove());
 
 /**
  * Only the branch `sources` installs the compiler and builds. It is for npm 12, which allows the fewest scripts. The build
@@ -120,39 +119,30 @@ test.each([
     if (/^npm@\d/.test(manager)) await project.expect(cached("npm ci --dry-run"));
     else await runWorkflow(project);
   },
-  TIMEOUT_MS,
 );
 
 test.each([
   ["npm@12", "npm 12", "sources"],
   ["npm@11", "npm 10 and 11", "prebuilt"],
-] as const)(
-  "the git URL with %s",
-  async (manager, row, branch) => {
-    const project = await projectWith(manager, 24);
-    await project.expect(cached(commandIn(GIT_URLS, row)).replace("URL", await gitUrl(branch)));
-    if (manager === "npm@12") {
-      await project.expect("npx seedbed init");
-      await runWorkflow(project);
-    } else {
-      addFixtures(project);
-      await FEATURES.campaign(project);
-      await FEATURES.lua(project);
-    }
-  },
-  TIMEOUT_MS,
-);
+] as const)("the git URL with %s", async (manager, row, branch) => {
+  const project = await projectWith(manager, 24);
+  await project.expect(cached(commandIn(GIT_URLS, row)).replace("URL", await gitUrl(branch)));
+  if (manager === "npm@12") {
+    await project.expect("npx seedbed init");
+    await runWorkflow(project);
+  } else {
+    addFixtures(project);
+    await FEATURES.campaign(project);
+    await FEATURES.lua(project);
+  }
+});
 
-test(
-  "a package without its build prints the command that repairs it",
-  async () => {
-    const project = await projectWith("npm@11", 24);
-    project.write({ ".npmrc": "ignore-scripts=true\n" });
-    await project.expect(`${NPM_INSTALL} ${await gitUrl("prebuilt")}`);
-    const message = await project.expect("npx --no-install seedbed --version", 64);
-    expect(message).toContain("installed without its build");
-    await project.expect(cached(/Run: (.*)/.exec(message)[1]));
-    expect(await project.expect("npx --no-install seedbed --version")).toMatch(/^\d+\.\d+\.\d+$/m);
-  },
-  TIMEOUT_MS,
-);
+test("a package without its build prints the command that repairs it", async () => {
+  const project = await projectWith("npm@11", 24);
+  project.write({ ".npmrc": "ignore-scripts=true\n" });
+  await project.expect(`${NPM_INSTALL} ${await gitUrl("prebuilt")}`);
+  const message = await project.expect("npx --no-install seedbed --version", 64);
+  expect(message).toContain("installed without its build");
+  await project.expect(cached(/Run: (.*)/.exec(message)[1]));
+  expect(await project.expect("npx --no-install seedbed --version")).toMatch(/^\d+\.\d+\.\d+$/m);
+});

@@ -7,7 +7,7 @@ import { has } from "../setup/programs.ts";
 export async function mysqlExample(project: Project): Promise<void> {
   if (!has("mariadb") && !has("mysql")) return;
   const servers = new Servers();
-  onTestFinished(() => servers.remove(), 120_000);
+  onTestFinished(() => servers.remove());
   const started = await servers.start(3);
   for (const server of started.slice(0, 2)) await server.fill(1, 100);
   const block = (info: string): string => blockOf(info).replace(/:330(\d)/g, (_, i) => `:${started[i - 1].port}`);

@@ -8,16 +8,15 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 import { stablePort } from "../ports.ts";
 
-const TIMEOUT_MS = 300_000;
 const WAIT = { timeout: 60_000, interval: 50 };
 const TMUX = "tmux -u -f /dev/null -S tmux.socket";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed(), 600_000);
+beforeAll(() => project.addSeedbed());
 afterAll(async () => {
   await project.run(`${TMUX} kill-server`);
   project.remove();
-}, 120_000);
+});
 
 const organize = (words: string, code = 0): Promise<string> => project.expect(`seedbed organize ${words}`, code);
 
@@ -40,7 +39,7 @@ async function start(name: string, words: string, variables = "NO_COLOR=") {
   };
 }
 
-test("a day's use, from an empty directory to a kill", { timeout: TIMEOUT_MS }, async () => {
+test("a day's use, from an empty directory to a kill", async () => {
   const { tmux, shows, press, signal } = await start("day", "day");
   await press(
     "Enter Work Enter Tab 'Write the report' Enter '会議の準備 🎉' Enter BTab Home_ Escape",
@@ -93,14 +92,14 @@ test("a day's use, from an empty directory to a kill", { timeout: TIMEOUT_MS }, 
   await expect.poll(() => organize("export -d day"), WAIT).toContain("- hung up\n- unfinished\n");
 });
 
-test("an uncaught error restores the terminal before it is printed", { timeout: TIMEOUT_MS }, async () => {
+test("an uncaught error restores the terminal before it is printed", async () => {
   project.write({ "fail.cjs": 'process.on("SIGUSR2", () => { throw new Error("planted"); });' });
   const { shows, signal } = await start("crash", "crash", "NODE_OPTIONS='-r ./fail.cjs'");
   await signal("USR2");
   await shows(/planted[\s\S]*exit [1-9]\d* restored/);
 });
 
-test("a copied directory and a new one edit offline, connect and converge", { timeout: TIMEOUT_MS }, async () => {
+test("a copied directory and a new one edit offline, connect and converge", async () => {
   const [key, other] = ["9f3c71e0b58a2d46c1f7083be69d5a24", "4b8e02d7a61f93c5e7204a9d1c86f35b"];
   project.write({ "plan.md": "- buy milk today\n- x\n- y\n- old\n", key, other });
   await organize("import plan.md -d desk");
@@ -134,7 +133,7 @@ test("a copied directory and a new one edit offline, connect and converge", { ti
   for (const { press } of [desk, lap]) await press("q", "exit 0 restored");
 });
 
-test("commands run at the same time, round-trip, and refuse bad input", { timeout: TIMEOUT_MS }, async () => {
+test("commands run at the same time, round-trip, and refuse bad input", async () => {
   const directory = `-d ${"long".repeat(30)}`;
   await Promise.all(["one", "-- '-2 degrees'", "007", "-- help"].map((text) => organize(`add ${directory} ${text}`)));
   const markdown = await organize(`export ${directory}`);
@@ -153,7 +152,7 @@ test("commands run at the same time, round-trip, and refuse bad input", { timeou
   expect(await organize("sync --listen 0.0.0.0:7400 -d copy", 64)).toContain("needs --cluster-key-file");
 });
 
-test("the library example of the manual runs", { timeout: TIMEOUT_MS }, async () => {
+test("the library example of the manual runs", async () => {
   project.write({
     "notes.mjs": blocksOf(readPage("systems/organizer/docs/organizer.md")).find(({ info }) => info === "js notes.mjs")!
       .text,
@@ -176,14 +175,14 @@ function itemsOf(markdown: string): string[] {
   );
 }
 
-test("cmark-gfm reads an export as the same tree of tasks", { timeout: TIMEOUT_MS }, () => {
+test("cmark-gfm reads an export as the same tree of tasks", () => {
   const visits = fc.sample(OUTLINES, { seed: 1, numRuns: 300 }).flat();
   const markdown = writeMarkdown(visits);
   expect(itemsOf(markdown)).toEqual(visits.map(({ depth, note }) => `${depth} ${note.status}`));
   expect(cmark(markdown)).not.toMatch(/<(heading|block_quote|thematic_break|table)\b/);
 });
 
-test("outlines in any style import as cmark-gfm reads them", { timeout: TIMEOUT_MS }, () => {
+test("outlines in any style import as cmark-gfm reads them", () => {
   const style = fc.tuple(
     fc.constantFrom("-", "*", "+", "1.", "1)"),
     fc.constantFrom("\t", "    ", "   "),

@@ -23,9 +23,9 @@ beforeAll(async () => {
     .trim()
     .replace(/^package\//gm, "")
     .split("\n");
-}, 600_000);
+});
 
-afterAll(() => project.remove(), 120_000);
+afterAll(() => project.remove());
 
 function run(command: string, ...args: string[]): { exitCode: number | null; stdout: string; stderr: string } {
   const { status, stdout, stderr } = spawnSync(command, args, {
@@ -318,7 +318,7 @@ test("the starter's scenario is a test of vitest, which fails with a small failu
   const warnings = lines.filter((line) => line.startsWith("untested: "));
   expect(warnings.length).toBeLessThanOrEqual(1);
   expect(lines.length - failure.length - 3 * warnings.length).toBeLessThanOrEqual(30);
-}, 600_000);
+});
 
 test("the stories hold, and every command is truthful about the one that fails", async () => {
   await project.expect("cp -r node_modules/seedbed/examples/scripts stories");
@@ -333,7 +333,7 @@ test("the stories hold, and every command is truthful about the one that fails",
   );
   expect(await folder.expect("seedbed replay 1", 1)).toContain("= recorded");
   await folder.expect("seedbed keep 1");
-}, 300_000);
+});
 
 test("no sentence denies a fault that watch injects", async () => {
   const folder = project.at("watch");
@@ -349,4 +349,4 @@ test("no sentence denies a fault that watch injects", async () => {
   expect(code, output).toBe(1);
   expect(stdout).toMatch(/faults: kill \(n1\).*The scenario itself injects kill/s);
   expect(stdout).not.toMatch(/without any|no fault|0 faults/);
-}, 300_000);
+});

@@ -20,7 +20,7 @@ describe.each([
   ["core", "lesson-stale-read --seed demo/2"],
   ["typescript", "example.ts --seeds 10 --base demo --bail"],
   ["mutex", `${mutexCampaign} --bail`],
-])("the repro %s", { timeout: 600_000 }, (name, campaign) => {
+])("the repro %s", (name, campaign) => {
   async function expectReplay(node: string, project: Project): Promise<void> {
     if (!project.has(name)) {
       addFixtures(project);

@@ -11,8 +11,8 @@ const CAMPAIGN = `SEEDBED_POSTGRES_BIN=${process.env["SEEDBED_POSTGRES_BIN"] ?? 
 const PATIENT = { timeout: 200_000, interval: 200 };
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed("services"), 600_000);
-afterAll(() => project.remove(), 120_000);
+beforeAll(() => project.addSeedbed("services"));
+afterAll(() => project.remove());
 
 /** The budget is large, so that a busy machine covers the same. */
 function application(name, files, step, fields) {
@@ -68,7 +68,7 @@ const EXAMPLES = {
   },
 };
 
-describe.concurrent("real processes", { timeout: 900_000 }, () => {
+describe.concurrent("real processes", () => {
   const cases = Object.keys(EXAMPLES).flatMap((name) => [false, true].map((isFixed) => ({ name, isFixed })));
   test.each(cases)("$name has the findings of its simulation (corrected: $isFixed)", async ({ name, isFixed }) => {
     const { step, fields, check, fix } = EXAMPLES[name];

@@ -79,7 +79,7 @@ test("the project of init is linearizable with short-lived clients and kills of 
   project.write({ "history.jsonl": `${lines.join("\n")}\n` });
   const output = await project.expect("seedbed check history.jsonl --model register");
   expect(output).toMatch(/^valid/);
-}, 1_200_000);
+});
 
 test("a repro, a journal and a document of 0.6.0 reproduce and open", async () => {
   const folder = (await installed()).at("stored");
@@ -108,4 +108,4 @@ test("a repro, a journal and a document of 0.6.0 reproduce and open", async () =
     const records = [{ a: 1 }, "é\ud800", [null], "#1", 2, ...appended];
     expect(JSON.parse(await folder.expect("node open.mjs"))).toEqual({ records, documents });
   }
-}, 600_000);
+});

@@ -44,7 +44,7 @@ export function untypedTarball(): string {
 export function lazyProject(...locked: readonly string[]): () => Promise<Project> {
   let project: Project | undefined;
   let installed: Promise<void> | undefined;
-  afterAll(() => project?.remove(), 300_000);
+  afterAll(() => project?.remove());
   return async () => {
     project ??= Project.create();
     await (installed ??= project.addSeedbed(...locked));

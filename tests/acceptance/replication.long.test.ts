@@ -10,8 +10,8 @@ import { Project } from "./project.ts";
 import { stablePort } from "../ports.ts";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed(), 600_000);
-afterAll(() => project.remove(), 120_000);
+beforeAll(() => project.addSeedbed());
+afterAll(() => project.remove());
 
 const PATIENCE = { timeout: 60_000, interval: 50 };
 
@@ -53,7 +53,7 @@ test("the counter has fewer than 60 lines, passes its campaign, and fails with i
   const outside = source.replace("  const replica", "  let total = 0;\n  const replica");
   folder.write({ "counter.mjs": outside.replaceAll("state.total", "total") });
   expect(await folder.expect(`${command} --bail --no-shrink`, 1)).toContain("linearizable");
-}, 600_000);
+});
 
 test("the counter runs as three processes, and survives kills", async () => {
   const folder = filesOf("docs/libraries/replication.md", "processes");
@@ -85,15 +85,11 @@ test("the counter runs as three processes, and survives kills", async () => {
   for (const { child } of members) child.kill("SIGTERM");
   expect(await Promise.all(members.map(({ exit }) => exit))).toEqual([0, 0, 0]);
   expect(recordsOf(members[0]!).slice(-2)).toMatchObject([{ message: "stopping" }, { message: "stopped" }]);
-}, 600_000);
+});
 
-test(
-  "a group grows, replaces a wiped member and shrinks, under writes and kills",
-  () => FEATURES.raftGroup(project),
-  600_000,
-);
+test("a group grows, replaces a wiped member and shrinks, under writes and kills", () => FEATURES.raftGroup(project));
 
-test("the example of seedbed/kv runs in a campaign and as processes", () => FEATURES.kv(project), 600_000);
+test("the example of seedbed/kv runs in a campaign and as processes", () => FEATURES.kv(project));
 
 test("a group is recovered from a survivor, whose old folder is then refused", async () => {
   const folder = project.at("recovery");
@@ -127,7 +123,7 @@ test("a group is recovered from a survivor, whose old folder is then refused", a
   member(2);
   await replies(2, "status", '"role":"refused".*another group');
   await replies(0, "replace n3", '"code":"refused".*another group');
-}, 600_000);
+});
 
 test("a running program locks its directory, and a killed one does not", async () => {
   const folder = filesOf("docs/libraries/production.md", "boots");

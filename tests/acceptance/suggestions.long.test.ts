@@ -27,8 +27,8 @@ beforeAll(async () => {
     "leader.json": planOf({ kind: "loss", perMillion: 1, hosts: ["leader"] }),
     "late.json": planOf({ kind: "loss", perMillion: 500_000, atUs: 60e6 }),
   });
-}, 600_000);
-afterAll(() => project.remove(), 120_000);
+});
+afterAll(() => project.remove());
 
 /** Runs each command with which a line of the output ends, and returns their outputs. */
 async function follow(output: string, code: number): Promise<string[]> {

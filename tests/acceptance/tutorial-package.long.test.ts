@@ -10,7 +10,7 @@ const [faulty, fixed] = tutorial.match(/^npm install .*/gm);
 /** A project for the current test, with the files of a page. */
 async function projectOf(page: string, ...locked: readonly string[]): Promise<Project> {
   const project = Project.create();
-  onTestFinished(() => project.remove(), 120_000);
+  onTestFinished(() => project.remove());
   await project.addSeedbed(...locked);
   for (const { info, text } of blocksOf(page)) if (info.startsWith("js ")) project.write({ [info.slice(3)]: text });
   return project;
@@ -29,7 +29,7 @@ test("the tutorial's campaign finds the bug, its repro replays, and the fixed re
   await project.expect("seedbed keep list/failures/*/repro.json");
   const again = `seedbed campaign list.scenario.mjs --seeds 1 --base demo --corpus-runs 2 ${FLAGS}`;
   expect(await project.expect(again)).toContain("corpus: 1 entry ran, with 2 variations of it");
-}, 600_000);
+});
 
 test("the README's campaign of a mutex fails with the words that it shows", async () => {
   const project = await projectOf(readPage("README.md"), "mutex");
@@ -39,4 +39,4 @@ test("the README's campaign of a mutex fails with the words that it shows", asyn
   // The output wraps elsewhere than the README, and any clients may be the two holders.
   const oneLine = (text) => text.replace(/\s+/g, " ").replace(/\bc\d\b/g, "c");
   expect(isShownAs(`${oneLine(output)}\n`, `…${oneLine(shown).trim()}`), output).toBe(true);
-}, 600_000);
+});

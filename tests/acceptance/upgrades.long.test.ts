@@ -4,8 +4,8 @@ import { blocksOf, readPage } from "../docs/pages.ts";
 import { Project } from "./project.ts";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed(), 600_000);
-afterAll(() => project.remove(), 120_000);
+beforeAll(() => project.addSeedbed());
+afterAll(() => project.remove());
 
 test("the campaign of upgrades.md finds the change of format, holds after the fix, and fails with rollbacks", async () => {
   const page = readPage("docs/services/upgrades.md");
@@ -41,4 +41,4 @@ test("the campaign of upgrades.md finds the change of format, holds after the fi
 
   await project.expect(`${git} commit -am new && git tag -f v1`);
   expect(await seedbed("replay repro.json", 0)).toContain(`recorded with revision v1 ${commit}, and this is`);
-}, 600_000);
+});

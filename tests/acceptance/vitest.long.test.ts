@@ -85,8 +85,8 @@ describe.each([
     await project.addSeedbed(`vitest-${Number.parseInt(version, 10)}`);
     expect(JSON.parse(project.read("node_modules/vitest/package.json")).version).toBe(version);
     await project.expect("seedbed init");
-  }, 600_000);
-  afterAll(() => project.remove(), 120_000);
+  });
+  afterAll(() => project.remove());
 
   // package.long.test.ts has such a failure under vitest 4.
   if (major === 22)
@@ -117,7 +117,7 @@ describe.each([
         for (const each of Object.values(file)) if (each !== file.model) simulate(each.name, each, { seeds: ["1"] });`;
       project.write({ "ready.test.mjs": source });
       expect(await vitest("ready.test")).toMatch(/14 passed.*exit 0/s);
-    }, 600_000);
+    });
 
   test("it holds in projects of each pool, with coverage, and keeps results with the project", async () => {
     // Each test compares the digest of counted code with that of a runner.

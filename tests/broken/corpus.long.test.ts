@@ -142,19 +142,15 @@ async function answerTo({ name, bytes }: CorpusFile): Promise<Answer> {
   return runs.length === 0 ? "told" : "executed";
 }
 
-test(
-  "a corpus is refused with file and line, or each line of it is run or told of, and adding to it loses nothing",
-  async () => {
-    const counts: Record<Answer, number> = { refused: 0, told: 0, executed: 0 };
-    await everyCase(corpus, { numRuns: CASES, seed: SEED }, async (make) => {
-      counts[await answerTo(make(repros))]++;
-    });
-    if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
-    expect(counts.refused).toBeGreaterThan(CASES / 10);
-    expect(counts.executed).toBeGreaterThan(CASES / 10);
-  },
-  30 * 60_000,
-);
+test("a corpus is refused with file and line, or each line of it is run or told of, and adding to it loses nothing", async () => {
+  const counts: Record<Answer, number> = { refused: 0, told: 0, executed: 0 };
+  await everyCase(corpus, { numRuns: CASES, seed: SEED }, async (make) => {
+    counts[await answerTo(make(repros))]++;
+  });
+  if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
+  expect(counts.refused).toBeGreaterThan(CASES / 10);
+  expect(counts.executed).toBeGreaterThan(CASES / 10);
+});
 
 const refusal = async (): Promise<Awaited<ReturnType<typeof told>>> => told(() => corpusRuns([entry]).length);
 
@@ -212,20 +208,16 @@ test("of several repros none is added when one cannot be", async () => {
   expect(fs.readdirSync("corpus")).toEqual(["other.jsonl"]);
 });
 
-test(
-  "a corpus never makes the command line end with 70 or in a stack",
-  async () => {
-    for (const make of fc.sample(corpus, { numRuns: PROCESSES, seed: SEED })) {
-      const { name, bytes } = make(repros);
-      fs.rmSync("corpus", { recursive: true, force: true });
-      fs.mkdirSync("corpus");
-      fs.writeFileSync(`corpus/${name}`, bytes);
-      const words = ["campaign", "own.scenario.mjs", "--seeds", "1", "--base", "b", "-j", "1", "--quiet", "--json"];
-      const { code, stderr } = await seedbed(words, { cwd: process.cwd() });
-      expect([0, 1, 2, 64], `${bytes.toString("utf8").slice(0, 300)}\n${stderr}`).toContain(code);
-      if (code === 64) expect(stderr).toContain(`corpus/${name}`);
-      expect(stderr).not.toMatch(/\n\s+at /);
-    }
-  },
-  20 * 60_000,
-);
+test("a corpus never makes the command line end with 70 or in a stack", async () => {
+  for (const make of fc.sample(corpus, { numRuns: PROCESSES, seed: SEED })) {
+    const { name, bytes } = make(repros);
+    fs.rmSync("corpus", { recursive: true, force: true });
+    fs.mkdirSync("corpus");
+    fs.writeFileSync(`corpus/${name}`, bytes);
+    const words = ["campaign", "own.scenario.mjs", "--seeds", "1", "--base", "b", "-j", "1", "--quiet", "--json"];
+    const { code, stderr } = await seedbed(words, { cwd: process.cwd() });
+    expect([0, 1, 2, 64], `${bytes.toString("utf8").slice(0, 300)}\n${stderr}`).toContain(code);
+    if (code === 64) expect(stderr).toContain(`corpus/${name}`);
+    expect(stderr).not.toMatch(/\n\s+at /);
+  }
+});

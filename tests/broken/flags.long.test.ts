@@ -187,19 +187,15 @@ async function answerTo(words: readonly string[]): Promise<"refused" | "executed
   return "executed";
 }
 
-test(
-  "a command line is refused in words that name a part of it, or what it says shows in the result",
-  async () => {
-    const counts = { refused: 0, executed: 0 };
-    await everyCase(line, { numRuns: CASES, seed: SEED }, async (words) => {
-      counts[await answerTo(words)]++;
-    });
-    if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
-    expect(counts.refused).toBeGreaterThan(CASES / 10);
-    expect(counts.executed).toBeGreaterThan(CASES / 20);
-  },
-  20 * 60_000,
-);
+test("a command line is refused in words that name a part of it, or what it says shows in the result", async () => {
+  const counts = { refused: 0, executed: 0 };
+  await everyCase(line, { numRuns: CASES, seed: SEED }, async (words) => {
+    counts[await answerTo(words)]++;
+  });
+  if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
+  expect(counts.refused).toBeGreaterThan(CASES / 10);
+  expect(counts.executed).toBeGreaterThan(CASES / 20);
+});
 
 test.each([
   [["run", "own.scenario.mjs", "--scenario=gone.mjs"]],
@@ -221,16 +217,12 @@ test("a word of 5000 characters is cut in the message", async () => {
   expect((answer.error as Error).message.length).toBeLessThan(300);
 });
 
-test(
-  "no command line ends with 70 or in a stack",
-  async () => {
-    // A word of a process holds no zero byte.
-    const words = line.filter((each) => !each.some((part) => part.includes("\u0000")));
-    for (const each of fc.sample(words, { numRuns: PROCESSES, seed: SEED })) {
-      const { code, stderr } = await seedbed(each, { cwd: process.cwd() });
-      expect([0, 1, 2, 4, 64], `${each.join(" ")}\n${stderr}`).toContain(code);
-      expect(stderr).not.toMatch(/\n\s+at /);
-    }
-  },
-  20 * 60_000,
-);
+test("no command line ends with 70 or in a stack", async () => {
+  // A word of a process holds no zero byte.
+  const words = line.filter((each) => !each.some((part) => part.includes("\u0000")));
+  for (const each of fc.sample(words, { numRuns: PROCESSES, seed: SEED })) {
+    const { code, stderr } = await seedbed(each, { cwd: process.cwd() });
+    expect([0, 1, 2, 4, 64], `${each.join(" ")}\n${stderr}`).toContain(code);
+    expect(stderr).not.toMatch(/\n\s+at /);
+  }
+});

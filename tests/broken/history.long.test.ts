@@ -309,31 +309,23 @@ test("every format has a sound one", () => {
   expect(new Set(SOUND.map(({ format }) => format))).toEqual(new Set(FORMATS));
 });
 
-test(
-  "a history is refused with its file, or something of it is judged",
-  async () => {
-    const counts = { refused: 0, valid: 0, invalid: 0, unknown: 0 };
-    await everyCase(oneCase, { numRuns: CASES, seed: SEED }, async (one) => {
-      counts[await answerTo(one)]++;
-    });
-    if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
-    expect(counts.refused).toBeGreaterThan(CASES / 10);
-    expect(counts.valid + counts.invalid).toBeGreaterThan(CASES / 10);
-  },
-  30 * 60_000,
-);
+test("a history is refused with its file, or something of it is judged", async () => {
+  const counts = { refused: 0, valid: 0, invalid: 0, unknown: 0 };
+  await everyCase(oneCase, { numRuns: CASES, seed: SEED }, async (one) => {
+    counts[await answerTo(one)]++;
+  });
+  if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
+  expect(counts.refused).toBeGreaterThan(CASES / 10);
+  expect(counts.valid + counts.invalid).toBeGreaterThan(CASES / 10);
+});
 
-test(
-  "a file of a history never makes the command line end with 70 or in a stack",
-  async () => {
-    for (const { flags, bytes } of fc.sample(oneCase, { numRuns: PROCESSES, seed: SEED })) {
-      fs.writeFileSync(FILE, bytes);
-      const named = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-      const { code, stderr } = await seedbed(["check", FILE, ...named], { cwd: process.cwd() });
-      expect([0, 1, 2, 64], `${bytes.toString("utf8").slice(0, 300)}\n${stderr}`).toContain(code);
-      if (code === 64) expect(stderr).toContain(FILE);
-      expect(stderr).not.toMatch(/\n\s+at /);
-    }
-  },
-  20 * 60_000,
-);
+test("a file of a history never makes the command line end with 70 or in a stack", async () => {
+  for (const { flags, bytes } of fc.sample(oneCase, { numRuns: PROCESSES, seed: SEED })) {
+    fs.writeFileSync(FILE, bytes);
+    const named = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
+    const { code, stderr } = await seedbed(["check", FILE, ...named], { cwd: process.cwd() });
+    expect([0, 1, 2, 64], `${bytes.toString("utf8").slice(0, 300)}\n${stderr}`).toContain(code);
+    if (code === 64) expect(stderr).toContain(FILE);
+    expect(stderr).not.toMatch(/\n\s+at /);
+  }
+});

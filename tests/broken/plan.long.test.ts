@@ -150,22 +150,18 @@ async function answerTo(json: unknown): Promise<"refused" | "executed"> {
   return "executed";
 }
 
-test(
-  "a plan is refused with its place, or all of it shows in the result, and comes back as the same run",
-  async () => {
-    const counts = { refused: 0, executed: 0 };
-    await fc.assert(
-      fc.asyncProperty(plan, async (json) => {
-        counts[await answerTo(json)]++;
-      }),
-      { numRuns: CASES, seed: SEED },
-    );
-    if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
-    expect(counts.refused).toBeGreaterThan(CASES / 10);
-    expect(counts.executed).toBeGreaterThan(CASES / 10);
-  },
-  20 * 60_000,
-);
+test("a plan is refused with its place, or all of it shows in the result, and comes back as the same run", async () => {
+  const counts = { refused: 0, executed: 0 };
+  await fc.assert(
+    fc.asyncProperty(plan, async (json) => {
+      counts[await answerTo(json)]++;
+    }),
+    { numRuns: CASES, seed: SEED },
+  );
+  if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
+  expect(counts.refused).toBeGreaterThan(CASES / 10);
+  expect(counts.executed).toBeGreaterThan(CASES / 10);
+});
 
 /** What a file of a plan may hold besides plans. */
 const TEXTS: readonly string[] = [
@@ -179,29 +175,25 @@ const TEXTS: readonly string[] = [
   '{"format":1,"faults":[{}]}',
 ];
 
-test(
-  "a file of a plan never makes the command line end with 70 or in a stack",
-  async () => {
-    const folder = temporaryFolder();
-    const made = fc.sample(
-      fc.oneof(
-        fc.constantFrom(...TEXTS),
-        plan.map((json) => JSON.stringify(json) ?? "undefined"),
-      ),
-      { numRuns: PROCESSES, seed: SEED },
-    );
-    for (const text of made) {
-      fs.writeFileSync(path.join(folder, "p.json"), text);
-      const words = ["run", "lesson-stale-read", "--seed", "1", "--plan", "p.json", "--quiet", "--json"];
-      const { code, stderr } = await seedbed(words, { cwd: folder });
-      expect([0, 1, 2, 64], `${text.slice(0, 200)}\n${stderr}`).toContain(code);
-      if (code === 64) expect(stderr).toContain("p.json");
-      expect(stderr).not.toMatch(/\n\s+at /);
-    }
-    fs.rmSync(folder, { recursive: true, force: true });
-  },
-  20 * 60_000,
-);
+test("a file of a plan never makes the command line end with 70 or in a stack", async () => {
+  const folder = temporaryFolder();
+  const made = fc.sample(
+    fc.oneof(
+      fc.constantFrom(...TEXTS),
+      plan.map((json) => JSON.stringify(json) ?? "undefined"),
+    ),
+    { numRuns: PROCESSES, seed: SEED },
+  );
+  for (const text of made) {
+    fs.writeFileSync(path.join(folder, "p.json"), text);
+    const words = ["run", "lesson-stale-read", "--seed", "1", "--plan", "p.json", "--quiet", "--json"];
+    const { code, stderr } = await seedbed(words, { cwd: folder });
+    expect([0, 1, 2, 64], `${text.slice(0, 200)}\n${stderr}`).toContain(code);
+    if (code === 64) expect(stderr).toContain("p.json");
+    expect(stderr).not.toMatch(/\n\s+at /);
+  }
+  fs.rmSync(folder, { recursive: true, force: true });
+});
 
 test("a byte order mark before a plan is not a part of it", async () => {
   const folder = temporaryFolder();

@@ -217,31 +217,23 @@ test("--scenario takes a file and no folder", async () => {
   expectRefusal(await replay({ scenario: "results" }), '--scenario: there is no file "results".');
 });
 
-test(
-  "a repro is refused with its place, or all of it shows, and its input comes back as the same run",
-  async () => {
-    const counts = { refused: 0, executed: 0 };
-    await everyCase(content, { numRuns: CASES, seed: SEED }, async (make) => {
-      counts[await answerTo(make(sound))]++;
-    });
-    if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
-    expect(counts.refused).toBeGreaterThan(CASES / 10);
-    expect(counts.executed).toBeGreaterThan(CASES / 10);
-  },
-  30 * 60_000,
-);
+test("a repro is refused with its place, or all of it shows, and its input comes back as the same run", async () => {
+  const counts = { refused: 0, executed: 0 };
+  await everyCase(content, { numRuns: CASES, seed: SEED }, async (make) => {
+    counts[await answerTo(make(sound))]++;
+  });
+  if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
+  expect(counts.refused).toBeGreaterThan(CASES / 10);
+  expect(counts.executed).toBeGreaterThan(CASES / 10);
+});
 
-test(
-  "a file of a repro never makes the command line end with 70 or in a stack",
-  async () => {
-    for (const make of fc.sample(content, { numRuns: PROCESSES, seed: SEED })) {
-      const bytes = make(sound);
-      fs.writeFileSync(FILE, bytes);
-      const { code, stderr } = await seedbed(["replay", FILE], { cwd: process.cwd() });
-      expect([0, 1, 2, 3, 64], `${bytes.toString("utf8").slice(0, 300)}\n${stderr}`).toContain(code);
-      if (code === 64) expect(stderr).toContain(path.basename(FILE));
-      expect(stderr).not.toMatch(/\n\s+at /);
-    }
-  },
-  20 * 60_000,
-);
+test("a file of a repro never makes the command line end with 70 or in a stack", async () => {
+  for (const make of fc.sample(content, { numRuns: PROCESSES, seed: SEED })) {
+    const bytes = make(sound);
+    fs.writeFileSync(FILE, bytes);
+    const { code, stderr } = await seedbed(["replay", FILE], { cwd: process.cwd() });
+    expect([0, 1, 2, 3, 64], `${bytes.toString("utf8").slice(0, 300)}\n${stderr}`).toContain(code);
+    if (code === 64) expect(stderr).toContain(path.basename(FILE));
+    expect(stderr).not.toMatch(/\n\s+at /);
+  }
+});

@@ -120,26 +120,22 @@ async function answerTo(definition: unknown): Promise<Answer> {
   return result.verdict;
 }
 
-test(
-  "a scenario with one thing wrong is refused, or fails and says why, or is judged",
-  async () => {
-    const counts: Record<Answer, number> = { refused: 0, failed: 0, unknown: 0, held: 0 };
-    const wrong = fc.tuple(
-      fc.constantFrom(...PATHS),
-      fc.oneof({ weight: 3, arbitrary: fc.constantFrom(...JUNK) }, fc.anything()),
-    );
-    await fc.assert(
-      fc.asyncProperty(wrong, async ([at, junk]) => {
-        counts[await answerTo(withJunk(at, junk))]++;
-      }),
-      { numRuns: CASES, seed: SEED },
-    );
-    if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
-    expect(counts.refused).toBeGreaterThan(0);
-    expect(counts.failed).toBeGreaterThan(0);
-  },
-  10 * 60_000,
-);
+test("a scenario with one thing wrong is refused, or fails and says why, or is judged", async () => {
+  const counts: Record<Answer, number> = { refused: 0, failed: 0, unknown: 0, held: 0 };
+  const wrong = fc.tuple(
+    fc.constantFrom(...PATHS),
+    fc.oneof({ weight: 3, arbitrary: fc.constantFrom(...JUNK) }, fc.anything()),
+  );
+  await fc.assert(
+    fc.asyncProperty(wrong, async ([at, junk]) => {
+      counts[await answerTo(withJunk(at, junk))]++;
+    }),
+    { numRuns: CASES, seed: SEED },
+  );
+  if (process.env["BROKEN_CASES"] !== undefined) console.log(JSON.stringify(counts));
+  expect(counts.refused).toBeGreaterThan(0);
+  expect(counts.failed).toBeGreaterThan(0);
+});
 
 test("the sound one holds", async () => {
   expect(await answerTo(SOUND)).toBe("held");
@@ -289,59 +285,55 @@ export const endless = scenario({ ...sound, name: "endless", node: () => (host) 
 export const good = scenario(sound);
 `;
 
-test(
-  "a broken file never makes the command line end with 70, in silence, or in a stack",
-  async () => {
-    const wrong = fc.sample(
-      fc.tuple(
-        fc.constantFrom(...PATHS),
-        fc.constantFrom(
-          "undefined",
-          "null",
-          "5",
-          "NaN",
-          '"x"',
-          "[]",
-          "[1]",
-          "{}",
-          "() => 5",
-          "async () => {}",
-          '() => { throw new Error("e"); }',
-          "() => [{}]",
-          "() => ({})",
-        ),
+test("a broken file never makes the command line end with 70, in silence, or in a stack", async () => {
+  const wrong = fc.sample(
+    fc.tuple(
+      fc.constantFrom(...PATHS),
+      fc.constantFrom(
+        "undefined",
+        "null",
+        "5",
+        "NaN",
+        '"x"',
+        "[]",
+        "[1]",
+        "{}",
+        "() => 5",
+        "async () => {}",
+        '() => { throw new Error("e"); }',
+        "() => [{}]",
+        "() => ({})",
       ),
-      { numRuns: PROCESSES, seed: SEED },
+    ),
+    { numRuns: PROCESSES, seed: SEED },
+  );
+  for (const [at, junk] of wrong) {
+    const folder = temporaryFolder();
+    const place = at.map((part) => `[${JSON.stringify(part)}]`);
+    const deep = place
+      .map((_, i) => `s${place.slice(0, i + 1).join("")} ??= {};`)
+      .slice(0, -1)
+      .join(" ");
+    fs.writeFileSync(
+      path.join(folder, "b.mjs"),
+      `${PAGE.replace(/export const (late|endless)[^\n]*\n/g, "").replace("export const good = scenario(sound);", "")}const s = sound; ${deep} s${place.join("")} = ${junk};\nexport const good = scenario(s);\n`,
     );
-    for (const [at, junk] of wrong) {
-      const folder = temporaryFolder();
-      const place = at.map((part) => `[${JSON.stringify(part)}]`);
-      const deep = place
-        .map((_, i) => `s${place.slice(0, i + 1).join("")} ??= {};`)
-        .slice(0, -1)
-        .join(" ");
-      fs.writeFileSync(
-        path.join(folder, "b.mjs"),
-        `${PAGE.replace(/export const (late|endless)[^\n]*\n/g, "").replace("export const good = scenario(sound);", "")}const s = sound; ${deep} s${place.join("")} = ${junk};\nexport const good = scenario(s);\n`,
-      );
-      const { code, stdout, stderr } = await seedbed(
-        ["campaign", "b.mjs", "--seeds", "1..1", "-j", "1", "--json", "--no-shrink"],
-        {
-          cwd: folder,
-        },
-      );
-      const what = `${at.join(".")} = ${junk}\n${stderr}`;
-      expect([0, 1, 2, 64], what).toContain(code);
-      expect(stderr, what).not.toMatch(/\n\s+at /);
-      if (code === 64) expect(stderr, what).toContain("b.mjs");
-      else
-        expect(
-          (JSON.parse(stdout) as { scenarios: { operations: { ok: number } }[] }).scenarios[0]!.operations.ok > 0 ||
-            code !== 0,
-          what,
-        ).toBe(true);
-      fs.rmSync(folder, { recursive: true, force: true });
-    }
-  },
-  20 * 60_000,
-);
+    const { code, stdout, stderr } = await seedbed(
+      ["campaign", "b.mjs", "--seeds", "1..1", "-j", "1", "--json", "--no-shrink"],
+      {
+        cwd: folder,
+      },
+    );
+    const what = `${at.join(".")} = ${junk}\n${stderr}`;
+    expect([0, 1, 2, 64], what).toContain(code);
+    expect(stderr, what).not.toMatch(/\n\s+at /);
+    if (code === 64) expect(stderr, what).toContain("b.mjs");
+    else
+      expect(
+        (JSON.parse(stdout) as { scenarios: { operations: { ok: number } }[] }).scenarios[0]!.operations.ok > 0 ||
+          code !== 0,
+        what,
+      ).toBe(true);
+    fs.rmSync(folder, { recursive: true, force: true });
+  }
+});

@@ -177,7 +177,7 @@ describe("broken specifications", () => {
       const outcome = check(specification.replace("x = 0", `x = ${deep}0`), configuration);
       expect("refused" in outcome).toBe(true);
     }
-  }, 60_000);
+  });
 });
 
 describe("through the command", () => {

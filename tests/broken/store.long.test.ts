@@ -52,7 +52,7 @@ beforeAll(async () => {
   fs.symlinkSync("first", `${RUNS}/latest`);
   kept = fs.realpathSync(temporaryFolder());
   fs.cpSync(".seedbed", kept, { recursive: true, verbatimSymlinks: true });
-}, 120_000);
+});
 
 afterAll(() => {
   const folder = process.cwd();
@@ -182,21 +182,17 @@ function brokenBy(harm: Breakage): ReturnType<typeof filesBelow> {
   return files;
 }
 
-test(
-  "a broken store never makes the command line end with 70 or in a stack, and --last-failed runs or tells of each failure",
-  async () => {
-    for (const harm of fc.sample(breakage, { numRuns: PROCESSES, seed: SEED })) {
-      restore();
-      harm(FOLDER);
-      const words = ["campaign", "--last-failed", "-j", "1", "--json"];
-      const { code, stderr } = await seedbed(words, { cwd: process.cwd() });
-      expect([0, 1, 2, 4, 64], stderr).toContain(code);
-      if (code === 64) expect(stderr).toMatch(PLACE);
-      expect(stderr).not.toMatch(/\n\s+at /);
-    }
-  },
-  20 * 60_000,
-);
+test("a broken store never makes the command line end with 70 or in a stack, and --last-failed runs or tells of each failure", async () => {
+  for (const harm of fc.sample(breakage, { numRuns: PROCESSES, seed: SEED })) {
+    restore();
+    harm(FOLDER);
+    const words = ["campaign", "--last-failed", "-j", "1", "--json"];
+    const { code, stderr } = await seedbed(words, { cwd: process.cwd() });
+    expect([0, 1, 2, 4, 64], stderr).toContain(code);
+    if (code === 64) expect(stderr).toMatch(PLACE);
+    expect(stderr).not.toMatch(/\n\s+at /);
+  }
+});
 
 const lastFailed = (): Promise<CommandResult> =>
   told(() => campaignCommand({ ...ARGUMENTS, scenarios: [], lastFailed: true }));

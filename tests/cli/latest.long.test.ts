@@ -48,7 +48,7 @@ test("--last-failed runs what failed, whether latest is a link or a text, and a 
   fs.writeFileSync(latest, target);
   const again = await campaign("--last-failed");
   expect(again).toMatchObject({ code: 1, report: { totals: { runs: 2, failed: 2 } } });
-}, 180_000);
+});
 
 test("failures of before count for --max-failures of a campaign that goes on", async () => {
   const words = ["lesson-stale-read", "--seeds", "12..15", "--max-failures", "1"];
@@ -60,4 +60,4 @@ test("failures of before count for --max-failures of a campaign that goes on", a
     code: 1,
     report: { stopped: "failures", totals: { runs: before, failed: first.report.totals.failed } },
   });
-}, 180_000);
+});

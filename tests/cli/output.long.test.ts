@@ -23,24 +23,20 @@ async function withStdout(file: string | null, ...words: string[]): Promise<{ co
 
 const LOST = "seedbed: stdout cannot be written: ENOSPC. Its output is lost.\n";
 
-test.runIf(fs.existsSync("/dev/full"))(
-  "a full disk behind stdout is told in one line, exit code 70",
-  async () => {
-    expect(await withStdout("/dev/full", "list", "--json")).toEqual({ code: 70, stderr: LOST });
-    const campaign = await withStdout(
-      "/dev/full",
-      "campaign",
-      "lesson-stale-read",
-      "--seed",
-      "12",
-      "--no-shrink",
-      "--json",
-      "--quiet",
-    );
-    expect(campaign).toEqual({ code: 70, stderr: LOST });
-  },
-  180_000,
-);
+test.runIf(fs.existsSync("/dev/full"))("a full disk behind stdout is told in one line, exit code 70", async () => {
+  expect(await withStdout("/dev/full", "list", "--json")).toEqual({ code: 70, stderr: LOST });
+  const campaign = await withStdout(
+    "/dev/full",
+    "campaign",
+    "lesson-stale-read",
+    "--seed",
+    "12",
+    "--no-shrink",
+    "--json",
+    "--quiet",
+  );
+  expect(campaign).toEqual({ code: 70, stderr: LOST });
+});
 
 test("a reader that is gone changes no exit code", async () => {
   expect(await withStdout(null, "list")).toEqual({ code: 0, stderr: "" });
@@ -50,7 +46,7 @@ test("a reader that is gone changes no exit code", async () => {
     code: 1,
     stderr: "",
   });
-}, 180_000);
+});
 
 test("SIGTERM ends a campaign as Ctrl-C does", async () => {
   let isSent = false;
@@ -63,4 +59,4 @@ test("SIGTERM ends a campaign as Ctrl-C does", async () => {
   });
   expect(code).toBe(130);
   expect(stdout).toContain("interrupted: ");
-}, 180_000);
+});

@@ -38,7 +38,7 @@ test("three workers equal the campaign in one piece, though they, Redis and the 
     expect(kills).toBeGreaterThan(before);
     for (const read of [linesIn, failuresIn, reportIn]) expect(read(path.join(cwd, "queued"))).toEqual(read(whole));
   }
-}, 600_000);
+});
 
 /** Runs CAMPAIGN to its end, into `cwd`/queued. Returns the number of workers killed, those `before` included. */
 async function campaignUnderKills(cwd: string, before: number): Promise<number> {

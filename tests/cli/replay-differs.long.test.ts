@@ -29,7 +29,7 @@ test("a replay names the variable that the test read, or the package that has ch
   const { stderr } = await tool(`replay ${repro}`);
   expect(stderr).toContain("the package store 1.0.0 has been edited");
   expect(stderr).not.toContain("p.cjs");
-}, 120_000);
+});
 
 const SWITCHED = `import { uniqueIds } from "seedbed/workloads";
 structuredClone(process.env);
@@ -61,4 +61,4 @@ test("with other variables, a replay is nondeterministic only if a repetition di
   await expectReplay(file, { BUG: "a-secret", LEAKS: "1" }, 3, /LEAKS was not set.*is not deterministic/s);
   fs.writeFileSync(path.join(cwd, "older.json"), JSON.stringify(older));
   await expectReplay("older.json", {}, 3, /variables BUG, LEAKS.*is not deterministic/s);
-}, 120_000);
+});

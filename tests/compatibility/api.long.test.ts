@@ -6,7 +6,7 @@ import { breakingSnapshotChanges, committedSnapshot, currentSnapshot, type Snaps
 let now: Snapshot;
 beforeAll(async () => {
   now = await currentSnapshot();
-}, 300_000);
+});
 
 test("the public API and the command line only add to the snapshot, and every documented export is in it", () => {
   const before = committedSnapshot();

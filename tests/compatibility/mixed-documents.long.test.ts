@@ -49,7 +49,7 @@ test("devices of 0.12.0 exchange all their bytes with today's", () => {
     for (const document of [...devices, ...replayed])
       expect(canonical(document.read()), `seed ${seed}`).toEqual(canonical(news[0].read()));
   }
-}, 600_000);
+});
 
 test("the saves and updates of 0.11.0 load, in either format", () => {
   const [record, oldRecord] = [sampleRecordOf(crdt), sampleRecordOf(ofFormat1)];
@@ -74,7 +74,7 @@ test("the saves and updates of 0.11.0 load, in either format", () => {
       expect(canonical(document.read()), `seed ${seed}`).toEqual(canonical(devices[0].read()));
     }
   }
-}, 600_000);
+});
 
 /**
  * Returns a function that loads a save of format 1 from before the fields were added. Each of its arguments selects the

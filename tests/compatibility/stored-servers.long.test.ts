@@ -27,7 +27,7 @@ afterAll(() => {
 
 async function readWith({ onTestFinished }: TestContext, name: string, words: readonly string[]): Promise<unknown> {
   const server = await serve(inject("compiledMain")!, cwd, words);
-  onTestFinished(async () => void (await server.stop("SIGTERM")), 60_000);
+  onTestFinished(async () => void (await server.stop("SIGTERM")));
   return await SERVER_SAMPLES[name].read().catch((cause) => Promise.reject(new Error(server.log(), { cause })));
 }
 

@@ -4,9 +4,10 @@ import { temporaryFolder } from "../cli/seedbed.ts";
 import { repository } from "../docs/pages.ts";
 import { plainEnv } from "../package/pack.ts";
 
-const TIMEOUT_MS = 900_000;
+/** The timeout of a test cannot interrupt a synchronous child process. */
+const TIMEOUT_MS = 1_800_000;
 
-test("the servers upgrade from the previous release under faults", { timeout: TIMEOUT_MS }, () => {
+test("the servers upgrade from the previous release under faults", () => {
   const flags = ["--workers", "1", "--out", temporaryFolder()];
   const options = { cwd: repository, env: plainEnv(), encoding: "utf8", timeout: TIMEOUT_MS } as const;
   const { status, stdout, stderr } = spawnSync(".ci/upgrades", flags, options);

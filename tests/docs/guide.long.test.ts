@@ -5,8 +5,8 @@ import { CONTINUING_PAGES, guidePages, isShownAs } from "./guide.ts";
 import { blocksOf, readPage, SKILL } from "./pages.ts";
 
 const project = Project.create();
-beforeAll(() => project.addSeedbed(), 600_000);
-afterAll(() => project.remove(), 120_000);
+beforeAll(() => project.addSeedbed());
+afterAll(() => project.remove());
 
 /** Flags that change no output, but keep real time from cutting a campaign short on a busy machine. */
 function flagsFor(command: string): string {
@@ -52,5 +52,4 @@ test.each([...guidePages(), ...CONTINUING_PAGES, SKILL])(
     }
     expect(output, "the page runs no command").not.toBe("");
   },
-  600_000,
 );

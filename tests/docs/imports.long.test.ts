@@ -41,7 +41,7 @@ test("every name that a page tells users to import is exported", () => {
   const imports = pages.flatMap((page) => importsOf(readPage(page)).map((key) => ({ page, key })));
   expect(imports.length).toBeGreaterThan(200);
   expect(imports.filter(({ key }) => !exported.has(key))).toEqual([]);
-}, 120_000);
+});
 
 test.each([
   ['import { a as x,\n  type B } from "seedbed/raft";', ["seedbed/raft a", "seedbed/raft B"]],

@@ -16,7 +16,7 @@ async function json(...words: string[]): Promise<{ readonly [field: string]: unk
 beforeAll(async () => {
   const seeds = ["--seeds", "12..13", "--workers", "2", "--quiet"];
   campaign = (await json("campaign", "lesson-stale-read", ...seeds)) as unknown as CampaignReport;
-}, 120_000);
+});
 
 /** Their fields are names, of kinds of faults and the like. */
 const NAMED = new Set(["faults", "unstruck", "counts", "marks", "tested"]);

@@ -18,7 +18,7 @@ beforeAll(() => {
   fs.writeFileSync(path.join(modules, ".bin", "seedbed"), `#!/bin/sh\nexec "${process.execPath}" "${main}" "$@"\n`);
   fs.chmodSync(path.join(modules, ".bin", "seedbed"), 0o755);
   seedbed("init");
-}, 60_000);
+});
 afterAll(() => fs.rmSync(folder, { recursive: true, force: true }));
 
 function seedbed(...words: string[]): { readonly code: number | null; readonly stdout: string } {

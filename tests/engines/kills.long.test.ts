@@ -27,29 +27,25 @@ test.each(ENDINGS)("%s keeps the writes of a program that ends without closing i
   expect([0, 1].map(() => execFileSync(process.execPath, words, { encoding: "utf8" }))).toEqual(["0\n", "1\n"]);
 });
 
-test.each(ENGINES)(
-  "%s loses nothing that was synced when its process is killed",
-  async (name) => {
-    const module = moduleOf(name);
-    const directory = freshDirectory();
-    let synced = 0;
-    for (let round = 0; round <= KILLS; round++) {
-      const child = spawn(process.execPath, [FILLER, module, directory, JSON.stringify(SMALL[name])], {
-        stdio: ["ignore", "pipe", "inherit"],
-      });
-      onTestFinished(() => void child.kill("SIGKILL"));
-      const exited = once(child, "exit");
-      let lines = 0;
-      for await (const line of createInterface({ input: child.stdout })) {
-        const [what, count] = line.split(" ");
-        if (what === "recovered" && Number(count) < synced) child.kill("SIGKILL");
-        expect(Number(count), line).toBeGreaterThanOrEqual(synced);
-        if (what === "synced") synced = Number(count);
-        if (lines++ === 1 + ((round * 7) % 11)) setTimeout(() => child.kill("SIGKILL"), (round * 3) % 20);
-      }
-      expect((await exited)[1]).toBe("SIGKILL");
+test.each(ENGINES)("%s loses nothing that was synced when its process is killed", async (name) => {
+  const module = moduleOf(name);
+  const directory = freshDirectory();
+  let synced = 0;
+  for (let round = 0; round <= KILLS; round++) {
+    const child = spawn(process.execPath, [FILLER, module, directory, JSON.stringify(SMALL[name])], {
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    onTestFinished(() => void child.kill("SIGKILL"));
+    const exited = once(child, "exit");
+    let lines = 0;
+    for await (const line of createInterface({ input: child.stdout })) {
+      const [what, count] = line.split(" ");
+      if (what === "recovered" && Number(count) < synced) child.kill("SIGKILL");
+      expect(Number(count), line).toBeGreaterThanOrEqual(synced);
+      if (what === "synced") synced = Number(count);
+      if (lines++ === 1 + ((round * 7) % 11)) setTimeout(() => child.kill("SIGKILL"), (round * 3) % 20);
     }
-    expect(synced).toBeGreaterThan(16 * KILLS);
-  },
-  900_000,
-);
+    expect((await exited)[1]).toBe("SIGKILL");
+  }
+  expect(synced).toBeGreaterThan(16 * KILLS);
+});

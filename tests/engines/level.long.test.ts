@@ -9,7 +9,7 @@ import { freshDirectory, SMALL } from "./engines.fixture.ts";
 /** The suite creates hundreds of databases and tests no durability, so it need not wait for a disk. */
 const MEMORY = fs.existsSync("/dev/shm") ? "/dev/shm" : undefined;
 
-beforeAll(() => install("tests/engines"), 300_000);
+beforeAll(() => install("tests/engines"));
 
 test.each([
   ["LsmLevel", SMALL.lsm],

@@ -26,4 +26,4 @@ test("the workloads reach every method, option and refusal, at rest and near a f
   expect(reachability.missed().map(({ name }) => name)).toEqual([]);
   // No single run has it all.
   expect(runs).toBeGreaterThan(SCENARIOS.length);
-}, 1_800_000);
+});

@@ -248,4 +248,4 @@ test("etcdctl prints the same at a follower as it does for etcd", async () => {
   // The session has 18 deliberate mistakes: any other command must succeed.
   const failed = theirs.filter((entry) => /^exit \d/m.test(entry));
   expect([theirs.length, failed.length]).toEqual([80, 18]);
-}, 900_000);
+});

@@ -56,4 +56,4 @@ test("10,000 operations are decided from clients alone, and one wrong answer amo
     answer === read ? { ...answer, answered: { ...answer.answered, count: 4 } } : answer,
   );
   expect(checkOrder({ ...evidence, answers }).violations).toHaveLength(1);
-}, 300_000);
+});

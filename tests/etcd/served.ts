@@ -11,7 +11,7 @@ export const CALM = { "election-timeout": 2_000 } as const;
 
 export function serversOf(command: readonly string[] = [process.execPath, ...main(), "serve", "etcd"]): Servers {
   const servers = new Servers(command);
-  onTestFinished(() => servers.remove(), 60_000);
+  onTestFinished(() => servers.remove());
   return servers;
 }
 

@@ -42,7 +42,7 @@ let page: Page;
 
 beforeAll(async () => {
   page = await openTab(problems);
-}, 240_000);
+});
 
 afterAll(async () => {
   await closeTab(page);
@@ -76,45 +76,40 @@ async function selection(reloads: boolean) {
   return { words: words!, action: action!, host: host!, event: Number(event) };
 }
 
-test.each(Object.keys(CASES))(
-  "each step and fault of %s selects its own record",
-  { timeout: 600_000 },
-  async (name) => {
-    const file = path.join(folder, `${name}.html`);
-    const data = await writePage(name, file);
-    await openRun(page, file);
-    const steps = data.explanation!.lines.filter(({ step }) => step !== null);
-    const rows = page.locator(".steps :is(.step, tr)");
-    expect(await rows.count()).toBe(steps.length);
-    for (const [i, { text, step }] of steps.entries()) {
-      await rows.nth(i).getByRole("button").click();
-      const { words, action, host, event } = await selection(i === 0 || i === steps.length - 1);
-      const about = `${name}: "${text}" selects ${action}: ${words}`;
-      expect.soft(event, about).toBe(step!.event);
-      expect.soft(await rows.nth(i).getAttribute("class"), about).toContain("selected");
-      if (action.startsWith("nemesis.")) {
-        const kind = await page.locator(".fields dt:text-is('kind') + dd").textContent();
-        expect.soft(text, about).toContain(kind);
-        continue;
-      }
-      expect.soft(text, about).toContain(host);
-      const start = words.split(" ").slice(0, 2).join(" ");
-      if (!text.includes(start))
-        expect.soft(text, about).toMatch(SAYS.find(([each]) => each.test(action))?.[1] ?? start);
+test.each(Object.keys(CASES))("each step and fault of %s selects its own record", async (name) => {
+  const file = path.join(folder, `${name}.html`);
+  const data = await writePage(name, file);
+  await openRun(page, file);
+  const steps = data.explanation!.lines.filter(({ step }) => step !== null);
+  const rows = page.locator(".steps :is(.step, tr)");
+  expect(await rows.count()).toBe(steps.length);
+  for (const [i, { text, step }] of steps.entries()) {
+    await rows.nth(i).getByRole("button").click();
+    const { words, action, host, event } = await selection(i === 0 || i === steps.length - 1);
+    const about = `${name}: "${text}" selects ${action}: ${words}`;
+    expect.soft(event, about).toBe(step!.event);
+    expect.soft(await rows.nth(i).getAttribute("class"), about).toContain("selected");
+    if (action.startsWith("nemesis.")) {
+      const kind = await page.locator(".fields dt:text-is('kind') + dd").textContent();
+      expect.soft(text, about).toContain(kind);
+      continue;
     }
+    expect.soft(text, about).toContain(host);
+    const start = words.split(" ").slice(0, 2).join(" ");
+    if (!text.includes(start)) expect.soft(text, about).toMatch(SAYS.find(([each]) => each.test(action))?.[1] ?? start);
+  }
 
-    const model = new RunModel(data);
-    for (const [i, { kind, startUs, endUs }] of data.faults.entries()) {
-      await page.locator(".faults button").nth(i).click();
-      expect((await selection(i === 0)).words).toContain(`injects ${kind}`);
-      const address = page.url();
-      await page.keyboard.press("Escape");
-      await page.keyboard.press("0");
-      const canvas = page.locator(".diagram canvas");
-      const x = axisOf(wholeOf(model), (await canvas.boundingBox())!.width)((startUs + (endUs ?? model.endUs)) / 2);
-      await canvas.click({ position: { x, y: faultsTop(model) + (model.faultRows[i]! + 0.5) * FAULT_ROW } });
-      expect.soft(page.url(), `${name}: the bar of ${kind}`).toBe(address);
-    }
-    expect(problems).toEqual([]);
-  },
-);
+  const model = new RunModel(data);
+  for (const [i, { kind, startUs, endUs }] of data.faults.entries()) {
+    await page.locator(".faults button").nth(i).click();
+    expect((await selection(i === 0)).words).toContain(`injects ${kind}`);
+    const address = page.url();
+    await page.keyboard.press("Escape");
+    await page.keyboard.press("0");
+    const canvas = page.locator(".diagram canvas");
+    const x = axisOf(wholeOf(model), (await canvas.boundingBox())!.width)((startUs + (endUs ?? model.endUs)) / 2);
+    await canvas.click({ position: { x, y: faultsTop(model) + (model.faultRows[i]! + 0.5) * FAULT_ROW } });
+    expect.soft(page.url(), `${name}: the bar of ${kind}`).toBe(address);
+  }
+  expect(problems).toEqual([]);
+});

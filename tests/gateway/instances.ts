@@ -19,7 +19,7 @@ export function useEtcd() {
   beforeAll(async () => {
     [member] = await servers.found(1);
     etcd = new Etcd3({ hosts: member.url });
-  }, 120_000);
+  });
   afterAll(() => {
     etcd?.close();
     return servers.remove();

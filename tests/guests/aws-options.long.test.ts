@@ -9,7 +9,7 @@ const FOLDER = "tests/guests/backends";
 const FILE = path.join(repository, FOLDER, "options.scenario.mjs");
 const OPTION = "the header x-amz-object-lock-mode in S3";
 
-beforeAll(() => install(FOLDER), 600_000);
+beforeAll(() => install(FOLDER));
 
 async function outputOf(...words: string[]) {
   const { code, stdout, stderr } = await seedbed(words, { cwd: temporaryFolder() });

@@ -3,7 +3,7 @@ import { run } from "../../run/execute.ts";
 import { application } from "../../services/application.ts";
 import { install } from "./install.fixture.ts";
 
-beforeAll(() => install("tests/guests/dependencies"), 300_000);
+beforeAll(() => install("tests/guests/dependencies"));
 
 async function episodesOf(path, env) {
   const api = { entry: "./dependencies/claims.cjs", port: 80, env };

@@ -8,7 +8,7 @@ import { install } from "./install.fixture.ts";
 
 const FOLDER = path.join(import.meta.dirname, "dependencies");
 
-beforeAll(() => install("tests/guests/dependencies"), 300_000);
+beforeAll(() => install("tests/guests/dependencies"));
 
 test("better-sqlite3 is defensive unless unsafeMode is on", async () => {
   const script = guest(path.join(FOLDER, "defensive.cjs"), { isScript: true });

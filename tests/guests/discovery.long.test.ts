@@ -8,7 +8,7 @@ import { folderWith } from "../../services/project/project.fixture.ts";
 import { readPage, repository } from "../docs/pages.ts";
 import { install } from "./install.fixture.ts";
 
-beforeAll(() => install("tests/guests"), 300_000);
+beforeAll(() => install("tests/guests"));
 afterAll(() => process.chdir(repository));
 
 function enter(login: string, files = {}): void {

@@ -22,7 +22,7 @@ test("the campaign of guests-etcd.md finds the lost update", async () => {
   });
   expect(stderr + stdout).toMatch(/FAIL .*\n +linearizable\n/);
   expect(code).toBe(EXIT.failed);
-}, 600_000);
+});
 
 const NOTES = `
 const { Etcd3 } = require("etcd3");
@@ -44,4 +44,4 @@ test("try provides one etcd for all addresses of a service, with and without TLS
   expect(stdout).toContain("POST /  200  read back by GET /");
   expect(stdout).toMatch(/1 run: none failed.*not covered: etcd\S*: its data \(etcd\)/s);
   expect(code, stdout).toBe(EXIT.unknown);
-}, 600_000);
+});

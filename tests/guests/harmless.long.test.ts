@@ -163,7 +163,7 @@ beforeAll(async () => {
     hook.disable();
     Error.stackTraceLimit = stackTraceLimit;
   }
-}, 120_000);
+});
 
 test("each call has the same results in two runs, and a real clock is noticed", () => {
   const differing = [...first].filter(([name, results]) => `${results}` !== `${second.get(name)}`);

@@ -71,7 +71,7 @@ function probed(files) {
   return output;
 }
 
-beforeAll(() => install(FOLDER), 300_000);
+beforeAll(() => install(FOLDER));
 afterAll(() => process.chdir(repository));
 
 test.each(Object.keys(PROJECTS))("try applies the migrations of %s", (tool) => {

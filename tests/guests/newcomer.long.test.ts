@@ -32,4 +32,4 @@ test("the service of guests.md forgets a note at some power loss, and with the s
   const mended = server.replace(/function save[\s\S]*?\n\}\n/, files.get("save.js")!);
   expect(mended).not.toBe(server);
   expect(campaignWith(mended)).toBe(EXIT.held);
-}, 600_000);
+});

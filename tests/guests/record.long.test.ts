@@ -9,7 +9,7 @@ import { install } from "./install.fixture.ts";
 
 const VITEST = [path.join(repository, "node_modules/vitest/vitest.mjs"), "run", "--globals"];
 
-beforeAll(() => install("tests/guests"), 300_000);
+beforeAll(() => install("tests/guests"));
 
 test.each([
   ["node:test", ["--test", "a.test.mjs"], 'import { test } from "node:test";'],

@@ -3,7 +3,7 @@ import { beforeAll, expect, test } from "vitest";
 import { probeApplication } from "../../services/probe/probe-application.ts";
 import { install } from "./install.fixture.ts";
 
-beforeAll(() => install("tests/guests"), 300_000);
+beforeAll(() => install("tests/guests"));
 
 test.each([
   ["express.cjs", "express"],

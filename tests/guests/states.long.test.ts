@@ -21,7 +21,7 @@ beforeAll(() => {
   fs.symlinkSync(path.join(repository, "scenarios/guests/programs/node_modules"), "node_modules");
   const args = { programs: [], replicas: [], env: [`PARTS=${PARTS}`], setup: [], files: [], durable: false };
   prepare(args, { out: () => {}, err: () => {}, command: String }, new EngineChoice("seedbed"), false);
-}, 300_000);
+});
 afterAll(() => process.chdir(repository));
 
 /** Runs only the search of one route of the discovered flow. */
@@ -44,42 +44,34 @@ test.each([
   ["POST /teams/:id/leave", "write skew in members", '"role":"owner"'],
   ["POST /teams/:id/move", "write skew in teams", "(as bob) POST /teams"],
   ["POST /teams/:id/approve", "two winners in teams", "POST /teams"],
-])(
-  "the search finds the state in which %s has %s",
-  async (route, anomaly, request) => {
-    const [{ title, before }] = (await searched(route)).episodes.findings;
-    expect(title).toContain(anomaly);
-    expect(before.join("\n")).toContain(request);
-  },
-  120_000,
-);
+])("the search finds the state in which %s has %s", async (route, anomaly, request) => {
+  const [{ title, before }] = (await searched(route)).episodes.findings;
+  expect(title).toContain(anomaly);
+  expect(before.join("\n")).toContain(request);
+});
 
 test.each([
   ["POST /articles", "duplicate rows in tags", { slug: "slug$id", tags: ["tag$id"] }],
   ["POST /votes", "in votes", { up: true }],
   ["POST /chores/finish", "in users", { id: "{{chores.body.0.id}}" }],
-])(
-  "a shared value, a later code path or the last sibling shows a race of %s",
-  async (route, anomaly, body) => {
-    const headers = { authorization: "Bearer {{me.body.token}}" };
-    const steps = [
-      { name: "me", request: "POST /auth/register", body: { email: "me$id", password: "secret" } },
-      { name: "chores", request: "POST /chores", headers },
-      { request: route, route, headers, body },
-    ];
-    fs.writeFileSync("own.flows.json", JSON.stringify({ format: 1, flows: [{ name: "discovered", steps }] }));
-    const { episodes } = await searched(route, { PARTS: "tags,votes,chores" }, path.resolve("own.flows.json"));
-    expect(episodes.findings[0].title).toContain(anomaly);
-  },
-  120_000,
-);
+])("a shared value, a later code path or the last sibling shows a race of %s", async (route, anomaly, body) => {
+  const headers = { authorization: "Bearer {{me.body.token}}" };
+  const steps = [
+    { name: "me", request: "POST /auth/register", body: { email: "me$id", password: "secret" } },
+    { name: "chores", request: "POST /chores", headers },
+    { request: route, route, headers, body },
+  ];
+  fs.writeFileSync("own.flows.json", JSON.stringify({ format: 1, flows: [{ name: "discovered", steps }] }));
+  const { episodes } = await searched(route, { PARTS: "tags,votes,chores" }, path.resolve("own.flows.json"));
+  expect(episodes.findings[0].title).toContain(anomaly);
+});
 
 test("with the lock that the remedy names, the same states have no finding, and a cut search is reported", async () => {
   const { episodes } = await searched("POST /teams/:id/join", { FIXED: "1" });
   expect(episodes).toMatchObject({ findings: [], gaps: [expect.stringContaining("beyond a search of")] });
   expect(episodes.schedules).toBeGreaterThan(0);
-}, 120_000);
+});
 
 test("a search has the same digest each time", async () => {
   expect((await searched("POST /auth/login")).digest).toBe((await searched("POST /auth/login")).digest);
-}, 120_000);
+});

@@ -10,7 +10,7 @@ import { install } from "./install.fixture.ts";
 const FOLDER = path.join(import.meta.dirname, "storage");
 const write = projects();
 
-beforeAll(() => install("tests/guests/storage"), 300_000);
+beforeAll(() => install("tests/guests/storage"));
 
 test.each(["classic-level", "leveldown"])("%s prints what it prints with its add-on", async (name) => {
   const entry = path.join(FOLDER, "level.cjs");

@@ -43,7 +43,7 @@ test("try finds that the service of guests.md forgets, explains it, and leaves a
     "server.scenario.mjs already exists with different content, and try never overwrites edits.",
   );
   expect(refused.code).toBe(EXIT.usage);
-}, 600_000);
+});
 
 test("a program that does not start is an error that shows what it printed and what it missed", async () => {
   const settings = `if (!process.env.URL) { console.error("URL is not set"); process.exit(1); }`;
@@ -58,7 +58,7 @@ test("a program that does not start is an error that shows what it printed and w
   expect(alone.code).toBe(EXIT.usage);
   const idle = await seedbed(["try", "server.js"], { cwd: folderWith("setInterval(() => {}, 1000);") });
   expect([idle.code, idle.stderr]).toEqual([EXIT.usage, expect.stringContaining("so there is nothing to test.")]);
-}, 600_000);
+});
 
 /** No framework lists its routes, so the verdict is at best unknown. */
 const PLAIN = `require("http").createServer((_, response) => response.end()).listen(80)`;
@@ -111,7 +111,7 @@ test("try starts the programs of package.json with the Redis of .env, and keeps 
   expect(stdout).toContain("2 runs: none failed\ncart: restarts after a program exited or crashed: ");
   expect(scenario + stdout + stderr).not.toContain("hunter");
   expect(code).toBe(EXIT.unknown);
-}, 600_000);
+});
 
 test("a password in a URL is not printed", async () => {
   const cwd = folderWith(`console.error("cannot reach " + process.env.DB); throw new Error(process.env.DB);`);
@@ -142,7 +142,7 @@ test("a GET that keeps memory is named; caches, expiries and logs do not count",
     "memory: not measured for GET /limited: it failed, wrote files or was slow",
   ]);
   expect(code).toBe(EXIT.unknown);
-}, 600_000);
+});
 
 test("a crash that only the many requests of the measurement reach is named", async () => {
   const cwd = folderWith(`let n = 0; ${PLAIN}.on("request", () => { if (++n === 450) throw new Error("too many"); })`);
@@ -204,7 +204,7 @@ test("a program that never listens does not pass, and its routes are untested", 
   const { stdout, code } = await seedbed(["try", "--seeds", "1", "--base", "a", "-j", "1"], { cwd });
   expect(stdout).toMatch(/untested {2}POST \/likes.*next: no program opened a port/s);
   expect(code).toBe(EXIT.unknown);
-}, 600_000);
+});
 
 test("a connection that is closed without a response is a failure, whatever was guessed", async () => {
   const cwd = folderWith(`require("http").createServer((request, response) => {
@@ -213,4 +213,4 @@ test("a connection that is closed without a response is a failure, whatever was 
   }).listen(80); const app = { post() {} }; app.post("/items/:id", () => {});`);
   const { stdout, code } = await seedbed(["try", "server.js"], { cwd });
   expect([code, stdout]).toEqual([EXIT.failed, expect.stringMatching(/POST \/items\/\S+ fails without any fault/)]);
-}, 600_000);
+});

@@ -31,9 +31,9 @@ async function expectLostTerm(system) {
   ]);
 }
 
-test("a Node program", () => expectLostTerm(onOneNode(guest(fixture("terms.cjs")))), 120_000);
+test("a Node program", () => expectLostTerm(onOneNode(guest(fixture("terms.cjs")))));
 
-test.runIf(has("go"))("a Go program", () => expectLostTerm(onOneNode(go(fixture("terms")))), 300_000);
+test.runIf(has("go"))("a Go program", () => expectLostTerm(onOneNode(go(fixture("terms")))));
 
 test("an application, next to an invariant on its data", async () => {
   const hosts = { db: { server: "postgres", engine: "seedbed" }, n1: { entry: "./fixtures/terms.cjs" } };
@@ -45,7 +45,7 @@ test("an application, next to an invariant on its data", async () => {
   expect(() => application({ name: "terms", hosts, invariants: [{ ...invariants[1], always: rising }] })).toThrow(
     "invariants[0]: has always, which takes no query",
   );
-}, 120_000);
+});
 
 test("episodes check an application's invariants, and do not blame it for restored data", async () => {
   const invariants = [
@@ -64,4 +64,4 @@ test("episodes check an application's invariants, and do not blame it for restor
   expect(held.happened.notes).toEqual(['the invariant "called" reads the calls, which only random runs have']);
   const { properties } = await resultOf({ RACY: "1" });
   expect(properties.filter(({ verdict }) => verdict === "invalid")).toMatchObject([{ name: "unique" }]);
-}, 300_000);
+});

@@ -33,7 +33,7 @@ test("the system holds, and every invariant checks something", async () => {
     expect([seed, verdict]).toEqual([seed, "held"]);
     for (const name of Object.keys(paxos.invariants)) expect(happened.monitors[name]).toBe(true);
   }
-}, 600_000);
+});
 
 test.each([
   [
@@ -44,16 +44,12 @@ test.each([
   ["decisions-agree", "latest?.guest ?? wanted", "wanted ?? latest?.guest ?? null"],
   ["promises-never-fall", "term >= promised;", "true;"],
   ["one-owner-per-term", "term > promised", "term >= promised"],
-])(
-  "%s finds its bug",
-  async (name, right, wrong) => {
-    const paxos = await starterWith(right, wrong);
-    const alone = { ...paxos, invariants: { [name]: paxos.invariants[name] } };
-    const failsIn = async (seed) =>
-      (await run(alone, { seed: `${seed}` })).properties.some((it) => it.name === name && it.verdict === "invalid");
-    let seed = 0;
-    while (seed < 40 && !(await failsIn(seed))) seed++;
-    expect(seed).toBeLessThan(40);
-  },
-  120_000,
-);
+])("%s finds its bug", async (name, right, wrong) => {
+  const paxos = await starterWith(right, wrong);
+  const alone = { ...paxos, invariants: { [name]: paxos.invariants[name] } };
+  const failsIn = async (seed) =>
+    (await run(alone, { seed: `${seed}` })).properties.some((it) => it.name === name && it.verdict === "invalid");
+  let seed = 0;
+  while (seed < 40 && !(await failsIn(seed))) seed++;
+  expect(seed).toBeLessThan(40);
+});

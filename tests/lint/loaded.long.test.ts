@@ -10,4 +10,4 @@ test("a campaign's code and a run of the key-value store load no server, no serv
   expect(own.filter((file) => /^(?:servers|services)\//.test(file))).toEqual([]);
   const unused = /^checkers\/(?:isolation|jepsen|linearizability\/models\/(?!register))/;
   expect(own.filter((file) => unused.test(file))).toEqual([]);
-}, 300_000);
+});

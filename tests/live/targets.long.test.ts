@@ -13,7 +13,6 @@ const ETCD_FAULTS = [
   { kind: "kill", hosts: ["n1"], atUs: 10_000_000, forUs: 500_000 },
   { kind: "pause", hosts: ["n2"], atUs: 11_000_000, forUs: 500_000 },
 ];
-const TIMEOUT_MS = 300_000;
 
 type Result = {
   readonly verdict: string;
@@ -45,7 +44,7 @@ async function live(
   return { verdict, unmet, output, read };
 }
 
-describe.runIf(canIsolate()).concurrent("built-in targets", { timeout: TIMEOUT_MS }, () => {
+describe.runIf(canIsolate()).concurrent("built-in targets", () => {
   const WORKLOADS = [
     ["etcd", "txn"],
     ["etcd", "register"],

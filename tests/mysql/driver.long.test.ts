@@ -269,7 +269,7 @@ onEachFlavour(({ servers, kind }) => {
   if (kind === "mysql" && other !== undefined)
     test("a MariaDB server next to it and a long replication password are refused", async () => {
       const others = new Servers(other);
-      onTestFinished(() => others.remove(), 120_000);
+      onTestFinished(() => others.remove());
       const [[a], [b]] = await Promise.all([servers.start(1), others.start(1)]);
       const driver = await open();
       await driver.status(a.name);

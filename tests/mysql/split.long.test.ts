@@ -79,7 +79,7 @@ onEachFlavour(({ servers }) => {
     const isOld = (id: number) => id >= 10_000 && id < 10_000 + ROWS;
     const storedAt = (id: number) => values.get(id) ?? (isOld(id) ? -1 : 0);
     expect(ids.filter((id) => !(application.allowed.get(id) ?? [0]).includes(storedAt(id)))).toEqual([]);
-  }, 900_000);
+  });
 
   test("the other commands, and how each kind of failure ends", async () => {
     const [a, b, c, d] = await servers.start(4);
@@ -145,5 +145,5 @@ onEachFlavour(({ servers }) => {
     await operator.run(`rejoin next ${c.name}`);
     expect([await countOf(c), await countOf(d)]).toEqual([1, 1]);
     expect(await operator.run(`remove next ${c.name}`, 64)).toContain("No other replica");
-  }, 900_000);
+  });
 });

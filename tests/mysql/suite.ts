@@ -14,8 +14,8 @@ export function onEachFlavour(declare: (suite: Suite) => void): void {
   for (const flavour of FLAVOURS)
     describe(flavour.name, () => {
       const servers = new Servers(flavour);
-      afterEach(() => servers.clear(), 120_000);
-      afterAll(() => servers.remove(), 120_000);
+      afterEach(() => servers.clear());
+      afterAll(() => servers.remove());
       declare({ servers, kind: flavour.kind });
     });
 }

@@ -52,5 +52,4 @@ test.runIf(has("rabbitmq"))(
       if (how !== undefined) await broker.restart(how);
     }
   },
-  sweep(900_000, 1_800_000),
 );

@@ -28,13 +28,9 @@ async function failuresOf(family, base) {
   return failures;
 }
 
-test.each(Object.keys(FAMILIES))(
-  "the bugs that need %s fail about as often as before",
-  async (family) => {
-    const first = await failuresOf(family, "first");
-    const least = SHARE_MIN * committed("rates.json", family, first);
-    // One base alone can be unlucky.
-    expect(first > least ? first : await failuresOf(family, "second")).toBeGreaterThan(least);
-  },
-  900_000,
-);
+test.each(Object.keys(FAMILIES))("the bugs that need %s fail about as often as before", async (family) => {
+  const first = await failuresOf(family, "first");
+  const least = SHARE_MIN * committed("rates.json", family, first);
+  // One base alone can be unlucky.
+  expect(first > least ? first : await failuresOf(family, "second")).toBeGreaterThan(least);
+});

@@ -48,19 +48,15 @@ function moved(before, now) {
   });
 }
 
-test.each(Object.keys(SYSTEMS))(
-  "no class or pattern of a %s has moved by a quarter",
-  async (name) => {
-    const scenario = await SYSTEMS[name]();
-    const classes = sharesOf(seeds(3_000).map((seed) => classesOf(scenario, seed)));
-    const plans = seeds(400).map((seed) => ({ names: patternsOf(scenario, seed).map((it) => it.name), weight: 1 }));
-    const patterns = sharesOf(plans);
-    const before = committed("shares.json", name, { classes, patterns });
-    expect([...moved(before.classes, classes), ...moved(before.patterns, patterns)]).toEqual([]);
-    for (const each of Object.keys(classes)) expect(classes[each], each).toBeGreaterThan(0.7 * SHARES[each]);
-  },
-  120_000,
-);
+test.each(Object.keys(SYSTEMS))("no class or pattern of a %s has moved by a quarter", async (name) => {
+  const scenario = await SYSTEMS[name]();
+  const classes = sharesOf(seeds(3_000).map((seed) => classesOf(scenario, seed)));
+  const plans = seeds(400).map((seed) => ({ names: patternsOf(scenario, seed).map((it) => it.name), weight: 1 }));
+  const patterns = sharesOf(plans);
+  const before = committed("shares.json", name, { classes, patterns });
+  expect([...moved(before.classes, classes), ...moved(before.patterns, patterns)]).toEqual([]);
+  for (const each of Object.keys(classes)) expect(classes[each], each).toBeGreaterThan(0.7 * SHARES[each]);
+});
 
 test("faults are aimed at the hosts and messages that only an action uses", async () => {
   const scenario = await planted("quorum");
@@ -69,4 +65,4 @@ test("faults are aimed at the hosts and messages that only an action uses", asyn
   expect(faults.map(({ type }) => type)).toEqual(ofAction);
   expect(faults.map(({ when }) => when?.name)).toEqual(ofAction);
   for (const host of ["n4", "n5", "admin"]) expect(scenario.faults.profile.hosts[host].peers).not.toEqual([]);
-}, 120_000);
+});

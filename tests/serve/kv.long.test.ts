@@ -79,7 +79,7 @@ test("kills, lost volumes and a restore lose no acknowledged write", async () =>
   start("n1");
   await reaches("n1", /refused/);
   await expectEveryWrite();
-}, 600_000);
+});
 
 test("a host that only assumes a first start founds no group of several members", async () => {
   const directory = temporaryFolder();

@@ -30,7 +30,7 @@ async function memberAt(observer: Node, { name }: Node) {
   return (await observer.get("/members")).members.find(({ node }) => node === name);
 }
 
-test("a rolling deployment of five backends fails no request", { timeout: 300_000 }, async () => {
+test("a rolling deployment of five backends fails no request", async () => {
   const [front, ...nodes] = await Node.plan("balancer", 11);
   const port = await stablePort();
   await front.start([`--service=web=${port}`]);

@@ -18,7 +18,7 @@ let guarded: SqlProcess;
 beforeAll(async () => {
   install("tests/sql");
   guarded = await startSql({ main: inject("compiledMain"), env: { SEEDBED_SQL_PASSWORD: PASSWORD } });
-}, 300_000);
+});
 afterAll(() => guarded.stop());
 
 async function start(options: SqlProcessOptions = {}): Promise<SqlProcess> {

@@ -22,9 +22,9 @@ beforeAll(async () => {
   postgres = await startPostgres({ jit: "off", autovacuum: "off" });
   seedbed = await startSql({ main: inject("compiledMain") });
   all = await compare({ postgres: postgres.url, seedbed: seedbed.url }, SEED, COUNT);
-}, 1_200_000);
+});
 
-afterAll(() => Promise.all([postgres?.stop(), seedbed?.stop()]), 60_000);
+afterAll(() => Promise.all([postgres?.stop(), seedbed?.stop()]));
 
 function share(isCounted: (compared: Compared) => boolean): number {
   return all.filter(isCounted).length / all.length;

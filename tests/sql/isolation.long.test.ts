@@ -35,7 +35,7 @@ beforeAll(async () => {
   postgres = await Driver.connect("postgres", reference.url);
   seedbed = await Driver.connect("seedbed", server.url);
   stops.push(() => Promise.all([postgres.close(), seedbed.close()]));
-}, 300_000);
+});
 
 afterAll(async () => {
   for (const stop of stops.reverse()) await stop();

@@ -17,7 +17,7 @@ beforeAll(async () => {
   socket = net.connect(server.port, "127.0.0.1");
   socket.on("data", (bytes: Buffer) => client.receive(bytes)).on("close", () => client.receive(null));
   await client.ask(startup());
-}, 120_000);
+});
 afterAll(() => server.stop());
 
 /** The SQLSTATE, or "ok". The session must then still parse and run a new statement. */

@@ -12,7 +12,7 @@ const { bind, close, describe, execute, message, parse, query, run, startup, syn
 let servers: [SqlProcess, Postgres];
 beforeAll(async () => {
   servers = await Promise.all([startSql({ main: inject("compiledMain") }), startPostgres()]);
-}, 120_000);
+});
 afterAll(() => Promise.all(servers.map((server) => server.stop())));
 
 function dial(port: number): wire.RawClient {

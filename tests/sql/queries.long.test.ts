@@ -38,4 +38,4 @@ test("queries give Postgres's replies", async () => {
     const expected = comment === "refused" ? ["E ERROR 0A000"] : await repliesTo(postgres, text, values);
     expect.soft(await repliesTo(seedbed, text, values), line).toEqual(expected);
   }
-}, 240_000);
+});

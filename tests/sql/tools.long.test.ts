@@ -32,7 +32,7 @@ beforeAll(async () => {
   install(PACKAGES);
   [postgres, seedbed] = await Promise.all([startPostgres(), startSql({ main: inject("compiledMain") })]);
   for (const { url } of [postgres, seedbed]) await load(url, `\\i '${fixture("shop.sql")}'`);
-}, 300_000);
+});
 afterAll(() => Promise.all([postgres.stop(), seedbed.stop()]));
 
 test("psql describes a database, and the catalogue answers, as on Postgres", async () => {

@@ -52,7 +52,7 @@ export class Supervised {
       for (const pid of memberPids(supervised.folder)) process.kill(pid, "SIGKILL");
       await until("the members have ended", () => memberPids(supervised.folder).length === 0);
       fs.rmSync(supervised.folder, { recursive: true, force: true });
-    }, 60_000);
+    });
     return supervised;
   }
 

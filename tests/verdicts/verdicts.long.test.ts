@@ -8,7 +8,8 @@ import { buildNumber } from "../schedule/rotation.ts";
 import { has } from "../setup/programs.ts";
 import { sweep } from "../sweep.ts";
 
-const TIMEOUT_MS = sweep(1_200_000, 3_600_000);
+/** The timeout of a test cannot interrupt a synchronous child process. */
+const TIMEOUT_MS = sweep(1_800_000, 3_600_000);
 
 function expectRight(words: readonly string[], cells: number): void {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
@@ -28,10 +29,6 @@ test.each([
   ["a broken function fails, and a harmless change alters no verdict", "^(?!.*(/ check of|/ has every|/ gross /))", 36],
   ["a gross defect fails under the default faults, unless the guarantee allows it", "/ gross /", 12],
   ["a history gets the verdict of its run", "/ check of", 5],
-])("%s", (_, grep, cells) => expectRight(["--without-go", "--grep", grep], cells), TIMEOUT_MS);
+])("%s", (_, grep, cells) => expectRight(["--without-go", "--grep", grep], cells));
 
-test.runIf(has("go"))(
-  "the cells of the examples in Go are right",
-  () => expectRight(["--grep", "/ Go /"], 1),
-  TIMEOUT_MS,
-);
+test.runIf(has("go"))("the cells of the examples in Go are right", () => expectRight(["--grep", "/ Go /"], 1));

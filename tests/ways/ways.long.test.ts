@@ -7,9 +7,10 @@ import { plainEnv } from "../package/pack.ts";
 import { buildNumber } from "../schedule/rotation.ts";
 import { sweep } from "../sweep.ts";
 
-const TIMEOUT_MS = sweep(1_200_000, 3_600_000);
+/** The timeout of a test cannot interrupt a synchronous child process. */
+const TIMEOUT_MS = sweep(1_800_000, 3_600_000);
 
-test("no way to run fails a correct system or loses a failure", { timeout: TIMEOUT_MS }, () => {
+test("no way to run fails a correct system or loses a failure", () => {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
   const sample = sweep(["--sample", "2", "--turn", `${buildNumber()}`], []);
   const { status, stdout, stderr } = spawnSync(

@@ -18,7 +18,7 @@ beforeAll(async () => {
     execute(entries.find(({ scenario }) => scenario.name === name)!.scenario, { seed }, { isTracing: true });
   failed = await run("lesson-stale-read", "13");
   held = await run("kv", "9");
-}, 60_000);
+});
 
 test("perfetto: slices of a thread do not overlap, and each arrow leads from a slice to a later one", () => {
   type Event = { ph: string; name: string; pid: number; tid: number; ts: number; dur: number; id: number; bp?: string };

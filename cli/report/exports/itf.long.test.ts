@@ -59,4 +59,4 @@ test("a run is written as the behaviour of its specification, which a strict rea
   );
   expect(all.at(-1)!["term"]).toEqual(terms.map((record) => record!.data!["term"]));
   expect(outcome.result.digest).toBe((await execute(kv, input)).result.digest);
-}, 60_000);
+});

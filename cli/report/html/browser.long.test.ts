@@ -29,7 +29,7 @@ beforeAll(async () => {
   fs.writeFileSync(file, await formatPage(document));
   page = await openTab(problems);
   await openRun(page, file);
-}, 240_000);
+});
 
 afterAll(async () => {
   await closeTab(page);
@@ -330,4 +330,4 @@ test("a kind of failure leads to its shrunk and explained run and back, readably
   await page.getByText("The shrunk run").first().waitFor();
   expect(await page.getByRole("link", { name: "Open the shrunk run" }).count()).toBe(0);
   expect(problems).toEqual([]);
-}, 300_000);
+});

@@ -23,7 +23,7 @@ let page: Page;
 
 beforeAll(async () => {
   page = await openTab(problems);
-}, 240_000);
+});
 
 afterAll(async () => {
   await closeTab(page);
@@ -83,7 +83,6 @@ test.each(LESSONS)(
     }
     expect(opened).toBe(count);
   },
-  600_000,
 );
 
 test.runIf(hasPublicData("histories/knossos", "histories/elle-cli")).each([
@@ -119,7 +118,7 @@ test("a history of 100,000 operations opens at its violation", async () => {
   expect(await textsOf(".steps h2")).toEqual([expect.stringContaining("of 99,001 operations")]);
   const [from, to] = await shownIn(page);
   expect([from < 99_001, to > 99_001]).toEqual([true, true]);
-}, 600_000);
+});
 
 test("the command that a failing check prints writes the page, in which the file's markup is text", async () => {
   const markup = "</script><img src=x onerror=document.title='hit'>";
@@ -148,4 +147,4 @@ test("the command that a failing check prints writes the page, in which the file
   await expect(main(["report", history, "--out", history])).rejects.toThrow("would be lost");
   await expect(main(["report", history, "--seed", "1"])).rejects.toThrow("takes no --seed");
   await expect(main(["report", history, "--model", "none"])).rejects.toThrow('no model "none"');
-}, 600_000);
+});

@@ -28,7 +28,7 @@ test("children, pipes, clusters and threads behave as under real Node, and repea
   expect(real).toHaveLength(27);
   for (const seed of ["1", "2", "3", "4"]) expect((await play(FAMILY, seed)).lines).toEqual(real);
   expect((await play(FAMILY)).digest).toBe((await play(FAMILY)).digest);
-}, 200_000);
+});
 
 const inThread = (code) =>
   `new Worker(${JSON.stringify(`const { workerData: cells } = require("worker_threads"); ${code}`)},

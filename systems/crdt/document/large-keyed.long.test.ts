@@ -42,73 +42,69 @@ function edit(type, editor, random: Random): void {
   } else (editor.add ?? editor.set)(random.between(1, 9));
 }
 
-test.each(KINDS)(
-  "a catch-up has the result of a merge of whole saves: %s",
-  (name, it) => {
-    const type = crdtRecord({ it, other: crdt.pnCounter });
-    const stateOf = (document, copy = "committed") =>
-      Buffer.from(crdt.encodeState(it, internalsOf(document)[copy].get().it)).toString("hex");
-    for (let seed = 0; seed < sweep(1, 40); seed++) {
-      const random = new Random(`${seed}`, name);
-      const load = (saved) => CrdtDocument.load(type, saved, { logBytesMax: random.pick([0, 0, 2_000]), random });
-      const edits = (fields, count: number) => repeat(count, () => edit(it, fields.it, random));
-      const start = (document) => {
-        // The mirror gets only the events of its device.
-        const mirror = load(document.save());
-        document.subscribe(({ changes }) => mirror.receive(changes));
-        return { document, mirror, copy: follow(document), history: new crdt.UndoHistory(document) };
-      };
-      const first = new CrdtDocument(type, { logBytesMax: 0, random });
-      const saves = repeat(8, () => {
-        first.update((fields) => edits(fields, 100));
-        return first.save();
-      });
-      const devices = [first, load(saves.at(-1)), load(saves.at(-2))].map(start);
-      const catchUp = (to, from, where: string) => {
-        const whole = load(to.save());
-        whole.receive(from.save());
-        to.receive(from.changesSince(to.version()));
-        expect(stateOf(to), where).toBe(stateOf(whole));
-      };
-      const fail = (fields) => {
-        edits(fields, random.pick([1, 3, 40]));
-        throw new Error("Rolled back.");
-      };
-      for (let step = 0; step < 80; step++) {
-        const where = `seed ${seed}, step ${step}`;
-        const i = random.below(3);
-        const { document, mirror, copy, history } = devices[i];
-        const action = random.below(16);
-        if (action < 3) edits(document.fields, random.pick([1, 2, 5]));
-        else if (action === 3) document.update((fields) => edits(fields, random.pick([2, 10, 300])));
-        else if (action === 4) {
-          const before = stateOf(document);
+test.each(KINDS)("a catch-up has the result of a merge of whole saves: %s", (name, it) => {
+  const type = crdtRecord({ it, other: crdt.pnCounter });
+  const stateOf = (document, copy = "committed") =>
+    Buffer.from(crdt.encodeState(it, internalsOf(document)[copy].get().it)).toString("hex");
+  for (let seed = 0; seed < sweep(1, 40); seed++) {
+    const random = new Random(`${seed}`, name);
+    const load = (saved) => CrdtDocument.load(type, saved, { logBytesMax: random.pick([0, 0, 2_000]), random });
+    const edits = (fields, count: number) => repeat(count, () => edit(it, fields.it, random));
+    const start = (document) => {
+      // The mirror gets only the events of its device.
+      const mirror = load(document.save());
+      document.subscribe(({ changes }) => mirror.receive(changes));
+      return { document, mirror, copy: follow(document), history: new crdt.UndoHistory(document) };
+    };
+    const first = new CrdtDocument(type, { logBytesMax: 0, random });
+    const saves = repeat(8, () => {
+      first.update((fields) => edits(fields, 100));
+      return first.save();
+    });
+    const devices = [first, load(saves.at(-1)), load(saves.at(-2))].map(start);
+    const catchUp = (to, from, where: string) => {
+      const whole = load(to.save());
+      whole.receive(from.save());
+      to.receive(from.changesSince(to.version()));
+      expect(stateOf(to), where).toBe(stateOf(whole));
+    };
+    const fail = (fields) => {
+      edits(fields, random.pick([1, 3, 40]));
+      throw new Error("Rolled back.");
+    };
+    for (let step = 0; step < 80; step++) {
+      const where = `seed ${seed}, step ${step}`;
+      const i = random.below(3);
+      const { document, mirror, copy, history } = devices[i];
+      const action = random.below(16);
+      if (action < 3) edits(document.fields, random.pick([1, 2, 5]));
+      else if (action === 3) document.update((fields) => edits(fields, random.pick([2, 10, 300])));
+      else if (action === 4) {
+        const before = stateOf(document);
+        expect(() => document.update(fail)).toThrow("Rolled back.");
+        expect(stateOf(document), where).toBe(before);
+      } else if (action === 5)
+        document.update((fields) => {
+          edits(fields, 2);
           expect(() => document.update(fail)).toThrow("Rolled back.");
-          expect(stateOf(document), where).toBe(before);
-        } else if (action === 5)
-          document.update((fields) => {
-            edits(fields, 2);
-            expect(() => document.update(fail)).toThrow("Rolled back.");
-            edits(fields, 2);
-            fields.other.add(1);
-          });
-        else if (action < 8) history[random.pick(["undo", "undo", "redo"])]();
-        else if (action < 13) catchUp(document, random.pick(devices).document, where);
-        else if (action === 13) catchUp(load(random.pick(saves)), document, where);
-        else if (action === 14) document.receive(random.pick(devices).document.save());
-        else {
-          saves.push(document.save());
-          devices[i] = start(load(random.pick(saves.slice(-2))));
-        }
-        history.endStep();
-        const state = stateOf(document);
-        expect([stateOf(document, "draft"), stateOf(mirror)], where).toEqual([state, state]);
-        expect(canonical(copy), where).toBe(canonical(document.read()));
+          edits(fields, 2);
+          fields.other.add(1);
+        });
+      else if (action < 8) history[random.pick(["undo", "undo", "redo"])]();
+      else if (action < 13) catchUp(document, random.pick(devices).document, where);
+      else if (action === 13) catchUp(load(random.pick(saves)), document, where);
+      else if (action === 14) document.receive(random.pick(devices).document.save());
+      else {
+        saves.push(document.save());
+        devices[i] = start(load(random.pick(saves.slice(-2))));
       }
+      history.endStep();
+      const state = stateOf(document);
+      expect([stateOf(document, "draft"), stateOf(mirror)], where).toEqual([state, state]);
+      expect(canonical(copy), where).toBe(canonical(document.read()));
     }
-  },
-  600_000,
-);
+  }
+});
 
 test("a lazy copy behaves like a copy, while its original follows it", () => {
   for (let seed = 0; seed < sweep(20, 1_000); seed++) {

@@ -63,56 +63,52 @@ const SHAPES = {
   ],
 };
 
-test.each(Object.entries(SHAPES))(
-  "catch-ups, patches and snapshots agree with a full scan: %s",
-  (_, shape) => {
-    const [inner, add, change] = shape;
-    const type = crdtRecord({ it: inner });
-    repeat(sweep(3, 100), (seed) => {
-      const random = new Random(`${seed}`, "large");
-      const load = (saved: Uint8Array) => CrdtDocument.load(type, saved, { logBytesMax: 0, random });
-      const first = new CrdtDocument(type, { logBytesMax: 0, random });
-      repeat(SIZE, (i) => add(first.fields.it, `${i}`, random));
-      const start = (document) => ({
-        document,
-        copy: follow(document),
-        store: new SnapshotStore(document),
-        history: new crdt.UndoHistory(document),
-      });
-      const devices = [first, load(first.save()), load(first.save())].map(start);
-      const versions = [first.version()];
-      repeat(40, () => {
-        const i = random.below(3);
-        const { document, copy, store, history } = devices[i];
-        repeat(random.between(1, 8), () => {
-          if (random.below(8) === 0) history.undo();
-          else random.pick([add, change])(document.fields.it, `${random.below(SIZE + 10)}`, random);
-          history.endStep();
-        });
-        // An update that fails must leave no trace in what the draft shares with the committed state.
-        const failing = ({ it }) => {
-          for (const edit of [add, change]) edit(it, `${random.below(SIZE)}`, random);
-          throw new Error("Rolled back.");
-        };
-        if (random.below(4) === 0) expect(() => document.update(failing)).toThrow("Rolled back.");
-        const source = random.pick(devices).document;
-        const whole = load(document.save());
-        whole.receive(source.save());
-        document.receive(source.changesSince(document.version()));
-        const fresh = load(whole.save());
-        const expected = canonical(fresh.read());
-        expect([canonical(document.read()), canonical(copy)], `seed ${seed}`).toEqual([expected, expected]);
-        if (random.below(3) === 0)
-          expect(JSON.stringify(store.snapshot())).toBe(JSON.stringify(new SnapshotStore(fresh).snapshot()));
-        versions.push(document.version());
-        const version = random.pick(versions);
-        expect(hex(document.changesSince(version)), `seed ${seed}`).toBe(hex(scanned(document, version)));
-        if (random.below(12) === 0) devices[i] = start(fresh);
-      });
+test.each(Object.entries(SHAPES))("catch-ups, patches and snapshots agree with a full scan: %s", (_, shape) => {
+  const [inner, add, change] = shape;
+  const type = crdtRecord({ it: inner });
+  repeat(sweep(3, 100), (seed) => {
+    const random = new Random(`${seed}`, "large");
+    const load = (saved: Uint8Array) => CrdtDocument.load(type, saved, { logBytesMax: 0, random });
+    const first = new CrdtDocument(type, { logBytesMax: 0, random });
+    repeat(SIZE, (i) => add(first.fields.it, `${i}`, random));
+    const start = (document) => ({
+      document,
+      copy: follow(document),
+      store: new SnapshotStore(document),
+      history: new crdt.UndoHistory(document),
     });
-  },
-  600_000,
-);
+    const devices = [first, load(first.save()), load(first.save())].map(start);
+    const versions = [first.version()];
+    repeat(40, () => {
+      const i = random.below(3);
+      const { document, copy, store, history } = devices[i];
+      repeat(random.between(1, 8), () => {
+        if (random.below(8) === 0) history.undo();
+        else random.pick([add, change])(document.fields.it, `${random.below(SIZE + 10)}`, random);
+        history.endStep();
+      });
+      // An update that fails must leave no trace in what the draft shares with the committed state.
+      const failing = ({ it }) => {
+        for (const edit of [add, change]) edit(it, `${random.below(SIZE)}`, random);
+        throw new Error("Rolled back.");
+      };
+      if (random.below(4) === 0) expect(() => document.update(failing)).toThrow("Rolled back.");
+      const source = random.pick(devices).document;
+      const whole = load(document.save());
+      whole.receive(source.save());
+      document.receive(source.changesSince(document.version()));
+      const fresh = load(whole.save());
+      const expected = canonical(fresh.read());
+      expect([canonical(document.read()), canonical(copy)], `seed ${seed}`).toEqual([expected, expected]);
+      if (random.below(3) === 0)
+        expect(JSON.stringify(store.snapshot())).toBe(JSON.stringify(new SnapshotStore(fresh).snapshot()));
+      versions.push(document.version());
+      const version = random.pick(versions);
+      expect(hex(document.changesSince(version)), `seed ${seed}`).toBe(hex(scanned(document, version)));
+      if (random.below(12) === 0) devices[i] = start(fresh);
+    });
+  });
+});
 
 function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex");

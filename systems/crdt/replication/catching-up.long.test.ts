@@ -57,7 +57,7 @@ function start(mode: (typeof MODES)[number], host: Host, peers: readonly string[
     : OpReplica.start(host, { ...common, operationCountMax: 50, holdBackCountMax: 20 });
 }
 
-describe("catching up", { timeout: 60_000 }, () => {
+describe("catching up", () => {
   for (const mode of MODES) {
     it(`does not wait for what a peer has reported and then lost in a crash (${mode})`, async () => {
       const made: string[] = [];

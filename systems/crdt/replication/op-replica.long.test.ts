@@ -122,7 +122,7 @@ async function settle<S, O>(usage: Usage<S, O>, cluster: OpCluster<S, O>, us = 3
   expect(checkRecords(cluster)).toBeGreaterThan(50);
 }
 
-describe("replicas in operations mode", { timeout: 60_000 }, () => {
+describe("replicas in operations mode", () => {
   it("converge, and drop every operation, over links that lose a fifth of what is sent", () =>
     simulateOps(SETS, { seed: "loss", faultPerMillion: 200_000, copies: 0 }, async (cluster) => {
       await settle(SETS, cluster);

@@ -77,7 +77,7 @@ async function settle(cluster: TreeCluster): Promise<void> {
   expect(states.map(({ log }) => log.length)).toEqual([0, 0, 0]);
 }
 
-describe("replicas that trim", { timeout: 60_000 }, () => {
+describe("replicas that trim", () => {
   it("keep only the moves that somebody may lack", () =>
     simulateTrees({ seed: "trim", faultPerMillion: 100_000, copies: 0 }, async (cluster) => {
       await settle(cluster);

@@ -97,16 +97,14 @@ test.each([
 
 const QUERIES = Number(process.env["SEEDBED_SQL_QUERIES"] ?? 40);
 
-test(
-  "indexes do not change results",
-  () =>
-    withSql(async ({ sql }) => {
-      const random = new Random("indexes", "test");
-      const pick = (...choices: string[]) => choices[random.below(choices.length)]!;
-      const number = () => pick("null", "-1", "0", "1", "2", "3");
-      const text = () => pick("null", "''", "'a'", "'a '", "'ab'", "'é'");
-      const rows = Array.from({ length: 24 }, (_, id) => `(${id - 4}, ${number()}, ${number()}, ${text()})`);
-      await sql(`
+test("indexes do not change results", () =>
+  withSql(async ({ sql }) => {
+    const random = new Random("indexes", "test");
+    const pick = (...choices: string[]) => choices[random.below(choices.length)]!;
+    const number = () => pick("null", "-1", "0", "1", "2", "3");
+    const text = () => pick("null", "''", "'a'", "'a '", "'ab'", "'é'");
+    const rows = Array.from({ length: 24 }, (_, id) => `(${id - 4}, ${number()}, ${number()}, ${text()})`);
+    await sql(`
       create table plain (id int, a smallint, b bigint, s varchar(4));
       create table indexed (id int primary key, a smallint, b bigint, s varchar(4));
       create index on indexed (a, b);
@@ -115,41 +113,37 @@ test(
       create index on indexed (s) where a = 1;
       insert into plain values ${rows};
       insert into indexed values ${rows}`);
-      const condition = (row: string) => {
-        const name = pick("id", "a", "b", "s");
-        const column = `${row}.${name}`;
-        const value = () =>
-          name === "s"
-            ? text() + pick("", "", "::char(2)")
-            : pick(number(), `(${number()})::int8`, "1.5", "3000000000");
-        const operator = pick("=", "=", "<", "<=", ">", ">=", "<>");
-        return pick(
-          `${column} ${operator} ${value()}`,
-          `${value()} ${operator} ${column}`,
-          `${column} in (${value()}, ${value()}, ${value()})`,
-          `${column} between ${value()} and ${value()}`,
-          `${row}.a = 1`,
-        );
-      };
-      let withRows = 0;
-      for (let count = 0; count < QUERIES; count++) {
-        const where = Array.from({ length: random.between(1, 2) }, () => condition("x")).join(" and ");
-        const direction = pick("", "", " desc", " desc", " nulls first", " desc nulls last");
-        const keys = pick("id", "a", "b", "a b", "s id", "s").split(" ");
-        const order = keys.map((key) => key + direction);
-        const on = `y.${pick("id", "a", "b")} ${pick("=", "=", ">")} x.${pick("id", "a", "b")} and ${condition("y")}`;
-        const query = pick(
-          `select ${keys} from TABLE x where ${where} order by ${order} limit ${pick("3", "all")}`,
-          `select ${pick("min", "max")}(${keys[0]}) from TABLE x where ${where}`,
-          `select * from TABLE x where ${where} order by id`,
-          `select x.id, y.id from TABLE x ${pick("", "left")} join TABLE y on ${on} where ${where} order by 1, 2`,
-        );
-        const expected = await outcomeOf(sql, query.replaceAll("TABLE", "plain"));
-        expect(expected, query).not.toMatch(/^error/);
-        expect(await outcomeOf(sql, query.replaceAll("TABLE", "indexed")), query).toBe(expected);
-        if (expected !== "") withRows++;
-      }
-      expect(withRows).toBeGreaterThan(QUERIES / 3);
-    }),
-  120_000,
-);
+    const condition = (row: string) => {
+      const name = pick("id", "a", "b", "s");
+      const column = `${row}.${name}`;
+      const value = () =>
+        name === "s" ? text() + pick("", "", "::char(2)") : pick(number(), `(${number()})::int8`, "1.5", "3000000000");
+      const operator = pick("=", "=", "<", "<=", ">", ">=", "<>");
+      return pick(
+        `${column} ${operator} ${value()}`,
+        `${value()} ${operator} ${column}`,
+        `${column} in (${value()}, ${value()}, ${value()})`,
+        `${column} between ${value()} and ${value()}`,
+        `${row}.a = 1`,
+      );
+    };
+    let withRows = 0;
+    for (let count = 0; count < QUERIES; count++) {
+      const where = Array.from({ length: random.between(1, 2) }, () => condition("x")).join(" and ");
+      const direction = pick("", "", " desc", " desc", " nulls first", " desc nulls last");
+      const keys = pick("id", "a", "b", "a b", "s id", "s").split(" ");
+      const order = keys.map((key) => key + direction);
+      const on = `y.${pick("id", "a", "b")} ${pick("=", "=", ">")} x.${pick("id", "a", "b")} and ${condition("y")}`;
+      const query = pick(
+        `select ${keys} from TABLE x where ${where} order by ${order} limit ${pick("3", "all")}`,
+        `select ${pick("min", "max")}(${keys[0]}) from TABLE x where ${where}`,
+        `select * from TABLE x where ${where} order by id`,
+        `select x.id, y.id from TABLE x ${pick("", "left")} join TABLE y on ${on} where ${where} order by 1, 2`,
+      );
+      const expected = await outcomeOf(sql, query.replaceAll("TABLE", "plain"));
+      expect(expected, query).not.toMatch(/^error/);
+      expect(await outcomeOf(sql, query.replaceAll("TABLE", "indexed")), query).toBe(expected);
+      if (expected !== "") withRows++;
+    }
+    expect(withRows).toBeGreaterThan(QUERIES / 3);
+  }));
