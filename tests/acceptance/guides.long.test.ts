@@ -31,51 +31,53 @@ test.each(["services/guests", "servers/guests-redis"])(
   },
 );
 
-/** Each example, the flags of its explanation, and the cause that it must show. Only a needed fault is marked. */
+/**
+ * Each example, its attempts at shrinking, and the cause that it must show. Only a needed fault is marked, which takes a
+ * run with few faults. The attempts are counted, because the default budget gives a slower machine fewer of them.
+ */
 const CAUSES = [
   [
     "shop",
-    "--no-shrink",
+    0,
     /to db: update "products".*? at \S*server\.js:5\b.*<- not followed by the usual INSERT \(\S*server\.js:6/,
   ],
   [
     "invoices",
-    "",
+    16,
     /to redis: RPUSH issued (\w+) .*?worker\.js:5\b.*<- fault.*RPUSH issued \1 .*<- last write of the value/,
   ],
 ] as const;
 
-test.each(CAUSES)(
-  "the bug of examples/%s is found and explained, and its fix holds",
-  async (name, explaining, cause) => {
-    const folder = filesOf("examples/README.md", "examples").at(name);
-    folder.write(exampleFiles(name));
-    const section = readPage("examples/README.md")
-      .split("\n## ")
-      .find((text) => text.includes(`js ${name}/invariant`))!;
-    const [tryIt, campaign] = [...section.matchAll(/`npx (seedbed [^`]*)`/g)].map(([, command]) => command!);
-    const flags = "--base guide --workers 1";
-    expect(await folder.expect(`${tryIt} ${flags}`, 1)).toContain(
-      name === "shop" ? "all-or-nothing: " : "acknowledged-survives: ",
-    );
-    const replaceIn = (file: string, text: string, by: string): void => {
-      expect(folder.read(file)).toContain(text);
-      folder.write({ [file]: folder.read(file).replace(text, by) });
-    };
-    replaceIn(/\S+\.mjs/.exec(campaign!)![0], "invariants: [", `invariants: [${folder.read("invariant")}`);
-    const seed = /FAIL .* seed "(.*)"/.exec(
-      await folder.expect(`${campaign} --seeds 150 --strategy swarm --bail --no-shrink ${flags}`, 1),
-    )![1];
-    const explained = await folder.expect(
-      `seedbed explain .seedbed/runs/latest/failures/*/repro.json ${explaining} -j 1`,
-      1,
-    );
-    expect(explained.replace(/\s+/g, " ")).toMatch(cause);
-    const [, fixed, wrong] = /With `([^`]*)` in place of\s`([^`]*)`/.exec(section)!;
-    replaceIn(name === "shop" ? "server.js" : "worker.js", wrong!, fixed!);
-    await folder.expect(`${campaign} --seed ${seed} --workers 1`);
-  },
-);
+test.each(CAUSES)("the bug of examples/%s is found and explained, and its fix holds", async (name, attempts, cause) => {
+  const folder = filesOf("examples/README.md", "examples").at(name);
+  folder.write(exampleFiles(name));
+  const section = readPage("examples/README.md")
+    .split("\n## ")
+    .find((text) => text.includes(`js ${name}/invariant`))!;
+  const [tryIt, campaign] = [...section.matchAll(/`npx (seedbed [^`]*)`/g)].map(([, command]) => command!);
+  const flags = "--base guide --workers 1";
+  expect(await folder.expect(`${tryIt} ${flags}`, 1)).toContain(
+    name === "shop" ? "all-or-nothing: " : "acknowledged-survives: ",
+  );
+  const replaceIn = (file: string, text: string, by: string): void => {
+    expect(folder.read(file)).toContain(text);
+    folder.write({ [file]: folder.read(file).replace(text, by) });
+  };
+  replaceIn(/\S+\.mjs/.exec(campaign!)![0], "invariants: [", `invariants: [${folder.read("invariant")}`);
+  const seed = /FAIL .* seed "(.*)"/.exec(
+    await folder.expect(`${campaign} --seeds 150 --strategy swarm --bail --no-shrink ${flags}`, 1),
+  )![1];
+  let repro = ".seedbed/runs/latest/failures/*/repro.json";
+  if (attempts > 0) {
+    await folder.expect(`seedbed shrink ${repro} --shrink-attempts ${attempts} --workers 1 --out small.json`, 1);
+    repro = "small.json";
+  }
+  const explained = await folder.expect(`seedbed explain ${repro} --no-shrink -j 1`, 1);
+  expect(explained.replace(/\s+/g, " ")).toMatch(cause);
+  const [, fixed, wrong] = /With `([^`]*)` in place of\s`([^`]*)`/.exec(section)!;
+  replaceIn(name === "shop" ? "server.js" : "worker.js", wrong!, fixed!);
+  await folder.expect(`${campaign} --seed ${seed} --workers 1`);
+});
 
 test("try writes a scenario for a service, and runs it", async () => {
   const folder = filesOf("docs/services/guests.md", "try");
