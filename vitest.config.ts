@@ -7,11 +7,9 @@ import { DECLARATIONS } from "./systems/declarations.ts";
 import { Audit } from "./tests/schedule/audit.ts";
 import { CostRecorder } from "./tests/schedule/costs.ts";
 import { SlowestFirst } from "./tests/schedule/sequencer.ts";
-import { sweep } from "./tests/sweep.ts";
+import { LONG_TIMEOUT_MS } from "./tests/timeout.ts";
 
 const HEAP_MB = 4_096;
-/** Ends a long test that hangs. Such a test can take ten times as long on a slow, busy machine as on an idle one. */
-const LONG_TIMEOUT_MS = sweep(30, 60) * 60_000;
 
 // Tests start the compilers of TypeScript and Go, and esbuild. These Go programs then collect garbage less often.
 process.env["GOGC"] ??= "400";

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { Random } from "../../sim/random.ts";
 import { seedbed } from "../cli/seedbed.ts";
+import { LONG_TIMEOUT_MS } from "../timeout.ts";
 import { clientOf, serversOf } from "./served.ts";
 import { until } from "./servers.ts";
 
@@ -93,5 +94,5 @@ test(
     expect(code, stdout + stderr).toBe(0);
     if (process.env["KILLS"] !== undefined) console.log(`${acknowledged.length} acknowledged writes\n${stdout}`);
   },
-  300_000 + KILLS * 30_000,
+  LONG_TIMEOUT_MS + KILLS * 30_000,
 );

@@ -9,6 +9,7 @@ import { connect, PREFIXES, RangesError, wholeKey } from "../../systems/ranges/n
 import { Bank } from "./bank.fixture.ts";
 import { Node, namesOf, runServe, SOON, temporaryFolder } from "./servers.fixture.ts";
 import { stablePort } from "../ports.ts";
+import { LONG_TIMEOUT_MS } from "../timeout.ts";
 
 const KILLS = Number(process.env["SEEDBED_RANGES_KILLS"] ?? 8);
 
@@ -34,7 +35,7 @@ const ignoreRangesError = (error: unknown): void => {
 };
 
 test(`a bank on five nodes keeps its total through ${KILLS} kills, while ranges split and move`, {
-  timeout: 200_000 + 20_000 * KILLS,
+  timeout: LONG_TIMEOUT_MS + 20_000 * KILLS,
 }, async () => {
   const { nodes, store } = await startCluster(5, ["--split-bytes=16384"]);
   const bank = await Bank.open(store.transactions);

@@ -7,9 +7,7 @@ import { plainEnv } from "../package/pack.ts";
 import { buildNumber } from "../schedule/rotation.ts";
 import { has } from "../setup/programs.ts";
 import { sweep } from "../sweep.ts";
-
-/** The timeout of a test cannot interrupt a synchronous child process. */
-const TIMEOUT_MS = sweep(1_800_000, 3_600_000);
+import { LONG_TIMEOUT_MS } from "../timeout.ts";
 
 function expectRight(words: readonly string[], cells: number): void {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
@@ -17,7 +15,7 @@ function expectRight(words: readonly string[], cells: number): void {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [path.join(import.meta.dirname, "main.mjs"), installed, ...words, ...sample],
-    { env: plainEnv(), encoding: "utf8", timeout: TIMEOUT_MS },
+    { env: plainEnv(), encoding: "utf8", timeout: LONG_TIMEOUT_MS },
   );
   const lines = stdout.trimEnd().split("\n");
   const wrong = lines.filter((line) => line.startsWith("WRONG"));

@@ -6,9 +6,7 @@ import "../cli/compiled.ts";
 import { plainEnv } from "../package/pack.ts";
 import { buildNumber } from "../schedule/rotation.ts";
 import { sweep } from "../sweep.ts";
-
-/** The timeout of a test cannot interrupt a synchronous child process. */
-const TIMEOUT_MS = sweep(1_800_000, 3_600_000);
+import { LONG_TIMEOUT_MS } from "../timeout.ts";
 
 test("no way to run fails a correct system or loses a failure", () => {
   const installed = path.resolve(inject("compiledMain")!, "../../..");
@@ -16,7 +14,7 @@ test("no way to run fails a correct system or loses a failure", () => {
   const { status, stdout, stderr } = spawnSync(
     process.execPath,
     [path.join(import.meta.dirname, "main.mjs"), installed, ...sample],
-    { env: plainEnv(), encoding: "utf8", timeout: TIMEOUT_MS },
+    { env: plainEnv(), encoding: "utf8", timeout: LONG_TIMEOUT_MS },
   );
   expect(status, `${stdout}\n${stderr}`).toBe(0);
 });
