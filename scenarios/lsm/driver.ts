@@ -12,6 +12,7 @@ import type { Calls } from "../storage/calls.ts";
 import type { Action, Driver, Reader } from "../storage/engine.ts";
 import { checkCheckpoint, type LsmAction, readSnapshot } from "./actions.ts";
 import { FAMILIES, readerOf, withModelledCommits, writeOf } from "./families.ts";
+import { Level0Bound } from "./level0-bound.ts";
 import { AFTER_CLOSE, checkRefusal, REFUSALS } from "./refusals.ts";
 import { type LsmSettings, optionsOf } from "./settings.ts";
 import { DiskTap } from "./tap.ts";
@@ -32,11 +33,7 @@ class LsmDriver implements Driver {
   readonly #tap: DiskTap;
   readonly #lsm: Lsm;
   readonly #reader: Reader;
-  /**
-   * Upper bound on the tables in level 0. Two frozen memtables may still be flushed after level 0 stalls writes, and a
-   * third when the store closes.
-   */
-  readonly #level0TablesMax: number;
+  readonly #level0: Level0Bound;
   #idle: Timer;
   #callsInFlight = 0;
   /**
@@ -52,7 +49,7 @@ class LsmDriver implements Driver {
     this.#tap = tap;
     this.#lsm = lsm;
     this.#reader = readerOf(lsm);
-    this.#level0TablesMax = Math.max(lsm.statistics().levels[0]!.tables, 3 * settings.level0Tables) + 3;
+    this.#level0 = new Level0Bound(3 * settings.level0Tables, lsm.statistics().levels[0]!.tables, tap.fullDiskErrors);
     this.#idle = this.#compactLater();
     this.#submitted = this.#written = tap.flushedSequence;
   }
@@ -128,8 +125,8 @@ class LsmDriver implements Driver {
 
   #audit(): void {
     const statistics = this.#lsm.statistics();
-    const isBounded = statistics.memtables <= 3 && statistics.levels[0]!.tables <= this.#level0TablesMax;
-    this.#host.always(isBounded, "stalls-bound-the-backlog");
+    const isLevel0Bounded = this.#level0.admits(statistics.levels[0]!.tables, this.#tap.fullDiskErrors);
+    this.#host.always(isLevel0Bounded && statistics.memtables <= 3, "stalls-bound-the-backlog");
     if (this.#callsInFlight > 0 || statistics.isBusy || statistics.hasStopped) return;
     const { openFiles } = this.#tap;
     const record: QuietRecord = {

@@ -6,6 +6,7 @@ import { lastSequenceIn } from "../../checkers/lsm/frames.ts";
 import type { Step, StepRecord } from "../../checkers/lsm/record.ts";
 import type { Channel, Disk, File, Host } from "../../sim/host.ts";
 import { concatenate } from "../../systems/kit/bytes.ts";
+import { isDiskFull } from "../../systems/kit/files.ts";
 import { MANIFEST, type NumberedFile, numberedFiles } from "../../systems/lsm/files.ts";
 import { firstSequenceOf } from "../../systems/lsm/log/batch.ts";
 import { LOG_HEADER } from "../../systems/lsm/log/header.ts";
@@ -17,6 +18,8 @@ export class DiskTap {
   readonly disk: Disk;
   /** Number of open files in the database's directory. */
   openFiles = 0;
+  /** Number of changes and syncs that have failed because the disk was full. */
+  fullDiskErrors = 0;
   /** The flushed sequence number in the manifest last read or written. Updated only if "lsm-step" has a subscriber. */
   flushedSequence = 0;
   readonly #directory: string;
@@ -89,6 +92,7 @@ export class DiskTap {
    * because it may be partly done; any other failed operation has no effect.
    */
   #change<T>(operation: Promise<T>, stepOf: () => Step | null, isWrite = false): Promise<T> {
+    operation.catch(this.#countFullDisk);
     const step = this.#steps.hasSubscribers ? stepOf() : null;
     if (step === null) return operation;
     this.#steps.publish({ type: "started", step });
@@ -100,6 +104,7 @@ export class DiskTap {
   }
 
   #sync(operation: Promise<void>, stepOf: () => Step | null, failure: Step | null = null): Promise<void> {
+    operation.catch(this.#countFullDisk);
     if (!this.#steps.hasSubscribers) this.#read = null;
     else
       operation.then(
@@ -108,6 +113,10 @@ export class DiskTap {
       );
     return operation;
   }
+
+  readonly #countFullDisk = (error: unknown): void => {
+    if (isDiskFull(error)) this.fullDiskErrors += 1;
+  };
 
   #numbered(path: string): NumberedFile | undefined {
     return path.startsWith(`${this.#directory}/`) && !path.endsWith(".receipt")
