@@ -203,3 +203,14 @@ test.each(["is refused", "would take the reserve"])(
     expect(await entriesOf(lsm.iterator())).toHaveLength(300);
   },
 );
+
+test("a compaction keeps the entries of its last key in one table", async () => {
+  const lsm = await open({ tableBytes: 64, families: { default: { merge: append } } });
+  await lsm.merge("k", "old");
+  const snapshot = lsm.snapshot();
+  await lsm.put("k", LARGE);
+  await lsm.compact();
+  expect(lsm.statistics().levels[1]!.tables).toBe(1);
+  expect(await entriesOf(lsm.iterator({}, { snapshot }))).toEqual(["k=old"]);
+  expect(await entriesOf(lsm.iterator())).toEqual([`k=${LARGE}`]);
+});

@@ -139,5 +139,7 @@ function reduceSome(
     const wait = merger.next();
     if (wait !== null) return wait;
   }
+  // The caller may end the table now, and the entries of one key must not span two tables.
+  reducer.endKey();
   return null;
 }
