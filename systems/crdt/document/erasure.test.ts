@@ -272,3 +272,17 @@ test("no event has content that its document has erased", () => {
   expect(events.map((bytes) => [holds(bytes, "secret"), copy.receive(bytes)])).toEqual(Array(4).fill([false, true]));
   expect(copy.read()).toEqual({ cards: [], notes: { kept: "public" }, tags: {} });
 });
+
+test.each([2, 16, 17, 40])("a catch-up has the new value of a key whose record of %i fields a peer erased", (count) => {
+  const names = Array.from({ length: count }, (_, i) => `field${i}`);
+  const row = crdtRecord(Object.fromEntries(names.map((name) => [name, fugueText])));
+  const fill = (text: string) => (all) => names.map((name) => all.rows.add("k")[name].push(text));
+  const [a, b] = pair({ rows: crdtTable(textCodec, row) }, fill("old"));
+  b.fields.rows.erase("k");
+  a.receive(b.save());
+  a.update(fill("new!"));
+  // This deletion makes the catch-up a partial state instead of a list of updates.
+  a.fields.rows.get("k").field0.delete(3);
+  sync(a, b);
+  expect(b.read().rows.k).toEqual(Object.fromEntries(names.map((name, i) => [name, i === 0 ? "new" : "new!"])));
+});

@@ -207,14 +207,14 @@ export class Marks {
 
   /**
    * True if this node is a collection that is slow to scan: it has many keys, or several keys that hold nested
-   * collections.
+   * collections. The number of children alone cannot tell, because an erased record keeps those of its fields while its
+   * shape is `NO_PARTS`, and edits of a record do not update `#recent`.
    */
   #isLarge(shape: Shape): boolean {
     const size = this.children?.size ?? 0;
     if (shape.kind === "causal") return this.#isLarge(shape.inner);
-    return (
-      shape.kind !== "record" && (size > SCANNED_MAX.value || (size > 1 && "inner" in shape && hasKeys(shape.inner)))
-    );
+    if (shape.kind === "set") return size > SCANNED_MAX.value;
+    return "inner" in shape && (size > SCANNED_MAX.value || (size > 1 && hasKeys(shape.inner)));
   }
 
   /** Builds `#recent` from all children. */
